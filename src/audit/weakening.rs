@@ -131,18 +131,25 @@ fn covers(wider: &[PathPattern], patterns: &[PathPattern]) -> bool {
     wider.iter().any(|it| it.as_str() == "**") || patterns.iter().all(|it| wider.contains(it))
 }
 
-/// Returns whether a tool may combine more changes without a new review.
-fn merges_more(before: &Charter, after: &Charter) -> bool {
-    if !before.rules().carry_over {
-        return after.rules().carry_over;
+/// Returns `None` unless a tool may combine more changes without a new review.
+fn more_merges(before: &Charter, after: &Charter) -> Option<RuleChange> {
+    if after.rules().carry_over && !before.rules().carry_over {
+        return Some(RuleChange::MoreMerges);
     }
+    let old_lines = &before.workflow().lines;
+    let new_lines = &after.workflow().lines;
     let old = before.policy();
     let new = after.policy();
-    let lines = &after.workflow().lines;
-    let has_no_new_path = covers(&before.workflow().lines, lines)
+    let has_no_new_path = covers(old_lines, new_lines)
         && covers(&old.lists, &new.lists)
         && covers(&new.lines_except, &old.lines_except);
-    !lines.is_empty() && !has_no_new_path
+    if new_lines.is_empty() || has_no_new_path {
+        None
+    } else if old_lines.is_empty() {
+        Some(RuleChange::LinesBegin)
+    } else {
+        Some(RuleChange::MoreMerges)
+    }
 }
 
 /// Returns whether members of one fault domain now count as independent for some rule.
@@ -228,6 +235,8 @@ pub(crate) enum RuleChange {
     ConcentratedDomains,
     SplitDomain,
     MoreMerges,
+    /// Lines are merged from now on. No valid charter does that without a check of each merge.
+    LinesBegin,
     Unprotects(RefPattern),
     Rule(Weakening),
     /// A check runs another command, or none.
@@ -253,6 +262,7 @@ impl RuleChange {
             } => !old_quorum_remains,
             Self::Rule(weakening) => !weakening.is_new_key,
             Self::Command { new, .. } => new.is_none(),
+            Self::LinesBegin => false,
             _ => true,
         }
     }
@@ -293,9 +303,7 @@ pub(crate) fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<Rul
     if splits_a_domain(before, after) {
         changes.push(RuleChange::SplitDomain);
     }
-    if merges_more(before, after) {
-        changes.push(RuleChange::MoreMerges);
-    }
+    changes.extend(more_merges(before, after));
     for pattern in before.protected() {
         let mut kept = after.protected().iter();
         if !kept.any(|it| it.matches(pattern.as_str())) {

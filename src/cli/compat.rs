@@ -23,7 +23,7 @@ pub fn html_page(report: &Report) -> String {
     let findings = report.findings();
     let lists = lists(report.clone());
     let mut sections = Vec::from_iter(attention::section(&findings, Severity::Note, usize::MAX));
-    let authority = authority::of_charters(&lists, &Default::default(), Vec::new());
+    let authority = authority::of_all_charters(&lists);
     sections.extend(parts::closing(&lists, authority, &report.not_shown));
 
     let values = report.population.values.iter().map(details::ref_line);

@@ -1,12 +1,12 @@
 //! What a change of the charter changes, in words.
 
 use super::forge::forge_changes;
-use super::names::{describe_holders, kind_name, with_commas};
+use super::names::{describe_holders, with_and, with_commas};
 use super::policy::policy_changes;
 use super::workflow::workflow_changes;
 use std::cmp::Ordering;
 
-use crate::charter::{Charter, Condition, Member, MemberName};
+use crate::charter::{Charter, Condition, Member, MemberKind, MemberName};
 
 /// Returns what differs between two charters, one sentence part for each difference. The most
 /// important come first: format version, thresholds, members, policy, protected refs, forge, rules,
@@ -67,10 +67,8 @@ fn member_changes(before: &Charter, after: &Charter) -> Vec<String> {
             .position(|new| before.member(&new.name).is_none() && is_rotation(old, new));
         match replacement.map(|index| others.remove(index)) {
             Some(new) => changed.push(format!(
-                "REPLACES the key of {}, who is now {}, {}",
-                old.name,
-                new.name,
-                describe(new)
+                "REPLACES the key of {}, who is now {}, because each key has a name of its own",
+                old.name, new.name
             )),
             None => removed.push(format!("REMOVES {}, {}", old.name, describe(old))),
         }
@@ -159,19 +157,24 @@ fn rule_changes(before: &Charter, after: &Charter) -> Vec<String> {
     changes
 }
 
+/// Leaves out a fault domain that has the member's own name, which is the default.
 fn describe(member: &Member) -> String {
-    let vote = if member.vote {
-        "votes"
-    } else {
-        "does not vote"
+    let kind = match member.kind {
+        MemberKind::Agent => "an agent",
+        MemberKind::Ci => "a CI system",
+        MemberKind::Human => "a person",
     };
-    let roles: String = member
-        .roles
-        .iter()
-        .map(|role| format!(", role {role}"))
-        .collect();
-    let kind = kind_name(member.kind);
-    format!("{kind} that {vote} (domain {}{roles})", member.domain)
+    let vote = if member.vote { "with" } else { "without" };
+    let mut text = format!("{kind} {vote} a vote");
+    if member.domain != member.name {
+        text += &format!(", in the fault domain {}", member.domain);
+    }
+    match member.roles.as_slice() {
+        [] => {}
+        [role] => text += &format!(", in the role {role}"),
+        roles => text += &format!(", in the roles {}", with_and(roles)),
+    }
+    text
 }
 
 /// Returns a requirement or check in one line: its name, its holders, and the changes it covers.

@@ -351,6 +351,12 @@ impl<'a> Books<'a> {
             }
             _ => return self.values.get(name).copied(),
         };
+        let last_decision = self.decisions(name).next();
+        if last_decision.is_some_and(|it| it.change.to.is_none()) && !self.values.contains_key(name)
+        {
+            // A quorum has deleted it, so no other ref continues it.
+            return None;
+        }
         let decided = Vec::from_iter(self.decisions(name).filter_map(|it| it.change.to));
         if end == decided.first().copied() {
             return end;

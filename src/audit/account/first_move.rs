@@ -10,9 +10,10 @@ use super::accountant::Accountant;
 use super::books::{Book, Books, Mode};
 use super::cause::CommitStatus;
 use super::notices::{AcceptedMove, came_before, has_honest_voter};
+use super::row::Acceptance;
 use super::starts::StartValue;
 use crate::charter::{Charter, MemberName, RefName};
-use crate::consensus::{Slot, Subject, Tally};
+use crate::consensus::{Slot, Subject};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Entry, LastDecision};
 use crate::repo::Ancestry;
@@ -39,8 +40,15 @@ pub(crate) struct FirstMove<'a> {
 pub(crate) struct Acknowledgement {
     /// Each with its reason.
     pub reasons: BTreeMap<MemberName, String>,
-    /// Whether they are a quorum, with the holders of each requirement that the move touches.
-    pub counts: bool,
+    /// The notice that has made them enough. `None` if they are not.
+    completed_in: Option<EntryId>,
+}
+
+impl Acknowledgement {
+    /// Returns whether they are a quorum, with the holders of each requirement that the move touches.
+    pub fn counts(&self) -> bool {
+        self.completed_in.is_some()
+    }
 }
 
 impl<'a> FirstMove<'a> {
@@ -171,26 +179,62 @@ impl<'a> FirstMove<'a> {
             .get_or_init(|| self.read_acknowledgement())
     }
 
+    /// Returns `None` unless enough members have accepted this move.
+    pub fn acceptance(&self) -> Option<Acceptance> {
+        let signed = self.acknowledgement();
+        let reasons = BTreeSet::from_iter(signed.reasons.values().map(String::as_str));
+        Some(Acceptance::new(
+            self.book.tally,
+            signed.completed_in?,
+            signed.reasons.keys().cloned().collect(),
+            Vec::from_iter(reasons).join("; "),
+        ))
+    }
+
     fn read_acknowledgement(&self) -> Acknowledgement {
         let tally = self.book.tally;
         let mut notices = AcceptedMove::signed_in(tally);
         notices.retain(|(_, it)| self.is_named_by(it));
+        notices.sort_by_key(|(entry, _)| entry.time);
         let mut later = None;
         for (id, node) in tally.dag().lineage(tally.charter_in_force()) {
-            // Former members must not sign under a charter that has ended.
-            let reasons = reasons_of(tally, &notices, later);
-            if self.suffice(&node.charter, &reasons) {
-                return Acknowledgement {
-                    reasons,
-                    counts: true,
-                };
+            let signed = self.count_notices(&node.charter, &notices, later);
+            if signed.counts() {
+                return signed;
             }
             later = Some(id);
         }
         Acknowledgement {
-            reasons: reasons_of(tally, &notices, None),
-            counts: false,
+            reasons: BTreeMap::from_iter(
+                notices
+                    .into_iter()
+                    .map(|(entry, it)| (entry.member.clone(), it.reason)),
+            ),
+            completed_in: None,
         }
+    }
+
+    /// Counts notices under a charter. Former members must not sign after the decision `later` has
+    /// ended it.
+    fn count_notices(
+        &self,
+        charter: &Charter,
+        notices: &[(&Entry, AcceptedMove)],
+        later: Option<EntryId>,
+    ) -> Acknowledgement {
+        let mut signed = Acknowledgement::default();
+        for (entry, notice) in notices {
+            if later.is_some_and(|it| !came_before(self.book.tally, entry, it)) {
+                continue;
+            }
+            signed
+                .reasons
+                .insert(entry.member.clone(), notice.reason.clone());
+            if !signed.counts() && self.suffice(charter, &signed.reasons) {
+                signed.completed_in = Some(entry.id);
+            }
+        }
+        signed
     }
 
     /// Returns the requirements for which these members lack holders.
@@ -276,19 +320,4 @@ impl<'a> FirstMove<'a> {
                 .zip(self.found)
                 .is_none_or(|(from, to)| matches!(objects.is_ancestor(from, to), Ok(true)))
     }
-}
-
-/// Returns the reasons of the members that signed `before` a decision. `None` means at any time.
-fn reasons_of(
-    tally: &Tally,
-    notices: &[(&Entry, AcceptedMove)],
-    before: Option<EntryId>,
-) -> BTreeMap<MemberName, String> {
-    let mut reasons = BTreeMap::new();
-    for (entry, notice) in notices {
-        if before.is_none_or(|it| came_before(tally, entry, it)) {
-            reasons.insert(entry.member.clone(), notice.reason.clone());
-        }
-    }
-    reasons
 }

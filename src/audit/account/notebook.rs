@@ -20,6 +20,8 @@ pub(crate) struct Noted {
     pub signer: Option<MemberName>,
     /// In seconds since 1970.
     pub time: u64,
+    /// The charter that was in force. Earlier releases did not note it.
+    pub charter: Option<EntryId>,
 }
 
 pub(crate) struct Notebook(PathBuf);

@@ -6,9 +6,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::cause::Cause;
+use super::dates::date_of;
 use super::sightings::Sighted;
 use crate::charter::MemberName;
+use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
+use crate::time::rfc3339;
 
 /// A commit in the account of a ref. `why` reads a few rows, and `verify` and `audit` read all.
 #[derive(Debug, Clone)]
@@ -43,6 +46,24 @@ pub(crate) struct Acceptance {
     pub by: Vec<MemberName>,
     /// Their reasons, or the title and the first paragraph of that decision.
     pub reason: String,
+    /// When, as they claim. Absent if only an earlier ledger knows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time: Option<String>,
+    /// That decision, or the entry that has completed the acknowledgement.
+    #[serde(skip)]
+    pub entry: EntryId,
+}
+
+impl Acceptance {
+    pub fn new(tally: &Tally, entry: EntryId, by: Vec<MemberName>, reason: String) -> Self {
+        let date = date_of(tally, tally.deciding_batch(entry).unwrap_or(entry));
+        Self {
+            by,
+            reason,
+            time: date.map(rfc3339),
+            entry,
+        }
+    }
 }
 
 /// A member's rejection of another proposal.
@@ -67,6 +88,8 @@ pub(crate) enum Fate {
     Replaced,
     /// A quorum knew it, and approved all the same.
     Outvoted,
+    /// It is about another author's later copy of the change.
+    Duplicate,
     /// What it rejected came in, and nothing shows that a quorum knew it.
     Unanswered,
     /// It is about another ref, or about similar edits. That changes no verdict.

@@ -31,6 +31,24 @@ impl Sighting {
         })
     }
 
+    /// Returns whether a member had its key before the ref's next decision. Earlier releases sign
+    /// the old sightings of a clone again with each new key.
+    fn can_be_by(&self, tally: &Tally, member: &MemberName) -> bool {
+        let slot = Slot {
+            subject: Subject::Ref(self.name.clone()),
+            base: self.after,
+        };
+        let Some(next) = tally
+            .decided_in(&slot)
+            .pop()
+            .and_then(|it| tally.decision(it))
+        else {
+            return true;
+        };
+        let mut charters = tally.dag().lineage(next.charter);
+        charters.any(|(_, node)| node.charter.member(member).is_some())
+    }
+
     pub fn is_explained(&self, book: &Book<'_>, objects: &Objects) -> bool {
         let tally = book.tally;
         let subject = Subject::Ref(self.name.clone());
@@ -121,6 +139,8 @@ pub(crate) struct Sighted {
     after: EntryId,
     /// The signers, each with its entry.
     pub signed: BTreeMap<MemberName, EntryId>,
+    /// The earliest time that a witness claims, in seconds since 1970.
+    pub time: u64,
     /// When this clone saw it. `None` if it did not, or if its member has signed that.
     pub seen_here: Option<u64>,
     /// Whether more than f voters or this clone saw it. Otherwise it is a claim.
@@ -142,11 +162,12 @@ impl Sighted {
         let mut groups = BTreeMap::new();
         for (entry, seen) in Seen::signed_in(tally) {
             if let Seen::Sighting(sighting) = seen
+                && sighting.can_be_by(tally, &entry.member)
                 && decided
                     .before(&sighting, entry.time)
                     .is_none_or(|id| came_before(tally, entry, id))
             {
-                Self::add(&mut groups, &sighting)
+                Self::add(&mut groups, &sighting, entry.time)
                     .signed
                     .entry(entry.member.clone())
                     .or_insert(entry.id);
@@ -156,7 +177,7 @@ impl Sighted {
             if let Seen::Sighting(sighting) = seen
                 && decided.before(sighting, *time).is_none()
             {
-                let group = Self::add(&mut groups, sighting);
+                let group = Self::add(&mut groups, sighting, *time);
                 if member.is_none_or(|it| !group.signed.contains_key(it)) {
                     group.seen_here = Some(*time);
                 }
@@ -202,6 +223,7 @@ impl Sighted {
     fn add<'a>(
         groups: &'a mut BTreeMap<(RefName, EntryId), Self>,
         sighting: &Sighting,
+        time: u64,
     ) -> &'a mut Self {
         let group = groups
             .entry((sighting.name.clone(), sighting.after))
@@ -211,10 +233,12 @@ impl Sighted {
                 commits: Vec::new(),
                 after: sighting.after,
                 signed: BTreeMap::new(),
+                time,
                 seen_here: None,
                 is_established: false,
             });
         group.values.insert(sighting.value);
+        group.time = group.time.min(time);
         group
     }
 

@@ -49,10 +49,10 @@ enum Format {
 #[derive(Debug, clap::Args)]
 pub struct AuditArgs {
     /// The start of the period: a date such as 2026-01-31, or the id of an entry.
-    #[arg(long, value_name = "DATE|ID")]
+    #[arg(long, visible_alias = "since", value_name = "DATE|ID")]
     from: Option<String>,
     /// The end of the period, inclusive.
-    #[arg(long, value_name = "DATE|ID")]
+    #[arg(long, visible_alias = "until", value_name = "DATE|ID")]
     to: Option<String>,
     /// Only decisions about this protected ref.
     #[arg(long = "ref", value_name = "REF")]
@@ -66,7 +66,8 @@ pub struct AuditArgs {
         hide_possible_values = true
     )]
     format: Format,
-    /// Sample this many decisions at random, and show each with its reviews and votes.
+    /// Sample this many decisions at random, and show each with its reviews and votes. A csv then
+    /// has only their rows.
     #[arg(long, value_name = "N", requires = "seed")]
     sample: Option<usize>,
     /// The seed of the sample. The same seed gives the same decisions.
@@ -200,7 +201,10 @@ pub fn documents(view: &Audited, charters: &[CharterRecord]) -> Result<Vec<Docum
         register, forge, ..
     } = view;
     let mut documents = vec![
-        named("report.html", html::page(&parts::detailed(view), false)),
+        named(
+            "report.html",
+            html::page(&parts::self_contained(view), false),
+        ),
         named("decisions.csv", csv::table(view)),
         named("charters.json", json_text(&charters)?),
     ];
@@ -228,11 +232,11 @@ fn file(format: Format, view: &Audited, all: bool) -> Option<String> {
         Format::Text | Format::Json => return None,
         Format::Csv => match (&view.register.reviewers, &examination.commits) {
             (Some(reviewers), _) => csv::reviewers(reviewers),
-            (None, Some(commits)) => csv::commits(commits, examination),
+            (None, Some(commits)) => csv::commits(commits, view),
             (None, None) => csv::table(view),
         },
         Format::Md => markdown::page(&contents(view, usize::MAX, all)),
-        Format::Html => html::page(&parts::detailed(view), all),
+        Format::Html => html::page(&parts::self_contained(view), all),
     })
 }
 

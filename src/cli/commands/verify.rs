@@ -66,7 +66,7 @@ pub struct VerifyArgs {
     #[arg(long)]
     strict: bool,
     /// Leave out the changes and the settled findings from before this date or entry.
-    #[arg(long, value_name = "DATE|ID")]
+    #[arg(long, visible_alias = "since", value_name = "DATE|ID")]
     from: Option<String>,
     /// The ledger id. The command fetches that ledger first, so it works in a plain clone.
     #[arg(long, value_name = "ID")]

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::parts::commits::remarks;
 use crate::analysis::reviewers::Reviewer;
+use crate::audit::account::EarlierVerdict;
 use crate::audit::walk::CommitResult;
 use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
@@ -86,7 +87,12 @@ const RECORD_COLUMNS: [&str; 8] = [
 ];
 
 /// The last columns, which follow those of the verdict because released columns keep their places.
-const SAMPLE_COLUMNS: [&str; 3] = ["approved_at", "description", "row_findings"];
+const SAMPLE_COLUMNS: [&str; 4] = [
+    "approved_at",
+    "description",
+    "row_findings",
+    "earlier_rejections",
+];
 
 /// The cells of a row, before and after those of the verdict.
 struct Row {
@@ -104,7 +110,7 @@ enum Cell {
 }
 
 /// The table, with a head. Lines end as RFC 4180 has them. The gaps follow the decisions, and so do
-/// the merges whose clearances are not listed.
+/// the merges whose clearances are not listed. With a sample, it has only the drawn decisions.
 pub fn table(view: &Audited) -> String {
     let Audited {
         register,
@@ -125,20 +131,25 @@ pub fn table(view: &Audited) -> String {
     let findings = FindingIndex::of(&examination.findings);
     for row in &register.decisions {
         let id = row.facts.proposal;
+        if !register.is_in_sample(Some(id)) {
+            continue;
+        }
+        let record = by_proposal.get(&id).copied();
         let mut all = Vec::from(cells(row));
         if has_forge {
             let request = clearances.get(&id).and_then(|it| it.request.as_ref());
             let outcome = merges.get(&id).map(|it| (it.commit, it.result));
             all.extend(forge_cells(request, outcome, None));
         }
-        all.extend(match by_proposal.get(&id) {
+        all.extend(match record {
             Some(record) if record.gap().is_none() => record_cells(record),
             _ => RECORD_COLUMNS.map(|_| text(&"")),
         });
         let sample = [
             optional(row.facts.decision.as_ref().map(|it| &it.time)),
             text(&row.facts.text),
-            in_words(findings.on_decision(id, by_proposal.get(&id).copied())),
+            in_words(findings.on_decision(id, record)),
+            rejections(record.into_iter().flat_map(|it| &it.earlier_verdicts)),
         ];
         rows.push(Row { cells: all, sample });
     }
@@ -153,20 +164,25 @@ pub fn table(view: &Audited) -> String {
             }
             Some(ForgeCommit::Merge(_)) | None => continue,
         };
+        if !register.is_in_sample(record.proposal) {
+            continue;
+        }
         rows.push(Row {
             cells: cells_without_decision(record, result),
             sample: [
                 optional(approved_at),
                 text(&record.description),
                 in_words(findings.on_commit(record.commit, &[&record.name])),
+                rejections(&record.earlier_verdicts),
             ],
         });
     }
     with_verdict(&names, rows, examination)
 }
 
-/// One row for each commit of each account.
-pub fn commits(commits: &[ListedCommit], examination: &Examination) -> String {
+/// One row for each commit of each account, or for each one that a drawn decision has brought.
+pub fn commits(commits: &[ListedCommit], view: &Audited) -> String {
+    let examination = &view.examination;
     let names = [
         "ref",
         "commit",
@@ -182,11 +198,16 @@ pub fn commits(commits: &[ListedCommit], examination: &Examination) -> String {
         "commit_findings",
     ];
     let findings = FindingIndex::of(&examination.findings);
-    let rows = commits.iter().map(|it| Row {
+    let sampled = commits.iter().filter(|it| {
+        view.register
+            .is_in_sample(it.change_id.and(it.row.cause.decision))
+    });
+    let rows = sampled.map(|it| Row {
         sample: [
             optional(it.approved_at.as_ref()),
             text(&it.description),
             in_words(findings.on_listed(it)),
+            rejections(it.row.rejections.iter().chain(&it.earlier_verdicts)),
         ],
         cells: vec![
             text(&it.name),
@@ -240,6 +261,10 @@ fn with_verdict(
 
 fn in_words(findings: Vec<&AuditFinding>) -> Cell {
     joined(findings.into_iter().map(spelled))
+}
+
+fn rejections<'a>(verdicts: impl IntoIterator<Item = &'a EarlierVerdict>) -> Cell {
+    joined(verdicts.into_iter().map(phrases::earlier_verdict))
 }
 
 fn spelled(finding: &AuditFinding) -> String {
@@ -303,10 +328,10 @@ fn list(items: impl IntoIterator<Item = String>, is_recorded: bool) -> Cell {
 
 fn exception(record: &ChangeRecord, exception: &ChangeException) -> String {
     format!(
-        "{}: {} Responsible: {}",
+        "{}: {} {}",
         exception.kind.label(),
         defects::with_reason(&exception.text, &exception.reason),
-        records::responsible(record, exception)
+        records::responsibility(record, exception)
     )
 }
 

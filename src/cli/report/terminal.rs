@@ -1,10 +1,11 @@
 //! Lays out a report for a terminal.
 
-use super::document::{Block, Document, Item, Section, Table, Verdict};
+use super::document::{Block, Cell, Document, Item, Section, Table, Verdict};
 use crate::cli::style::{Role, Text};
+use crate::client::excerpt::start_of;
 use crate::quote;
 
-/// A longer cell moves the rest of its own row, and does not widen its column.
+/// How wide a few long cells can make their column.
 const WIDEST_COLUMN: usize = 52;
 
 pub fn page(document: &Document) -> Text {
@@ -52,27 +53,50 @@ fn item(item: &Item) -> Text {
         .with(Role::Plain, indented(&item.details, "      "))
 }
 
+/// A cell that is too long for its column is cut, and stands in full below its row.
 fn table(table: &Table) -> Text {
-    let mut widths = Vec::from_iter(table.head.iter().map(|name| name.len()));
+    let widths = Vec::from_iter((0..table.head.len()).map(|it| column_width(table, it)));
+    let head = table.head.iter().map(|it| (*it).to_owned());
+    let mut text = Text::of(Role::Faint, aligned(head, &widths));
     for row in &table.rows {
-        for (width, cell) in widths.iter_mut().zip(&row.cells) {
-            *width = cell.text.chars().count().min(WIDEST_COLUMN).max(*width);
+        text.push_str(&aligned(row.cells.iter().map(printed), &widths));
+        let mut notes = Vec::new();
+        for ((cell, name), width) in row.cells.iter().zip(&table.head).zip(&widths) {
+            if length(cell) > *width {
+                notes.push(format!("{name}: {}", cell.text));
+            }
         }
-    }
-    let mut text = Text::of(Role::Faint, aligned(table.head.iter().copied(), &widths));
-    for row in &table.rows {
-        text.push_str(&aligned(
-            row.cells.iter().map(|it| it.text.as_str()),
-            &widths,
-        ));
-        text.push_str(&indented(&row.notes, "      "));
+        notes.extend_from_slice(&row.notes);
+        text.push_str(&indented(&notes, "      "));
     }
     text
 }
 
-fn aligned<'a>(cells: impl Iterator<Item = &'a str>, widths: &[usize]) -> String {
+/// A column fits all its cells, except those that are far longer than most. The last one fits all,
+/// because it moves no other.
+fn column_width(table: &Table, column: usize) -> usize {
+    let cells = table.rows.iter().filter_map(|row| row.cells.get(column));
+    let mut lengths = Vec::from_iter(cells.map(length));
+    lengths.sort_unstable();
+    let mut width = lengths.last().copied().unwrap_or(0);
+    if column + 1 < table.head.len() {
+        let median = lengths.get(lengths.len().saturating_sub(1) / 2);
+        width = width.min(WIDEST_COLUMN.max(median.map_or(0, |it| 2 * it)));
+    }
+    width.max(table.head.get(column).map_or(0, |name| name.len()))
+}
+
+fn printed(cell: &Cell) -> String {
+    quote::line(&cell.text).replace('\t', " ")
+}
+
+fn length(cell: &Cell) -> usize {
+    printed(cell).chars().count()
+}
+
+fn aligned(cells: impl Iterator<Item = String>, widths: &[usize]) -> String {
     let padded = cells
         .zip(widths)
-        .map(|(cell, width)| format!("  {:width$}", quote::line(cell)));
+        .map(|(cell, width)| format!("  {:width$}", start_of(&cell, *width)));
     format!("\n{}", String::from_iter(padded).trim_end())
 }

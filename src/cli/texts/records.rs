@@ -7,9 +7,10 @@ use super::defects::with_reason;
 use super::{claims, merges};
 use crate::audit::account::Fate;
 use crate::client::evidence::records::{
-    ApprovalBasis, ChangeException, ChangeRecord, CheckOutcome, ExceptionKind, Finding,
-    KnownDefect, ModelApproval, PersonApproval, Weight,
+    ApprovalBasis, ChangeException, ChangeRecord, CheckOutcome, CheckRecord, ExceptionKind,
+    Finding, KnownDefect, ModelApproval, PersonApproval, Weight,
 };
+use crate::client::evidence::wording::phrases::{earlier_verdict, in_quotes};
 use crate::quote;
 use crate::wording::{counted, with_and};
 
@@ -135,24 +136,25 @@ pub fn person(approval: &PersonApproval) -> String {
 }
 
 pub fn checks(record: &ChangeRecord) -> Vec<String> {
-    let words = record.checks.iter().map(|check| {
-        let outcome = match check.outcome {
-            CheckOutcome::Passed if check.failures > 0 => {
-                return format!(
-                    "{} passed after {}",
-                    check.name,
-                    counted(check.failures, "failure")
-                );
-            }
-            CheckOutcome::Passed => "passed",
-            CheckOutcome::Failed { .. } => "FAILED",
-            CheckOutcome::Waived { .. } => "WAIVED",
-            CheckOutcome::NotRun { .. } => "did not run",
-            CheckOutcome::NoResult => "had no result",
-        };
-        format!("{} {outcome}", check.name)
-    });
-    words.collect()
+    record.checks.iter().map(check).collect()
+}
+
+fn check(check: &CheckRecord) -> String {
+    let outcome = match check.outcome {
+        CheckOutcome::Passed => "passed",
+        CheckOutcome::Failed { .. } => "FAILED",
+        CheckOutcome::Waived { .. } => "WAIVED",
+        CheckOutcome::NotRun { .. } => "did not run",
+        CheckOutcome::NoResult => "had no result",
+    };
+    let mut words = format!("{} {outcome}", check.name);
+    if check.failures > 0 {
+        words += &format!(" after {}", counted(check.failures, "failure"));
+    }
+    if let Some(command) = &check.former_command {
+        words += &format!(" (the command was then {})", in_quotes(command));
+    }
+    words
 }
 
 /// Says who rejected a change and why, unless the `shown` defects say that.
@@ -256,11 +258,12 @@ fn act(
         _ => Vec::from_iter(exceptions.iter().map(|it| it.text.trim_end_matches('.'))).join("; "),
     };
     let who = if first.responsible.is_empty() {
-        responsible(record, first)
+        responsibility(record, first)
     } else {
-        claims::joined(exceptions.iter().flat_map(|it| &it.people))
+        let people = claims::joined(exceptions.iter().flat_map(|it| &it.people));
+        format!("Responsible: {people}")
     };
-    let line = format!("{} Responsible: {who}", with_reason(&text, &first.reason));
+    let line = format!("{} {who}", with_reason(&text, &first.reason));
     let label = first.kind.label();
     Some(if heading == Some(label) {
         line
@@ -269,14 +272,19 @@ fn act(
     })
 }
 
-/// Names who rejected a version that the author has replaced, or that they have approved since.
-pub fn answered_rejections(record: &ChangeRecord) -> Option<String> {
-    let answered = record
+/// Spells out the rejections of other proposals that bear on a change. Of a version that the author
+/// has replaced, or that its rejecter has approved since, it only names the members.
+pub fn earlier_rejections(record: &ChangeRecord) -> Vec<String> {
+    let (answered, others): (Vec<_>, Vec<_>) = record
         .earlier_verdicts
         .iter()
-        .filter(|it| matches!(it.fate, Fate::Approved | Fate::Replaced));
-    let members = BTreeSet::from_iter(answered.map(|it| &it.member));
-    (!members.is_empty()).then(|| format!("{} rejected an earlier version", with_and(members)))
+        .partition(|it| matches!(it.fate, Fate::Approved | Fate::Replaced));
+    let mut lines = Vec::from_iter(others.into_iter().map(earlier_verdict));
+    if !answered.is_empty() {
+        let members = BTreeSet::from_iter(answered.iter().map(|it| &it.member));
+        lines.push(format!("{} rejected an earlier version", with_and(members)));
+    }
+    lines
 }
 
 /// Returns what is worth knowing about a change, and blames nobody.
@@ -296,16 +304,18 @@ pub fn plain_facts(record: &ChangeRecord) -> Vec<String> {
     lines
 }
 
-pub fn responsible(record: &ChangeRecord, exception: &ChangeException) -> String {
-    if !exception.responsible.is_empty() {
+/// Says who is responsible for an exception.
+pub fn responsibility(record: &ChangeRecord, exception: &ChangeException) -> String {
+    let who = if !exception.responsible.is_empty() {
         with_and(&exception.responsible)
     } else if exception.kind.follows_from_rules() || exception.weight == Weight::Outvoted {
-        "nobody, because the charter allows this".to_owned()
+        return "No member broke a rule or used a special right.".to_owned();
     } else if record.proposal.is_none() {
         format!("{}, if the commit names its true author", record.author)
     } else {
         NOT_RECORDED.to_owned()
-    }
+    };
+    format!("Responsible: {who}")
 }
 
 #[cfg(test)]

@@ -136,19 +136,19 @@ impl ListedCommit {
         let is_in_period = match (approved, cause.status) {
             (Some(record), _) => selection.has_time_of(record),
             (None, CommitStatus::BeforeLedger) => selection.has_all_times(),
-            (None, _) => {
-                matches!(cause.way, Way::Forge(_))
-                    || selection.has_move(Some(row.commit), cause.decision)
-            }
+            (None, _) => matches!(cause.way, Way::Forge(_)) || selection.has_undecided(&row),
         };
         if !is_in_period {
             return None;
         }
         if let Some(owner) = record.and_then(|it| it.gap()?.acknowledged.clone()) {
-            row.accepted = Some(Acceptance {
-                by: vec![owner.member],
-                reason: owner.text,
-            });
+            let tally = &selection.session.loaded.tally;
+            row.accepted = Some(Acceptance::new(
+                tally,
+                owner.entry,
+                vec![owner.member],
+                owner.text,
+            ));
         }
         Some(Self {
             name: name.clone(),

@@ -68,7 +68,7 @@ impl AcknowledgedMove {
             content,
             quorum: charter.threshold().q,
             unmet: first.unmet_requirements(charter, &signed.reasons),
-            is_accepted: signed.counts,
+            is_accepted: signed.counts(),
             accepted_by: signed.reasons.keys().cloned().collect(),
         })
     }
@@ -170,10 +170,11 @@ fn with_move<T>(
         None => books.names(),
         asked => vec![choose_ref(session, asked)?],
     };
-    let mut moves = Vec::from_iter(names.iter().filter_map(|it| undecided_move(&books, it)));
-    if moves.iter().any(|it| !it.acknowledgement().counts) {
-        moves.retain(|it| !it.acknowledgement().counts);
-    }
+    let (accepted, open): (Vec<_>, Vec<_>) = names
+        .iter()
+        .filter_map(|it| undecided_move(&books, it))
+        .partition(|it| it.acknowledgement().counts());
+    let moves = if open.is_empty() { accepted } else { open };
     let first = match moves.as_slice() {
         [first] => first,
         [] => {
@@ -254,7 +255,7 @@ impl Session {
             if first.handover().is_none()
                 && first.has_moved()
                 && !first.is_undone()
-                && !first.acknowledgement().counts
+                && !first.acknowledgement().counts()
             {
                 notes.push(Note::ToDo(format!(
                     "{} was moved without a decision, before its first one. No approval accepts that, \

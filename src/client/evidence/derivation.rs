@@ -9,7 +9,7 @@ use super::earlier::{Predecessor, earlier_ledgers};
 use super::examination::{Examination, Extent};
 use super::findings::model::AuditFinding;
 use super::findings::refs::{Classifier, of_starts};
-use super::findings::{changes, charters, ledger, names};
+use super::findings::{changes, charters, ledger, names, rejections};
 use super::forge_moves::forge_moves;
 use super::freshness::Freshness;
 use super::incidents::Incidents;
@@ -126,13 +126,15 @@ impl<'a> Derivation<'a> {
         let mut accounts = self.accounts(found, &mut facts)?;
         let incidents = self.incidents(found, &accounts, &facts)?;
 
-        // The other refs mattered only for what they pass on.
-        accounts.retain(|it| selection.has_ref(&it.name));
         if material.is_at_commit {
             found
                 .changes
                 .retain(|it| !matches!(it.state, ChangeState::Decided | ChangeState::Missing));
         }
+        let of_rejected =
+            rejections::take_rejected_commits(&mut found.changes, &accounts, books, selection)?;
+        // The other refs mattered only for the commits that they have.
+        accounts.retain(|it| selection.has_ref(&it.name));
         if material.detail == Detail::Commits {
             found.commits = Some(list_commits(&accounts, &found.changes.records, selection));
         }
@@ -142,8 +144,6 @@ impl<'a> Derivation<'a> {
                 .iter()
                 .map(|it| AccountView::of(it, books, is_counted)),
         );
-        let of_rejected =
-            changes::take_rejected_commits(&mut found.changes, &accounts, books, selection)?;
         narrow(found, selection);
 
         let mut findings = self.of_refs(found, &accounts, &facts, incidents)?;
@@ -151,7 +151,12 @@ impl<'a> Derivation<'a> {
             findings.extend(of_starts(books, &accounts, selection));
         }
         if !material.is_earlier {
-            findings.extend(names::of_names(&accounts, selection)?);
+            findings.extend(names::of_names(
+                books,
+                &accounts,
+                selection,
+                material.fetched,
+            )?);
         }
         findings.extend(ledger::of_faults(found, selection));
         findings.extend(ledger::of_handovers(found, selection));
@@ -278,9 +283,7 @@ impl<'a> Derivation<'a> {
             incidents.add_forge_pushes(ledger);
         }
         for sighted in &facts.sightings {
-            if selection.has_ref(&sighted.name) && selection.has_sighting(sighted) {
-                incidents.add_sighting(Arc::clone(sighted));
-            }
+            incidents.add_sighting(Arc::clone(sighted));
         }
         findings.extend(classifier.of_incidents(incidents));
         findings.extend(

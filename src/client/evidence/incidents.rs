@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::row_facts::{RowFacts, acknowledged};
+use super::row_facts::RowFacts;
 use super::unexplained::UnexplainedMove;
 use crate::audit::account::sightings::Sighted;
 use crate::audit::account::starts::StartValue;
@@ -245,7 +245,7 @@ impl<'a> Incidents<'a> {
         // A later decision can have removed what the move brought.
         let is_gone =
             first.next.is_some() && !has_commits && !incident.is_creation && first.brings_commits();
-        if let Some(acceptance) = acknowledged(first) {
+        if let Some(acceptance) = first.acceptance() {
             incident.outcome = Outcome::Accepted(acceptance);
         } else if !has_commits && (first.is_undone() || is_gone) {
             incident.outcome = Outcome::Undone;

@@ -21,6 +21,17 @@ pub(crate) struct Moment {
     pub time: u64,
 }
 
+impl Moment {
+    /// Earlier than every entry.
+    pub const FIRST: Self = Self { place: 0, time: 0 };
+
+    /// Later than every entry.
+    pub const LAST: Self = Self {
+        place: usize::MAX,
+        time: u64::MAX,
+    };
+}
+
 /// The moments of all entries.
 pub(crate) struct Moments<'a> {
     tally: &'a Tally,

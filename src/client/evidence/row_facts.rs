@@ -1,7 +1,7 @@
 //! Attaches acceptances, sightings and rejections to the rows of accounts. `why`, `verify` and `audit`
 //! all get them here, so they cannot disagree.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use super::facts::signed_facts;
@@ -80,7 +80,7 @@ impl<'a> RowFacts<'a> {
             && let Some(first) = self.first_moves.get(cause.origin(name))
             && first.next == cause.decision
         {
-            return Ok(acknowledged(first));
+            return Ok(first.acceptance());
         }
         Ok(None)
     }
@@ -109,21 +109,5 @@ fn approved(tally: &Tally, id: EntryId) -> Option<Acceptance> {
         "" | MIRROR_MERGE => facts.title,
         text => format!("{}: {}", facts.title, text.replace('\n', " ")),
     };
-    Some(Acceptance {
-        by: Vec::from_iter(by),
-        reason,
-    })
-}
-
-/// Returns `None` unless enough members have signed that they accept a first move.
-pub(super) fn acknowledged(first: &FirstMove<'_>) -> Option<Acceptance> {
-    let signed = first.acknowledgement();
-    if !signed.counts {
-        return None;
-    }
-    let reasons = BTreeSet::from_iter(signed.reasons.values().map(String::as_str));
-    Some(Acceptance {
-        by: signed.reasons.keys().cloned().collect(),
-        reason: Vec::from_iter(reasons).join("; "),
-    })
+    Some(Acceptance::new(tally, id, Vec::from_iter(by), reason))
 }

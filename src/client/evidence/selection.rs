@@ -1,11 +1,13 @@
 //! Which refs and which time a report is about.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::merges::commits::MergeView;
 use super::period::{Moment, Moments, Period};
 use super::records::record::{ChangeRecord, ChangeState};
 use crate::audit::account::sightings::Sighted;
+use crate::audit::account::{Acceptance, Row};
 use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::session::Session;
@@ -18,6 +20,16 @@ pub(crate) struct Selection<'a> {
     pub names: BTreeSet<RefName>,
     pub period: Period,
     pub moments: Moments<'a>,
+}
+
+/// What dates a move without a decision. Nothing records the push itself.
+pub(crate) struct MoveDates<'a> {
+    /// Its oldest commit.
+    pub commit: Option<Oid>,
+    /// The decision that follows it.
+    pub next: Option<EntryId>,
+    pub accepted: Option<&'a Acceptance>,
+    pub sightings: &'a [Arc<Sighted>],
 }
 
 impl<'a> Selection<'a> {
@@ -51,13 +63,18 @@ impl<'a> Selection<'a> {
         if self.has_all_times() {
             return true;
         }
-        match self
-            .moments
-            .of_decision_or_entry(self.session.loaded.tally.deciding_batch(id).unwrap_or(id))
-        {
+        match self.moment_of(id) {
             Some(moment) => self.period.contains(moment),
-            None => self.has_move(None, Some(self.session.ledger())),
+            None => self.period.overlaps(Moment::FIRST, self.genesis()),
         }
+    }
+
+    /// Returns whether something was in force in the period that began with one decision or entry,
+    /// and ended with another. `None` means that it has not ended.
+    pub fn has_term(&self, begin: EntryId, end: Option<EntryId>) -> bool {
+        let first = self.moment_of(begin).unwrap_or(Moment::FIRST);
+        let last = end.and_then(|it| self.moment_of(it));
+        self.period.overlaps(first, last.unwrap_or(Moment::LAST))
     }
 
     /// Returns whether a proposal was made in the period.
@@ -90,37 +107,47 @@ impl<'a> Selection<'a> {
                 })
     }
 
-    /// Returns whether an undecided move to a commit can have lasted into the period.
+    /// Returns whether a move without a decision can have lasted into the period.
     ///
-    /// Nothing records the push. It came before the `next` decision, and after both the decision before
-    /// that and the time that its commit claims, if that time is possible. So no claim hides it from
-    /// the next decision's period.
-    pub fn has_move(&self, commit: Option<Oid>, next: Option<EntryId>) -> bool {
-        let Some(next) = next.filter(|_| !self.has_all_times()) else {
+    /// It lasts until it is accepted, or else until the next decision. It began after the decision
+    /// before, and not before the time that its commit claims, unless that time is impossible or
+    /// members saw it earlier. So no claim hides it from the periods of its sighting and of its end.
+    pub fn has_move(&self, dates: &MoveDates<'_>) -> bool {
+        if self.has_all_times() {
+            return true;
+        }
+        let Some(ending) = dates.accepted.map(|it| it.entry).or(dates.next) else {
             return true;
         };
+        let end = self.moment_of(ending).unwrap_or_else(|| self.genesis());
+        let next = dates.next.and_then(|it| self.moment_of(it));
+        let latest_push = next.map_or(end.time, |it| it.time.min(end.time));
+
         let tally = &self.session.loaded.tally;
-        let decided = self
-            .moments
-            .of_decision(tally.deciding_batch(next).unwrap_or(next));
-        let Some(end) = decided.or(self.moments.of_entry(self.session.ledger())) else {
-            return true;
+        let change = dates.next.and_then(|it| tally.ref_change(it));
+        let base = change.and_then(|it| self.moment_of(it.base));
+        let mut claimed = match dates.commit.and_then(|it| self.time_of(it)) {
+            Some(time) if time <= latest_push => time,
+            _ => 0,
         };
-        let base = tally
-            .ref_change(next)
-            .and_then(|it| self.moments.of_decision_or_entry(it.base));
-        let claimed = commit
-            .and_then(|it| self.time_of(it))
-            .filter(|time| *time <= end.time);
+        for sighted in dates.sightings.iter().filter(|it| it.is_established) {
+            claimed = claimed.min(sighted.time);
+        }
         let earliest = Moment {
             place: base.map_or(0, |it| it.place + 1).min(end.place),
-            time: base
-                .map(|it| it.time)
-                .max(claimed)
-                .unwrap_or(0)
-                .min(end.time),
+            time: base.map_or(0, |it| it.time).max(claimed).min(latest_push),
         };
         self.period.overlaps(earliest, end)
+    }
+
+    /// The same for the move that brought the commit of a row.
+    pub fn has_undecided(&self, row: &Row) -> bool {
+        self.has_move(&MoveDates {
+            commit: Some(row.commit),
+            next: row.cause.decision,
+            accepted: row.accepted.as_ref(),
+            sightings: &row.sightings,
+        })
     }
 
     /// Returns whether one of the witnesses saw a value in the period.
@@ -147,6 +174,17 @@ impl<'a> Selection<'a> {
                     .is_none_or(|(time, _)| self.period.contains(Moment { place, time }))
             }
         }
+    }
+
+    /// Returns the moment of a decision, or else of an entry. `None` unless this ledger has it.
+    fn moment_of(&self, id: EntryId) -> Option<Moment> {
+        let batch = self.session.loaded.tally.deciding_batch(id);
+        self.moments.of_decision_or_entry(batch.unwrap_or(id))
+    }
+
+    fn genesis(&self) -> Moment {
+        self.moment_of(self.session.ledger())
+            .unwrap_or(Moment::FIRST)
     }
 
     /// Returns `None` if the commit is gone, or names no valid time.

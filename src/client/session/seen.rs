@@ -44,6 +44,7 @@ impl Session {
             seen,
             signer: signer.cloned(),
             time: SystemClock::default().entry_time(),
+            charter: Some(self.loaded.tally.charter_in_force()),
         };
         let written = notebook.write(self.repo.sharing()?, &noted);
         written.map_err(|error| Error::file(notebook.directory(), error))
@@ -268,7 +269,7 @@ impl Session {
     /// Returns what this clone has noted for a member, and the ledger lacks.
     pub(crate) fn unsigned(&self, member: &MemberName) -> Result<Vec<Seen>> {
         let mut noted = self.noted()?;
-        noted.retain(|it| it.signer.as_ref().is_none_or(|signer| signer == member));
+        noted.retain(|it| self.is_for(it, member));
         if noted.is_empty() || self.charter()?.1.version() == Version::ONE {
             return Ok(Vec::new());
         }
@@ -276,6 +277,17 @@ impl Session {
             noted.retain(|it| entry.member != *member || it.seen.topic() != seen.topic());
         }
         Ok(noted.into_iter().map(|it| it.seen).collect())
+    }
+
+    /// A key that joined later has seen nothing of what this clone noted before.
+    fn is_for(&self, noted: &Noted, member: &MemberName) -> bool {
+        if let Some(signer) = &noted.signer {
+            return signer == member;
+        }
+        let then = noted
+            .charter
+            .and_then(|it| self.loaded.tally.dag().charter(it));
+        then.is_none_or(|it| it.charter.member(member).is_some())
     }
 }
 

@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use super::database::Objects;
 use super::tree::Links;
 use crate::id::Oid;
-use crate::repo::{ObjectKind, RepoError};
+use crate::repo::RepoError;
 
 /// Caches the parents and times of commits, so that several queries read each commit only once.
 pub struct Ancestry<'a> {
@@ -184,7 +184,7 @@ impl<'a> Ancestry<'a> {
         let mut frontier = Frontier::default();
         if let Some(value) = value {
             match self.peel(value) {
-                Err(RepoError::Malformed { oid, .. }) if self.is_blob_or_tree(oid) => {}
+                Err(_) if self.objects.names_blob_or_tree(value) => {}
                 peeled => frontier.add(peeled.unwrap_or(value), Reachable::FROM_START, 0),
             }
         }
@@ -200,13 +200,6 @@ impl<'a> Ancestry<'a> {
             }
         }
         commits
-    }
-
-    fn is_blob_or_tree(&self, oid: Oid) -> bool {
-        matches!(
-            self.objects.read_header(oid),
-            Ok(Some((ObjectKind::Blob | ObjectKind::Tree, _)))
-        )
     }
 
     pub(crate) fn objects(&self) -> &'a Objects {

@@ -40,6 +40,19 @@ impl Objects {
         })
     }
 
+    /// Returns whether a value is a blob or a tree, or an annotated tag of one. `false` if it cannot
+    /// be read.
+    pub(crate) fn names_blob_or_tree(&self, value: Oid) -> bool {
+        let Err(RepoError::Malformed { oid, .. }) = self.peel(value) else {
+            return false;
+        };
+        self.read_whole(oid).is_ok_and(|object| match object.kind {
+            ObjectKind::Blob | ObjectKind::Tree => true,
+            ObjectKind::Tag => tree::tags_blob_or_tree(&object.data, oid.format()),
+            ObjectKind::Commit => false,
+        })
+    }
+
     /// Returns whether `ancestor` is `commit` itself or one of its ancestors. Tags are peeled.
     ///
     /// # Errors

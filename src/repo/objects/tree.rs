@@ -161,6 +161,13 @@ pub(super) fn parse_tag(raw: &[u8], format: ObjectFormat) -> Result<Oid, &'stati
     }
 }
 
+/// Returns whether an annotated tag says that it names a blob or a tree.
+pub(super) fn tags_blob_or_tree(raw: &[u8], format: ObjectFormat) -> bool {
+    id_line(raw, b"object ", format).is_some_and(|(_, rest)| {
+        rest.starts_with(b"type blob\n") || rest.starts_with(b"type tree\n")
+    })
+}
+
 /// Parses a line of `word` and an object id. Returns the id and the bytes after the line.
 pub(super) fn id_line<'a>(
     raw: &'a [u8],

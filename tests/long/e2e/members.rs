@@ -178,7 +178,7 @@ fn without_a_server_a_landing_moves_only_a_clean_tree() {
 fn a_new_voter_gets_only_the_roles_that_merely_run_checks() {
     let add = "git quorum charter add-member erin=$(cat ../keys/erin.pub) --dry-run";
     for (change, roles) in [
-        ("protect other", ", role tester"),
+        ("protect other", ", in the role tester"),
         ("set --override role=tester", ""),
         ("require leads --role tester --path docs/", ""),
         ("role carol --take tester", ""),
@@ -193,9 +193,9 @@ fn a_new_voter_gets_only_the_roles_that_merely_run_checks() {
         );
         agree(&team.seats[1]);
         team.sync(3);
-        prints(alice, add, &[&format!("(domain erin{roles})")]);
+        prints(alice, add, &[&format!("with a vote{roles}\n")]);
         for option in ["--no-role", "--no-vote"] {
-            prints(alice, &format!("{add} {option}"), &["(domain erin)"]);
+            prints(alice, &format!("{add} {option}"), &[" a vote\n"]);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Each line of `why` and of the CSV is true of the commit or the path that it is about.
 
 use testutils::fixtures::bypass::{slip, team};
-use testutils::world::{Seat, id};
+use testutils::world::{Seat, Team, id};
 
 fn land(seat: &Seat, options: &[&str]) -> String {
     let change = id(&seat.ok(&[&["propose"], options].concat()));
@@ -104,14 +104,40 @@ fn a_row_of_the_csv_has_its_time_its_description_and_its_own_findings() {
     ] {
         let csv = alice.sh(command).out;
         let head = csv.lines().next().unwrap();
-        assert!(
-            head.ends_with(r#""verdict","findings","approved_at","description","row_findings""#)
-        );
+        assert!(head.ends_with(
+            r#""findings","approved_at","description","row_findings","earlier_rejections""#
+        ));
         let row = |title: &str| csv.lines().rfind(|it| it.contains(title)).unwrap();
         assert!(
             row("It had a secret.").contains(r#"Z","It had a secret.","History replaced: "#),
             "{csv}"
         );
-        assert!(row("\"later\"").ends_with(r#"Z","","""#), "{csv}");
+        assert!(row("\"later\"").ends_with(r#"Z","","","""#), "{csv}");
+    }
+}
+
+#[test]
+fn why_names_the_change_that_chose_the_commit_of_a_submodule() {
+    let team = Team::new(&["alice"]);
+    let alice = &team.seats[0];
+    let commit = alice.git(&["rev-parse", "origin/main"]);
+    alice.works(&format!(
+        "git checkout -q --detach origin/main &&
+         git config -f .gitmodules submodule.lib.path vendor/lib &&
+         git config -f .gitmodules submodule.lib.url https://example.org/lib.git &&
+         git add .gitmodules && git update-index --add --cacheinfo 160000,{commit},vendor/lib &&
+         git commit -qm 'Add lib' && mkdir -p vendor/lib && echo text >vendor/lib/file"
+    ));
+    let change = id(&alice.ok(&["propose"]));
+    alice.ok(&["land", &change]);
+    for asked in [
+        "vendor/lib",
+        "vendor/lib/file",
+        "vendor/lib/file:1",
+        "vendor/lib/a/b:2",
+    ] {
+        let found = alice.ok(&["why", asked]);
+        assert_eq!(found["records"][0]["proposal"], change, "{asked}");
+        assert_eq!(found["path"], "vendor/lib", "{asked}");
     }
 }

@@ -4,7 +4,7 @@ use testutils::world::Team;
 
 use super::seen::kinds;
 
-/// Runs each command, and checks whether it adds a finding.
+/// Runs each command, and checks whether it adds more than a note.
 fn check(steps: &[(&str, bool)]) {
     let team = Team::new(&["alice"]);
     let alice = &team.seats[0];
@@ -23,7 +23,10 @@ fn check(steps: &[(&str, bool)]) {
     for (command, is_weaker) in steps {
         alice.works(command);
         expected.extend(is_weaker.then_some("rules-weakened"));
-        assert_eq!(kinds(&alice.ok(&["audit"])), expected, "{command}");
+        let report = alice.ok(&["audit"]);
+        let mut found = kinds(&report);
+        found.retain(|it| *it != "rules-changed");
+        assert_eq!(found, expected, "{command}");
     }
 }
 
@@ -44,6 +47,7 @@ fn more_merges_without_a_review_are_weaker() {
             "git quorum charter require-check tests --kind ci --not-author",
             false,
         ),
+        ("git quorum charter set --lines docs/", false),
         ("git quorum charter set --lines '**'", true),
         ("git quorum charter set --lines docs/", false),
     ]);

@@ -248,6 +248,7 @@ impl<'a> Story<'a> {
     fn proposal(&self, record: &ChangeRecord) -> Text {
         let name = record.name.short();
         let outcome = match record.state {
+            ChangeState::Landed if record.commit.is_none() => format!("deleted {name}"),
             ChangeState::Landed | ChangeState::Merged => {
                 format!("came into {name} as {}", phrases::commit(record))
             }

@@ -4,6 +4,7 @@ use crate::cli::report::document::{Block, Cell, Item, Link, Section, Severity};
 use crate::cli::texts::{defects, records};
 use crate::client::Bounded;
 use crate::client::evidence::findings::model::AuditFinding;
+use crate::client::evidence::records::checks::AuthorsPass;
 use crate::client::evidence::wording::findings;
 use crate::client::evidence::wording::labels::label;
 
@@ -22,8 +23,12 @@ fn item(finding: &AuditFinding) -> Item {
     if let Some(record) = finding.record() {
         details = records::irregularities(record, &record.known_defects, Some(label(finding)));
         details.extend(defects::lines(&record.known_defects));
-        if record.is_tested_by_author {
-            details.push("its author counted as a tester, in a batch".to_owned());
+        if record.authors_pass == Some(AuthorsPass::Irregular) {
+            details.push(
+                "its author counted as a tester of its batch, without a run of the charter's \
+                 command or with too few other testers"
+                    .to_owned(),
+            );
         }
     }
     details.extend(findings::details(finding));

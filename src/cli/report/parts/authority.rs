@@ -2,21 +2,22 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use crate::charter::Charter;
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::texts::machines;
 use crate::client::evidence::records::MaintainerList;
 use crate::client::evidence::register::Audited;
-use crate::client::evidence::register::charters::Overriders;
 use crate::client::evidence::register::model::{CharterPeriod, ListedDecision, Register};
 use crate::client::evidence::register::panels::PanelCounts;
 use crate::client::evidence::wording::handovers::earlier_ledger;
-use crate::client::evidence::wording::phrases::day;
+use crate::client::evidence::wording::phrases::{day, in_quotes};
+use crate::id::EntryId;
 use crate::wording::{counted, kind_name, with_and, with_commas};
 
 pub fn section(view: &Audited) -> Option<Section> {
     let table = &view.table;
-    let mut lines = Vec::from_iter(table.maintainers.iter().map(maintainers));
-    if lines.is_empty() && !view.forge.forge_branches.is_empty() {
+    let mut lines = Vec::from_iter(view.authority.maintainers.iter().map(maintainers));
+    if table.maintainers.is_empty() && !view.forge.forge_branches.is_empty() {
         lines.push("The ledger has no list of maintainers.".to_owned());
     }
     lines.extend(table.machines.as_ref().map(machines::for_auditors));
@@ -29,45 +30,55 @@ pub fn section(view: &Audited) -> Option<Section> {
             .filter(|it| it.passes())
             .map(earlier_ledger),
     );
-    of_charters(&view.register, &view.overriders, lines)
+    let decisions = decisions_by_id(&view.register);
+    let mut rows = Vec::new();
+    for period in &view.register.charters {
+        if let Some(charter) = view.authority.charter(period.charter) {
+            rows.push(row(period, overriders(charter), &decisions));
+        }
+    }
+    table_with(rows, lines)
 }
 
-/// Returns the table of charters, with `lines` below it.
-pub fn of_charters(
-    register: &Register,
-    overriders: &Overriders,
-    lines: Vec<String>,
-) -> Option<Section> {
-    let decisions: HashMap<_, _> = register
-        .decisions
-        .iter()
-        .map(|it| (it.facts.proposal, it))
-        .collect();
-    let rows = register
-        .charters
-        .iter()
-        .map(|it| charter(overriders, it, decisions.get(&it.charter).copied()));
-    let charters = Table::new(
-        &["Since", "Quorum", "Voters", "Can override", "Other members"],
-        rows.collect(),
-    );
+/// The same for a register alone, which knows neither its period nor who can override.
+pub fn of_all_charters(register: &Register) -> Option<Section> {
+    let decisions = decisions_by_id(register);
+    let charters = register.charters.iter();
+    let rows = charters.map(|it| row(it, String::new(), &decisions));
+    table_with(rows.collect(), Vec::new())
+}
+
+fn table_with(rows: Vec<Row>, lines: Vec<String>) -> Option<Section> {
+    let head = ["Since", "Quorum", "Voters", "Can override", "Other members"];
     Section::of(
         "Who had authority",
-        vec![Block::Table(charters), Block::Lines(lines)],
+        vec![Block::Table(Table::new(&head, rows)), Block::Lines(lines)],
     )
 }
 
-/// `decision` is `None` for the first charter, and for one outside the period.
-fn charter(
-    overriders: &Overriders,
+fn decisions_by_id(register: &Register) -> HashMap<EntryId, &ListedDecision> {
+    let rows = register.decisions.iter();
+    rows.map(|it| (it.facts.proposal, it)).collect()
+}
+
+fn overriders(charter: &Charter) -> String {
+    let names = charter.members().iter().map(|it| &it.name);
+    with_commas(names.filter(|it| charter.may_override(it)))
+}
+
+/// `decisions` lack the first charter, and one from before the period.
+fn row(
     period: &CharterPeriod,
-    decision: Option<&ListedDecision>,
+    overriders: String,
+    decisions: &HashMap<EntryId, &ListedDecision>,
 ) -> Row {
     let mut notes = Vec::new();
     if let Some(title) = &period.title {
+        let by = decisions.get(&period.charter).copied().map(adoption);
         notes.push(format!(
-            "new rules \"{title}\"{}",
-            decision.map(adoption).unwrap_or_default()
+            "new rules {}{}",
+            in_quotes(title),
+            by.unwrap_or_default()
         ));
     }
     notes.extend_from_slice(&period.changes);
@@ -75,7 +86,7 @@ fn charter(
         day(&period.since).to_owned(),
         format!("{} of {}", period.quorum, period.voters),
         members(period, true),
-        with_commas(overriders.get(&period.charter).into_iter().flatten()),
+        overriders,
         members(period, false),
     ];
     Row::new(cells).with_notes(notes)

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, HashSet};
 
 use super::commits;
-use crate::audit::account::Fate;
 use crate::cli::report::document::{Block, Cell, Link, Row, Section, Table};
 use crate::cli::texts::records;
 use crate::client::Bounded;
@@ -69,16 +68,16 @@ pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usiz
                 ));
             }
         }
-        let own = all.iter().filter(|it| it.own_approval_counted).count();
-        if own > 0 {
-            counts.push(format!(
-                "{} for which the proposer's own approval counted",
-                counted(own, "change")
-            ));
-        }
         let mut summary = Vec::from_iter(accounts.get(name).copied().and_then(commits::summary));
         if !counts.is_empty() {
-            summary.push(format!("In all, {}.", counts.join("; ")));
+            summary.push(format!("The table has {}.", counts.join("; ")));
+        }
+        let own = all.iter().filter(|it| it.own_approval_counted).count();
+        if own > 0 {
+            let changes = counted(own, "change");
+            summary.push(format!(
+                "For {changes}, the proposer's own approval counted."
+            ));
         }
         let Bounded { shown, more } = cut(all, limit, |it| {
             it.is_outvoted() || FindingKind::of_change(it).is_some()
@@ -126,12 +125,7 @@ fn row(examined: &Examination, record: &ChangeRecord) -> Row {
             ""
         }
     };
-    let outvoted = record
-        .earlier_verdicts
-        .iter()
-        .filter(|it| it.fate == Fate::Outvoted);
-    notes.extend(outvoted.map(phrases::earlier_verdict));
-    notes.extend(records::answered_rejections(record));
+    notes.extend(records::earlier_rejections(record));
     notes.extend(records::plain_facts(record));
     let cells = [
         phrases::day(&record.time).to_owned().into(),

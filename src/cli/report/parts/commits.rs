@@ -25,9 +25,12 @@ pub fn summary(account: &AccountView) -> Option<String> {
     };
     let start = match (account.start, &account.start_recorded_by) {
         (Some(start), Some(member)) => {
-            format!(" It started at {}, as {member} recorded.", start.short())
+            format!(
+                " Its protection began at {}, as {member} recorded.",
+                start.short()
+            )
         }
-        (Some(start), None) => format!(" It started at {}.", start.short()),
+        (Some(start), None) => format!(" Its protection began at {}.", start.short()),
         (None, _) => String::new(),
     };
     Some(format!(

@@ -14,7 +14,7 @@ use crate::client::changes::reviewing::finding_state::Mark;
 use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
 use crate::client::evidence::records::history::Records;
 use crate::client::evidence::register::model::{ListedDecision, Question, Register};
-use crate::wording::{counted, with_commas};
+use crate::wording::counted;
 
 /// Returns `None` if nothing was decided.
 pub fn section(register: &Register, changes: &Records, forge: &ForgeReport) -> Option<Section> {
@@ -109,10 +109,8 @@ fn events(row: &ListedDecision, clearance: Option<&ClearanceView>) -> Vec<Event>
 /// Names the reviewers' programs, and the questions that find a decision.
 fn remarks(row: &ListedDecision) -> impl Iterator<Item = Event> {
     let mut lines = programs(row);
-    if !row.exceptions.is_empty() {
-        let id = row.facts.proposal.short();
-        let codes = with_commas(row.exceptions.iter().map(|it| it.code()));
-        lines.push(format!("questions that find {id}: {codes}"));
+    for question in &row.exceptions {
+        lines.push(format!("{}: {}", question.code(), question.meaning()));
     }
     lines.into_iter().map(Event::new)
 }
@@ -163,7 +161,7 @@ fn move_words(row: &ListedDecision) -> String {
     let to = ref_value(row.facts.to);
     let mut words = format!("from {from} to {to}, {}", counted(row.commits, "commit"));
     if row.landed == Some(false) {
-        words += ", not landed yet";
+        words += &format!("; {:#} does not have this change", row.facts.subject);
     }
     words
 }

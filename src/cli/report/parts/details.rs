@@ -91,7 +91,8 @@ fn ledger(register: &Register, mut lines: Vec<String>) -> Option<Section> {
     }
     lines.extend(register.delays.as_ref().map(delay_words));
     lines.push(
-        "If another clone has a higher number for a member, this one lacks entries:".to_owned(),
+        "Members number their entries. If another clone has a higher number, this one lacks some:"
+            .to_owned(),
     );
     let ends = lanes.iter().map(|it| {
         Row::new([

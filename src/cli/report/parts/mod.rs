@@ -11,13 +11,15 @@ mod members;
 mod reviewers;
 pub mod verdict;
 
-use super::document::{Block, Document, Section, Severity};
+use super::document::{Block, Document, Row, Section, Severity, Table};
 use crate::client::SHOWN;
 use crate::client::evidence::records::ChangeRecord;
 use crate::client::evidence::register::Audited;
 use crate::client::evidence::register::model::Register;
 use crate::client::evidence::wording::limits::not_shown;
 use crate::client::evidence::wording::phrases::day;
+use crate::client::evidence::wording::rules;
+use crate::client::evidence::wording::terms::TERMS;
 use crate::id::EntryId;
 use crate::wording::counted;
 
@@ -36,10 +38,16 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
             .insert(0, "Nothing needs attention.".to_owned());
     }
     if !examined.changes.rejected.is_empty() {
-        let rejected = counted(examined.changes.rejected.len(), "other change");
+        let rejected = counted(examined.changes.rejected.len(), "further change");
         verdict
             .details
-            .push(format!("Rejected, and not landed: {rejected}."));
+            .push(format!("Members rejected {rejected}."));
+    }
+    if let Some((_, charter)) = view.authority.charters.first() {
+        let rules = rules::summary(charter);
+        verdict
+            .details
+            .push(format!("Rules when this period began: {rules}."));
     }
     verdict.details.extend(verdict::not_checked(examined));
 
@@ -49,7 +57,7 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
         None => changes::on_each_ref(examined, &register.exceptions, limit),
     });
     sections.extend(changes::outside(
-        "Approved, and not landed yet",
+        "Approved, and waiting to land",
         &examined.changes.waiting,
         limit,
     ));
@@ -88,6 +96,18 @@ pub fn detailed(view: &Audited) -> Document {
         details,
         ..audit(view, usize::MAX)
     }
+}
+
+/// The same for a reader who has no manual, so it also explains its terms.
+pub fn self_contained(view: &Audited) -> Document {
+    let mut document = detailed(view);
+    document.scope += " Its terms are explained at the end.";
+    let terms = TERMS.map(|it| Row::new(it.map(str::to_owned)));
+    let table = Table::new(&["Term", "Meaning"], terms.into());
+    document
+        .sections
+        .extend(Section::of("Terms", vec![Block::Table(table)]));
+    document
 }
 
 /// Returns the sections that follow the changes.

@@ -55,10 +55,11 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
         .map_err(|error| or_other_branch(session, request, error))?;
     let found = match query {
         Query::Commit(commit) => explain_commit(&mut tracer, commit)?,
-        Query::Tag(tag, value) => Explanation {
-            local_tag: differing_local_tag(session, &tag, value)?,
-            ..explain_tag(&mut tracer, &tag, value)?
-        },
+        Query::Tag(tag, value) => {
+            let mut found = explain_tag(&mut tracer, &tag, value)?;
+            found.local_tag = differing_local_tag(session, &tag, value)?;
+            found
+        }
         Query::Path(path, kind, commit) => {
             let mut source = tracer.source_of(commit)?;
             source.remarks.push(Remark::Path(kind));
@@ -143,6 +144,11 @@ fn explain_commit(tracer: &mut Tracer<'_>, commit: Oid) -> Result<Explanation> {
 /// An old tag has no decision of its own, so it stands for its commit on the `branch`.
 fn explain_tag(branch: &mut Tracer<'_>, tag: &RefName, value: Oid) -> Result<Explanation> {
     let session = branch.session;
+    if session.loaded.objects().names_blob_or_tree(value) {
+        let message = format!("{tag} names a file or a directory, so it has no commit to explain.");
+        let next = NextStep::Do("to check that it has not moved: git quorum verify".to_owned());
+        return Err(Error::new(Code::NotFound, message).next(next));
+    }
     let commit = session.loaded.objects().peel(value)?;
     let mut tracer = Tracer::new(session, tag, value)?;
     let Some(cause) = tracer.cause_of_tag()? else {

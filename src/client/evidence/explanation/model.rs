@@ -103,8 +103,8 @@ pub(crate) enum Remark {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PathKind {
     Deleted,
-    /// A directory or a submodule.
     Directory,
+    Submodule,
     Binary,
 }
 

@@ -9,7 +9,7 @@ use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::Oid;
 use crate::quote;
-use crate::repo::{FileLines, Repo};
+use crate::repo::{FileLines, Repo, TreeFile};
 
 /// What can stand between a path and its lines.
 const SEPARATORS: [&str; 4] = [":", "#L", "(", ", line "];
@@ -41,6 +41,16 @@ pub(super) fn parse_query(session: &Session, request: &Why, value: Oid) -> Resul
             && let Some(commit) = repo.last_change_of_path(value, path)?
         {
             return Ok(Query::Path(path.clone(), PathKind::Binary, commit));
+        }
+        if content == FileLines::Missing
+            && let Some(submodule) = submodule_with(session, value, path)?
+            && let Some(commit) = repo.last_change_of_path(value, submodule)?
+        {
+            return Ok(Query::Path(
+                submodule.to_owned(),
+                PathKind::Submodule,
+                commit,
+            ));
         }
         if is_here || content != FileLines::Missing {
             return file_query(path, lines);
@@ -75,6 +85,23 @@ pub(super) fn parse_query(session: &Session, request: &Why, value: Oid) -> Resul
         let message = format!("No file, commit or proposal here is called {asked:?}.");
         Error::new(Code::NotFound, message)
     })
+}
+
+/// Returns the submodule of a value that is at a path, or above it.
+fn submodule_with<'a>(session: &Session, value: Oid, path: &'a str) -> Result<Option<&'a str>> {
+    let directories = path
+        .match_indices('/')
+        .filter_map(|(end, _)| path.get(..end));
+    for candidate in directories.chain([path]) {
+        let entry = session
+            .loaded
+            .objects()
+            .entry_at(value, candidate.as_bytes())?;
+        if entry.is_some_and(TreeFile::is_submodule) {
+            return Ok(Some(candidate));
+        }
+    }
+    Ok(None)
 }
 
 /// Interprets a path at which a value has no file. Returns `None` if it never had anything there.

@@ -1,17 +1,14 @@
 //! The findings about single changes. Each change has at most one.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis, DecisionHead};
-use crate::audit::account::{Account, Books, CommitStatus, Fate};
 use crate::audit::{Verification, Violation, decisions_about};
-use crate::client::Result;
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::merges::branch::BranchProblem;
-use crate::client::evidence::records::history::Records;
-use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
-use crate::client::evidence::records::recorder::Recorder;
+use crate::client::evidence::records::checks::AuthorsPass;
+use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::evidence::selection::Selection;
 use crate::client::evidence::violation::Uncompared;
 use crate::consensus::Tally;
@@ -61,7 +58,19 @@ pub(crate) fn of_records(
             });
         }
     }
-    findings.extend(of_waiting(&found.changes.waiting));
+    let routine = found
+        .arrived()
+        .filter(|it| it.authors_pass == Some(AuthorsPass::Routine));
+    findings.extend(counted_by_ref(
+        routine,
+        FindingKind::TestedInBatch,
+        Basis::TestedInBatch,
+    ));
+    findings.extend(counted_by_ref(
+        &found.changes.waiting,
+        FindingKind::NotLanded,
+        Basis::Waiting,
+    ));
     findings
 }
 
@@ -101,94 +110,18 @@ fn retired_decisions(tally: &Tally) -> BTreeSet<EntryId> {
     retired
 }
 
-fn of_waiting(waiting: &[ChangeRecord]) -> impl Iterator<Item = AuditFinding> {
+/// Returns a note for each ref, with the number of its records among these.
+fn counted_by_ref<'a>(
+    records: impl IntoIterator<Item = &'a ChangeRecord>,
+    kind: FindingKind,
+    basis: fn(usize) -> Basis,
+) -> Vec<AuditFinding> {
     let mut counts: BTreeMap<_, usize> = BTreeMap::new();
-    for record in waiting {
+    for record in records {
         *counts.entry(&record.name).or_default() += 1;
     }
     counts
         .into_iter()
-        .map(|(name, count)| AuditFinding::on(FindingKind::NotLanded, name, Basis::Waiting(count)))
-}
-
-/// Returns a finding for each rejected change that came in without an answer. Takes all that came in
-/// out of the list of rejected changes.
-pub(crate) fn take_rejected_commits(
-    changes: &mut Records,
-    accounts: &[Account],
-    books: &Books<'_>,
-    selection: &Selection<'_>,
-) -> Result<Vec<AuditFinding>> {
-    let mut came_in = BTreeSet::new();
-    let mut unanswered = BTreeMap::new();
-    // After a reset, a ref can hold only a part of a change.
-    let rows = accounts.iter().flat_map(|it| &it.rows);
-    let approved = rows
-        .clone()
-        .filter(|it| it.cause.status == CommitStatus::Approved);
-    let held: HashSet<_> = approved.map(|it| it.cause.decision).collect();
-    for record in changes
-        .records
-        .iter()
-        .filter(|it| it.has_come_in() || held.contains(&it.proposal))
-    {
-        for verdict in record.earlier_verdicts.iter().filter(|it| it.is_contained) {
-            came_in.insert(verdict.change_id);
-            if verdict.fate == Fate::Unanswered
-                && selection.has_ref(&record.name)
-                && selection.has_time_of(record)
-            {
-                unanswered.entry(verdict.change_id).or_insert(Some(record));
-            }
-        }
-    }
-    for row in rows {
-        for verdict in &row.rejections {
-            came_in.insert(verdict.change_id);
-            if selection.has_move(Some(row.commit), row.cause.decision) {
-                unanswered.entry(verdict.change_id).or_insert(None);
-            }
-        }
-    }
-    let mut findings = Vec::new();
-    for (id, carrier) in unanswered {
-        findings.extend(of_rejected(books, id, carrier)?);
-    }
-    findings.sort_by_cached_key(|it| it.record().map(|record| record.time.clone()));
-    changes
-        .rejected
-        .retain(|it| it.change_id.is_none_or(|id| !came_in.contains(&id)));
-    Ok(findings)
-}
-
-/// Returns `None` if no ledger has the rejected change.
-fn of_rejected(
-    books: &Books<'_>,
-    id: EntryId,
-    carrier: Option<&ChangeRecord>,
-) -> Result<Option<AuditFinding>> {
-    let Some((tally, change)) = books
-        .ledger_with(id)
-        .and_then(|it| Some((it, it.ref_change(id)?)))
-    else {
-        return Ok(None);
-    };
-    let recorder = Recorder::new(tally, books.objects, &change.name, None);
-    let record = recorder.of_proposal(id, ChangeState::Rejected)?;
-    let mut commit = record.commit;
-    // The ref may have only the same edits, in another commit.
-    if let Some((own, landed)) = commit.zip(carrier.and_then(|it| it.commit))
-        && !matches!(books.objects.is_ancestor(own, landed), Ok(true))
-    {
-        commit = Some(landed);
-    }
-    let basis = Basis::RejectedChange {
-        rejected: Box::new(record),
-        carrier: carrier.cloned().map(Box::new),
-    };
-    Ok(Some(AuditFinding {
-        proposal: Some(id),
-        commits: Vec::from_iter(commit),
-        ..AuditFinding::on(FindingKind::RejectedCommit, &change.name, basis)
-    }))
+        .map(|(name, count)| AuditFinding::on(kind, name, basis(count)))
+        .collect()
 }

@@ -1,11 +1,13 @@
 //! The findings about changes of the rules (`ledger-spec/accounts.md`, section 8).
 
 use super::kind::FindingKind;
-use super::model::{AuditFinding, Basis, DecisionHead};
+use super::model::{AuditFinding, Basis, CharterOverride, DecisionHead};
 use crate::audit::account::Books;
 use crate::audit::weakening::{RuleChange, rule_changes, rule_changes_between};
+use crate::client::evidence::amendments::Amendments;
 use crate::client::evidence::selection::Selection;
 use crate::consensus::Tally;
+use crate::id::EntryId;
 
 pub(crate) fn of_charters(books: &Books<'_>, selection: &Selection<'_>) -> Vec<AuditFinding> {
     let mut findings = Vec::new();
@@ -16,19 +18,39 @@ pub(crate) fn of_charters(books: &Books<'_>, selection: &Selection<'_>) -> Vec<A
     }
     for tally in books.ledgers.iter().map(|it| it.tally) {
         for id in tally.charter_chain().decided {
-            let changes = rule_changes(tally, id);
-            if let Some(kind) = kind_of(&changes)
-                && selection.has_entry(id)
-                && let Some(head) = DecisionHead::of(tally, id)
-            {
-                findings.push(AuditFinding {
-                    proposal: Some(id),
-                    ..AuditFinding::new(kind, Basis::Charter(head, changes))
-                });
+            if selection.has_entry(id) {
+                findings.extend(of_decided_charter(tally, id));
             }
         }
     }
     findings
+}
+
+fn of_decided_charter(tally: &Tally, id: EntryId) -> Option<AuditFinding> {
+    let changes = rule_changes(tally, id);
+    let overridden = override_of(tally, id);
+    let kind = kind_of(&changes, overridden.as_ref())?;
+    let head = DecisionHead::of(tally, id)?;
+    let basis = Basis::Charter(head, changes, overridden.map(Box::new));
+    Some(AuditFinding {
+        proposal: Some(id),
+        ..AuditFinding::new(kind, basis)
+    })
+}
+
+/// Returns `None` unless the votes that decided a charter knew an override.
+fn override_of(tally: &Tally, id: EntryId) -> Option<CharterOverride> {
+    let base = tally.charter_change(id)?.base;
+    let mut acts = Amendments::of(tally, id).overrides(base);
+    acts.retain(|it| it.known_to_votes);
+    if acts.is_empty() {
+        return None;
+    }
+    Some(CharterOverride {
+        acts,
+        before: tally.dag().charter(base)?.charter.clone(),
+        after: tally.dag().charter(id)?.charter.clone(),
+    })
 }
 
 /// Compares the first charter of a successor with the last one of the earlier ledger.
@@ -37,7 +59,7 @@ fn of_first_charter(earlier: &Tally, successor: &Tally) -> Option<AuditFinding> 
     let before = earlier.dag().charter(earlier.charter_in_force())?;
     let after = successor.dag().charter(ledger)?;
     let changes = rule_changes_between(&before.charter, &after.charter);
-    let kind = kind_of(&changes)?;
+    let kind = kind_of(&changes, None)?;
     Some(AuditFinding::new(
         kind,
         Basis::FirstCharter(ledger, changes),
@@ -45,12 +67,14 @@ fn of_first_charter(earlier: &Tally, successor: &Tally) -> Option<AuditFinding> 
 }
 
 /// Returns `None` if there is nothing to say.
-fn kind_of(changes: &[RuleChange]) -> Option<FindingKind> {
+fn kind_of(changes: &[RuleChange], overridden: Option<&CharterOverride>) -> Option<FindingKind> {
     if changes.iter().any(RuleChange::protects_less) {
         Some(FindingKind::RulesWeakened)
-    } else if changes.is_empty() {
-        None
-    } else {
+    } else if overridden.is_some_and(CharterOverride::is_by_voter) {
+        Some(FindingKind::RulesOverridden)
+    } else if overridden.is_some() || !changes.is_empty() {
         Some(FindingKind::RulesChanged)
+    } else {
+        None
     }
 }

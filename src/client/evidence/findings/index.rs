@@ -49,7 +49,7 @@ impl<'a> FindingIndex<'a> {
     /// Includes the rejected changes that a decision has brought in.
     pub fn on_decision(&self, id: EntryId, record: Option<&ChangeRecord>) -> Vec<&'a AuditFinding> {
         let verdicts = record.into_iter().flat_map(|it| &it.earlier_verdicts);
-        let brought = verdicts.filter(|it| it.fate == Fate::Unanswered);
+        let brought = verdicts.filter(|it| matches!(it.fate, Fate::Unanswered | Fate::Duplicate));
         let ids = BTreeSet::from_iter(brought.map(|it| it.change_id).chain([id]));
         let found = ids.iter().filter_map(|it| self.by_proposal.get(it));
         found.flatten().copied().collect()

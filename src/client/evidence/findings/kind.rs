@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::client::evidence::merges::cause::GapCause;
+use crate::client::evidence::records::checks::AuthorsPass;
 use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::evidence::violation::ViolationKind;
 
@@ -31,7 +32,7 @@ pub(crate) enum FindingKind {
     Bypass,
     /// A commit reached a forge branch without a clearance.
     OpenGap,
-    /// Members saw a value that no decision explained.
+    /// Members saw a value that no quorum had approved.
     Sighting,
     /// Commits reached the forge's copy of a branch past its panel.
     ForgePush,
@@ -67,12 +68,21 @@ pub(crate) enum FindingKind {
     NotCompared,
     /// A charter protects less than the one before it.
     RulesWeakened,
+    /// A voter's override has decided a charter, which protects as much as the one before it.
+    RulesOverridden,
     /// Git takes another ref for a protected one.
     Shadow,
-    /// New clones check out a branch that is not protected.
+    /// New clones check out a branch or a commit that is not protected.
     DefaultBranch,
-    /// A charter follows the team or its tools, and protects as much as the one before it.
+    /// A charter follows the team or its tools, or an owner has decided it. It protects as much as
+    /// the one before it.
     RulesChanged,
+    /// Authors were among the members that ran the tests on batches with their changes.
+    TestedInBatch,
+    /// A member rejected another author's later copy of a change that came in.
+    RejectedDuplicate,
+    /// A ref has the commit of a change that was rejected for another ref.
+    RejectedElsewhere,
     /// A ref lacks a later decision, which can still land.
     NotLanded,
     /// Too few members say so.
@@ -118,9 +128,16 @@ impl FindingKind {
             | Self::Exception
             | Self::NotCompared
             | Self::RulesWeakened
+            | Self::RulesOverridden
             | Self::Shadow
             | Self::DefaultBranch => Severity::Exception,
-            Self::RulesChanged | Self::NotLanded | Self::Claim | Self::Caveat => Severity::Note,
+            Self::RulesChanged
+            | Self::TestedInBatch
+            | Self::RejectedDuplicate
+            | Self::RejectedElsewhere
+            | Self::NotLanded
+            | Self::Claim
+            | Self::Caveat => Severity::Note,
         }
     }
 
@@ -140,7 +157,7 @@ impl FindingKind {
     pub fn of_change(record: &ChangeRecord) -> Option<Self> {
         let is_irregular = record.needs_attention()
             || !record.known_defects.is_empty()
-            || record.is_tested_by_author;
+            || record.authors_pass == Some(AuthorsPass::Irregular);
         Some(match (record.gap(), record.state) {
             (Some(gap), _) if gap.acknowledged.is_some() => Self::AcknowledgedGap,
             (Some(gap), _) if gap.cause == GapCause::MissingObjects => Self::Missing,

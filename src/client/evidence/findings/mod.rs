@@ -9,3 +9,4 @@ pub(super) mod ledger;
 pub(crate) mod model;
 pub(super) mod names;
 pub(super) mod refs;
+pub(super) mod rejections;

@@ -8,7 +8,8 @@ use crate::audit::account::sightings::Sighted;
 use crate::audit::account::starts::StartValue;
 use crate::audit::weakening::RuleChange;
 use crate::audit::{Location, Violation};
-use crate::charter::{MemberName, RefName, RefPattern};
+use crate::charter::{Charter, MemberName, RefName, RefPattern};
+use crate::client::evidence::amendments::AmendmentFact;
 use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::incidents::{Incident, Key};
 use crate::client::evidence::merges::branch::BranchProblem;
@@ -72,17 +73,25 @@ pub(crate) enum Basis {
         /// The approved change that has brought it in, if any did.
         carrier: Option<Box<ChangeRecord>>,
     },
+    /// A change that was rejected for another ref than the finding's.
+    RejectedElsewhere(Box<ChangeRecord>),
     /// So many decided changes have yet to land.
     Waiting(usize),
-    Charter(DecisionHead, Vec<RuleChange>),
+    /// So many changes have a routine pass by their author.
+    TestedInBatch(usize),
+    Charter(DecisionHead, Vec<RuleChange>, Option<Box<CharterOverride>>),
     /// The first charter of this successor.
     FirstCharter(EntryId, Vec<RuleChange>),
     Fault(Box<Fault>),
     EarlierLedger(EarlierLedger),
     /// The full name of the ref that Git prefers.
     Shadow(String),
+    /// A branch has the name of the finding's tag, and an unprotected commit.
+    BranchNamedLikeTag,
     /// The full name of the branch.
     DefaultBranch(String),
+    /// The server's `HEAD` is this unprotected commit.
+    DetachedHead(Oid),
     /// Nothing has the ref that was asked about.
     UnknownRef,
     /// What a fetch or this clone has noted.
@@ -95,6 +104,21 @@ pub(crate) enum Basis {
     Miscount,
     /// The text and the details that a caller's `Report` has. No command makes this.
     Reported(String, Vec<String>),
+}
+
+/// The overrides that have decided a charter.
+#[derive(Debug, Clone)]
+pub(crate) struct CharterOverride {
+    pub acts: Vec<AmendmentFact>,
+    pub before: Charter,
+    pub after: Charter,
+}
+
+impl CharterOverride {
+    /// An owner has no vote, so overriding is how she decides. A voter takes more than her share.
+    pub fn is_by_voter(&self) -> bool {
+        self.acts.iter().any(|it| self.before.votes(&it.member))
+    }
 }
 
 /// What names a decision to a reader.

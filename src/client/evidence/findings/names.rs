@@ -5,20 +5,26 @@ use std::collections::BTreeMap;
 
 use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis};
-use crate::audit::account::Account;
+use crate::audit::account::{Account, Books};
 use crate::client::Result;
 use crate::client::evidence::selection::Selection;
+use crate::client::session::published::Refresh;
 use crate::client::session::{Session, usual_remote};
+use crate::gate::is_protected;
+use crate::id::Oid;
+use crate::repo::{Ancestry, Repo};
 
 pub(in crate::client::evidence) fn of_names(
+    books: &Books<'_>,
     accounts: &[Account],
     selection: &Selection<'_>,
+    fetched: &Refresh,
 ) -> Result<Vec<AuditFinding>> {
     let session = selection.session;
-    let remote = usual_remote(&session.repo)?;
-    let mut findings = of_shadows(session, accounts, remote.as_deref())?;
+    let server = Server::of(&session.repo)?;
+    let mut findings = of_shadows(session, books, accounts, &server)?;
     if selection.names.is_empty() {
-        findings.extend(of_default_branch(session, remote.as_deref())?);
+        findings.extend(of_head(session, books, &server, fetched)?);
     }
     // A pattern can cover a mistyped name.
     for name in &selection.names {
@@ -33,69 +39,152 @@ pub(in crate::client::evidence) fn of_names(
     Ok(findings)
 }
 
-/// Finds the refs that Git prefers to a protected branch, as in `git archive main`.
+/// Where this repository shows the branches that others clone.
+enum Server {
+    /// It is bare, so they are its own.
+    Here,
+    /// They are the remote-tracking branches of this remote.
+    Remote(String),
+    /// Its remote is an address, or it has none.
+    Unknown,
+}
+
+impl Server {
+    fn of(repo: &Repo) -> Result<Self> {
+        Ok(match usual_remote(repo)? {
+            _ if repo.is_bare() => Self::Here,
+            Some(remote) if repo.remote_exists(&remote)? => Self::Remote(remote),
+            _ => Self::Unknown,
+        })
+    }
+
+    /// Returns the full name that one of the server's branches has here.
+    fn branch(&self, name: &str) -> Option<String> {
+        match self {
+            Self::Here => Some(format!("refs/heads/{name}")),
+            Self::Remote(remote) => Some(format!("refs/remotes/{remote}/{name}")),
+            Self::Unknown => None,
+        }
+    }
+}
+
+/// Finds the refs that Git prefers to protected ones: a tag to a branch, as in `git archive main`,
+/// and a branch to a tag, as in `git clone --branch v1`.
 fn of_shadows(
     session: &Session,
+    books: &Books<'_>,
     accounts: &[Account],
-    remote: Option<&str>,
+    server: &Server,
 ) -> Result<Vec<AuditFinding>> {
     let (_, charter) = session.charter()?;
-    let mut shadowed = BTreeMap::new();
-    for Account { name, .. } in accounts.iter().filter(|it| charter.protects(&it.name)) {
+    let remote = usual_remote(&session.repo)?;
+    let mut over_branches = BTreeMap::new();
+    let mut over_tags = BTreeMap::new();
+    for Account { name, value, .. } in accounts.iter().filter(|it| charter.protects(&it.name)) {
         if let Some(branch) = name.as_str().strip_prefix("refs/heads/") {
-            let tracking = remote.map(|it| format!("{it}/{branch}"));
+            let tracking = remote.as_ref().map(|it| format!("{it}/{branch}"));
             for typed in tracking.into_iter().chain([branch.to_owned()]) {
-                shadowed.insert(format!("refs/{typed}"), name);
-                shadowed.insert(format!("refs/tags/{typed}"), name);
+                over_branches.insert(format!("refs/{typed}"), name);
+                over_branches.insert(format!("refs/tags/{typed}"), name);
             }
+        } else if let Some(tag) = name.as_str().strip_prefix("refs/tags/")
+            && value.is_some()
+            && !is_protected(charter, &format!("refs/heads/{tag}"))
+        {
+            over_tags.extend(server.branch(tag).map(|branch| (branch, name)));
         }
-    }
-    if shadowed.is_empty() {
-        return Ok(Vec::new());
     }
     let mut findings = Vec::new();
-    // Thousands of branches can be protected, so their names do not go into the listing.
+    if over_branches.is_empty() && over_tags.is_empty() {
+        return Ok(findings);
+    }
+    // Thousands of refs can be protected, so their names do not go into the listing.
     for (shadow, value) in session.repo.list(&["refs/"])? {
-        if let Some(name) = shadowed.get(&shadow) {
-            findings.push(AuditFinding {
-                commits: vec![value],
-                ..AuditFinding::on(FindingKind::Shadow, name, Basis::Shadow(shadow))
-            });
-        }
+        let (name, basis) = if let Some(branch) = over_branches.get(&shadow) {
+            (branch, Basis::Shadow(shadow))
+        } else if let Some(tag) = over_tags.get(&shadow)
+            && !is_in_protected_ref(books, value)
+        {
+            (tag, Basis::BranchNamedLikeTag)
+        } else {
+            continue;
+        };
+        findings.push(AuditFinding {
+            commits: vec![value],
+            ..AuditFinding::on(FindingKind::Shadow, name, basis)
+        });
     }
     Ok(findings)
 }
 
-/// Returns `None` if the branch that new clones check out is protected, or is not known.
-fn of_default_branch(session: &Session, remote: Option<&str>) -> Result<Option<AuditFinding>> {
+/// A history that cannot be read contains nothing.
+fn is_in_protected_ref(books: &Books<'_>, commit: Oid) -> bool {
+    let mut ancestry = Ancestry::new(books.objects);
+    books.values.iter().any(|(name, value)| {
+        books.protects(name) && matches!(ancestry.contains(*value, commit), Ok(true))
+    })
+}
+
+/// Returns `None` if what new clones check out is protected, or is not known.
+fn of_head(
+    session: &Session,
+    books: &Books<'_>,
+    server: &Server,
+    fetched: &Refresh,
+) -> Result<Option<AuditFinding>> {
     let repo = &session.repo;
-    let mut branch = None;
-    if repo.is_bare() {
-        if let Some(head) = repo.head()?
-            && repo.read(&head)?.is_some()
-        {
-            branch = Some(head);
+    if let Some(branch) = default_branch(repo, server)? {
+        if is_protected(session.charter()?.1, &branch) {
+            return Ok(None);
         }
-    } else if let Some(remote) = remote
-        // An address has no remote-tracking branches.
-        && repo.remote_exists(remote)?
-    {
-        let directory = format!("refs/remotes/{remote}/");
-        let head = repo.read_value(&format!("{directory}HEAD"))?;
-        if let Some(target) = head.and_then(|it| it.symbolic) {
-            branch = target
-                .strip_prefix(&directory)
-                .map(|it| format!("refs/heads/{it}"));
-        }
+        let basis = Basis::DefaultBranch(branch);
+        return Ok(Some(AuditFinding::new(FindingKind::DefaultBranch, basis)));
     }
-    let Some(branch) = branch else {
+    if repo.head()?.is_some() {
+        return Ok(None);
+    }
+    let Some(commit) = repo.resolve("HEAD")? else {
         return Ok(None);
     };
-    if crate::gate::is_protected(session.charter()?.1, &branch) {
+    if is_in_protected_ref(books, commit) || !is_head_of_server(repo, server, commit, fetched) {
         return Ok(None);
     }
-    Ok(Some(AuditFinding::new(
-        FindingKind::DefaultBranch,
-        Basis::DefaultBranch(branch),
-    )))
+    Ok(Some(AuditFinding {
+        commits: vec![commit],
+        ..AuditFinding::new(FindingKind::DefaultBranch, Basis::DetachedHead(commit))
+    }))
+}
+
+/// Returns the full name of the branch that the server's `HEAD` names, if that exists.
+fn default_branch(repo: &Repo, server: &Server) -> Result<Option<String>> {
+    Ok(match server {
+        Server::Here => match repo.head()? {
+            Some(head) if repo.read(&head)?.is_some() => Some(head),
+            _ => None,
+        },
+        Server::Remote(remote) => {
+            let directory = format!("refs/remotes/{remote}/");
+            let head = repo.read_value(&format!("{directory}HEAD"))?;
+            let target = head.and_then(|it| it.symbolic).unwrap_or_default();
+            target
+                .strip_prefix(&directory)
+                .map(|it| format!("refs/heads/{it}"))
+        }
+        Server::Unknown => None,
+    })
+}
+
+/// Returns whether the commit at which this repository's `HEAD` is detached is the server's too.
+///
+/// A new clone has it from the server, but no ref tells that from the reader's own work. So a
+/// command that has used the network anyway asks.
+fn is_head_of_server(repo: &Repo, server: &Server, commit: Oid, fetched: &Refresh) -> bool {
+    match server {
+        Server::Here => true,
+        // A server that does not answer is accused of nothing.
+        Server::Remote(remote) if fetched.has_fetched => repo
+            .ls_remote(remote, &["HEAD"])
+            .is_ok_and(|shown| shown.get("HEAD") == Some(&commit)),
+        Server::Remote(_) | Server::Unknown => false,
+    }
 }

@@ -12,7 +12,7 @@ use crate::charter::RefName;
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::incidents::{Incident, Incidents, Key, Nature, Outcome};
 use crate::client::evidence::merges::branch::BranchView;
-use crate::client::evidence::selection::Selection;
+use crate::client::evidence::selection::{MoveDates, Selection};
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::evidence::violation::{Failure, ViolationKind, last_decided};
 
@@ -87,9 +87,10 @@ impl Classifier<'_> {
             (!is_present, key.next.is_none(), next)
         });
         let findings = shown.into_iter().map(|(key, it)| self.of_incident(key, it));
-        let sightings = incidents.lone_sightings.into_iter();
+        let mut sightings = incidents.lone_sightings;
+        sightings.retain(|it| self.selection.has_ref(&it.name) && self.selection.has_sighting(it));
         findings
-            .chain(sightings.map(|it| self.of_sighting(it)))
+            .chain(sightings.into_iter().map(|it| self.of_sighting(it)))
             .collect()
     }
 
@@ -99,13 +100,21 @@ impl Classifier<'_> {
         let selection = self.selection;
         let origin = key.inherited_from.as_ref();
         let oldest = incident.commits.last().copied();
-        let commit = oldest.or(incident.moved.as_ref().and_then(|it| it.found));
+        let dates = MoveDates {
+            commit: oldest.or(incident.moved.as_ref().and_then(|it| it.found)),
+            next: key.next,
+            accepted: match &incident.outcome {
+                Outcome::Accepted(acceptance) => Some(acceptance),
+                _ => None,
+            },
+            sightings: &incident.sightings,
+        };
         match incident.outcome {
             _ if !selection.has_ref(&key.name) => false,
             Outcome::Unbacked(_) => true,
             _ if origin.is_some_and(|it| selection.has_ref(it)) => false,
             Outcome::Proven(_) => true,
-            _ => selection.has_move(commit, key.next),
+            _ => selection.has_move(&dates),
         }
     }
 

@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::testimony::Testimony;
 use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
+use crate::client::changes::checks::by_hand::command_of;
 use crate::client::evidence::facts::{CheckFact, ProposalFacts};
 use crate::client::session::witnesses::{Claim, Witnesses};
 use crate::consensus::{ConditionKind, Tally, head_of_report};
@@ -30,6 +32,10 @@ pub struct CheckRecord {
     /// The same for the runs that the forge skipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub skipped_runs: Option<String>,
+    /// The command that the charter named for it at that time. Absent unless it has passed, and the
+    /// charter has another command now, or none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub former_command: Option<String>,
     /// Who waived it, with their sources apart.
     #[serde(skip)]
     pub(crate) waived_by: Vec<Claim>,
@@ -72,12 +78,37 @@ pub enum CheckOutcome {
     NoResult,
 }
 
+/// How an author's own pass on a batch has counted for a check that excludes authors.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum AuthorsPass {
+    /// She ran the charter's command, and more than f members passed the batch. Watchers do that.
+    Routine,
+    /// It was no run of that command, or all members that passed the batch may be faulty.
+    Irregular,
+}
+
+impl AuthorsPass {
+    /// Returns the worse kind if there are several such passes, and `None` if there are none.
+    pub(super) fn of(facts: &ProposalFacts, charter: &Charter) -> Option<Self> {
+        let passes = facts.counted_passes();
+        let mut worst = None;
+        for own in passes.iter().filter(|it| it.by_author) {
+            let has_run = !own.by_hand && command_of(charter, &own.name).is_some();
+            let testers = passes.iter().filter(|it| it.name == own.name).count();
+            let kind = if has_run && testers > charter.threshold().f {
+                Self::Routine
+            } else {
+                Self::Irregular
+            };
+            worst = worst.max(Some(kind));
+        }
+        worst
+    }
+}
+
 /// Returns the checks of a change. If the merged `head` is known, reports on others do not count.
-pub(super) fn checks_of(
-    tally: &Tally,
-    facts: &ProposalFacts,
-    head: Option<Oid>,
-) -> Vec<CheckRecord> {
+pub(super) fn checks_of(testimony: &Testimony<'_>, head: Option<Oid>) -> Vec<CheckRecord> {
+    let Testimony { tally, facts, .. } = *testimony;
     let witnesses = Witnesses::for_proposal(tally, facts.proposal);
     let mut records = Vec::new();
     for condition in &facts.conditions {
@@ -93,16 +124,28 @@ pub(super) fn checks_of(
                 failures: 0,
                 passed_runs: None,
                 skipped_runs: None,
+                former_command: None,
                 waived_by,
             };
             if matches!(record.outcome, CheckOutcome::Passed) {
                 record.failures = reports.iter().filter(|it| !it.passed).count();
+                record.former_command = former_command(testimony, &record.name);
                 add_runs(&mut record, &witnesses, &reports);
             }
             records.push(record);
         }
     }
     records
+}
+
+fn former_command(testimony: &Testimony<'_>, check: &MemberName) -> Option<String> {
+    let tally = testimony.tally;
+    let then = command_of(testimony.charter, check)?;
+    let in_force = tally.dag().charter(tally.charter_in_force())?;
+    if command_of(&in_force.charter, check) == Some(then) {
+        return None;
+    }
+    Some(then.to_owned())
 }
 
 fn add_runs(record: &mut CheckRecord, witnesses: &Witnesses<'_>, reports: &[&CheckFact]) {

@@ -15,7 +15,7 @@ use crate::client::changes::reviewing::request_versions::{
     SignedReview, rejections_of_version, standing_reviews, standing_verdict,
 };
 use crate::client::changes::reviewing::shown_rejections::named_in;
-use crate::consensus::Tally;
+use crate::consensus::{Proposal, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
 use crate::repo::Objects;
@@ -112,13 +112,25 @@ impl<'a> Judge<'a> {
             _ if rejection.link == Link::Replaced => Fate::Replaced,
             // The quorum has outvoted the same member on one of the two proposals.
             Some(Verdict::Reject) => Fate::Outvoted,
-            _ if is_accepted(tally, rejected)
-                || self.is_named_by_quorum(id, decision, entry.id) =>
-            {
-                Fate::Outvoted
+            _ if is_accepted(tally, rejected) => Fate::Outvoted,
+            _ if rejection.link == Link::SameChange && self.is_later_copy(rejected, id) => {
+                Fate::Duplicate
             }
+            _ if self.is_named_by_quorum(id, decision, entry.id) => Fate::Outvoted,
             _ => Fate::Unanswered,
         })
+    }
+
+    /// Returns whether another author made a proposal when she knew the change `id` already. Her
+    /// own copy would let an author steer the rejections away from the original.
+    fn is_later_copy(&self, copy: &Proposal, id: EntryId) -> bool {
+        let tally = self.tally;
+        tally
+            .proposal(tally.first_version(id))
+            .is_some_and(|first| {
+                first.author != copy.author
+                    && tally.dag().reaches(first.place.entry, copy.place.entry)
+            })
     }
 
     /// Returns whether the ref had the commit of a rejected change before a decision. A change that

@@ -46,7 +46,15 @@ pub(crate) fn landings(
             } else if *state != ChangeState::Landed
                 && (is_violated || (index < end && !is_unbacked(audit)))
             {
-                *state = ChangeState::Missing;
+                // A ref that has left the value to delete may have been gone in between.
+                let may_have_landed = moves
+                    .get(index)
+                    .is_some_and(|it| it.to.is_none() && it.from != audit.value);
+                *state = if may_have_landed {
+                    ChangeState::Unknown
+                } else {
+                    ChangeState::Missing
+                };
             }
         }
     }

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::approvers::{Approvers, Rejection};
-use super::checks::CheckRecord;
+use super::checks::{AuthorsPass, CheckRecord};
 use super::defects::{KnownDefect, by_line};
 use crate::audit::account::{EarlierVerdict, Fate};
 use crate::charter::{MemberName, RefName};
@@ -72,9 +72,9 @@ pub struct ChangeRecord {
     /// Whether the approval of its own author counted for the quorum. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub own_approval_counted: bool,
-    /// Whether its author's pass on a batch counted for a check that excludes authors.
+    /// `None` unless its author's pass on a batch counted for a check that excludes authors.
     #[serde(skip)]
-    pub(crate) is_tested_by_author: bool,
+    pub(crate) authors_pass: Option<AuthorsPass>,
     /// The members whose own last verdict is a rejection, whatever their tools have voted.
     pub rejections: Vec<Rejection>,
     /// The rejections of other proposals that bear on it.
@@ -113,7 +113,8 @@ pub enum ChangeState {
     Rejected,
     /// It is neither decided nor rejected.
     Undecided,
-    /// It is decided, and nothing here shows whether it came in before the protection ended.
+    /// It is decided, and nothing here shows whether it came in before the protection ended, or
+    /// before the ref was moved without a decision.
     Unknown,
 }
 

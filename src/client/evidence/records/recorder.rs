@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use super::approvers::{Approvers, author_as_member, rejections};
 use super::authors::{add_author, co_authors, git_author};
-use super::checks::checks_of;
+use super::checks::{AuthorsPass, checks_of};
 use super::commits::Commits;
 use super::defects::{blocking_findings, known_defects};
 use super::exceptions;
@@ -167,9 +167,9 @@ impl<'a> Recorder<'a> {
         let mut voters = facts.decision.iter().flat_map(|it| &it.approvals);
         record.own_approval_counted =
             voters.any(|it| Some(&it.name) == author_as_member(self.tally, facts));
-        record.is_tested_by_author = facts.counted_passes().iter().any(|it| it.by_author);
+        record.authors_pass = AuthorsPass::of(facts, testimony.charter);
         record.rejections = rejections(&testimony);
-        record.checks = checks_of(self.tally, facts, observation.map(|it| it.head));
+        record.checks = checks_of(&testimony, observation.map(|it| it.head));
         if matches!(record.state, ChangeState::Rejected | ChangeState::Undecided) {
             return Ok(());
         }
@@ -218,7 +218,7 @@ impl<'a> Recorder<'a> {
             quorum: None,
             approvers: Approvers::default(),
             own_approval_counted: false,
-            is_tested_by_author: false,
+            authors_pass: None,
             rejections: Vec::new(),
             earlier_verdicts: Vec::new(),
             checks: Vec::new(),

@@ -1,29 +1,50 @@
 //! The charters that were in force, and what each of them allowed.
 
-use std::collections::HashMap;
-
 use super::model::{CharterMember, CharterPeriod};
 use crate::audit::account::dates::date_of;
 use crate::audit::weakening::weakenings;
-use crate::charter::{Charter, Member, MemberName};
+use crate::charter::{Charter, Member};
+use crate::client::evidence::records::maintainers::{MaintainerList, maintainer_lists};
+use crate::client::evidence::selection::Selection;
 use crate::consensus::{ConditionKind, Tally};
 use crate::id::EntryId;
 use crate::time::rfc3339;
 use crate::wording::{charter_changes, describe_policy};
 
-/// The members that can approve in place of a quorum, by charter.
-pub(crate) type Overriders = HashMap<EntryId, Vec<MemberName>>;
+/// The charters and the lists of maintainers that were in force during a period, the earliest first.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Authority {
+    pub charters: Vec<(EntryId, Charter)>,
+    pub maintainers: Vec<MaintainerList>,
+}
 
-pub(super) fn overriders(tally: &Tally) -> Overriders {
-    let mut all = HashMap::new();
-    for (id, node) in tally.dag().lineage(tally.charter_in_force()) {
-        let members = node.charter.members().iter().map(|it| it.name.clone());
-        all.insert(
-            id,
-            members.filter(|it| node.charter.may_override(it)).collect(),
-        );
+impl Authority {
+    pub(super) fn of(selection: &Selection<'_>) -> Self {
+        let tally = &selection.session.loaded.tally;
+        let mut authority = Self::default();
+        let mut end = None;
+        for (id, node) in tally.dag().lineage(tally.charter_in_force()) {
+            if selection.has_term(id, end) {
+                authority.charters.insert(0, (id, node.charter.clone()));
+            }
+            end = Some(id);
+        }
+        let mut end = None;
+        for list in maintainer_lists(tally).into_iter().rev() {
+            let entry = list.entry;
+            if selection.has_term(entry, end) {
+                authority.maintainers.insert(0, list);
+            }
+            end = Some(entry);
+        }
+        authority
     }
-    all
+
+    /// Returns `None` unless the charter was in force during the period.
+    pub fn charter(&self, id: EntryId) -> Option<&Charter> {
+        let found = self.charters.iter().find(|(own, _)| *own == id);
+        found.map(|(_, charter)| charter)
+    }
 }
 
 /// Lists the charters that were in force, the first one first.

@@ -40,6 +40,7 @@ use crate::time::rfc3339;
 
 pub(crate) use charters::charter_periods;
 
+use charters::Authority;
 use model::{Counts, LaneEnd, ListedDecision, Register, Sample, SubjectCount, Undecided, changes};
 use questions::{delays, exceptions};
 use repository::Repository;
@@ -69,7 +70,7 @@ pub(crate) struct Audited {
     pub forge: ForgeReport,
     pub table: MergeTable,
     pub repository: Repository,
-    pub overriders: charters::Overriders,
+    pub authority: Authority,
 }
 
 /// Which ledger a report is about, and what it adds to an [`Audit`].
@@ -273,7 +274,7 @@ fn report_on(
         forge,
         table,
         repository: Repository::of(session)?,
-        overriders: charters::overriders(tally),
+        authority: Authority::of(selection),
     })
 }
 

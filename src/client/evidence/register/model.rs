@@ -35,6 +35,16 @@ pub(crate) struct Register {
     pub sample: Option<Sample>,
 }
 
+impl Register {
+    /// Returns whether a decision was drawn. Without a sample, that holds for everything.
+    pub fn is_in_sample(&self, decision: Option<EntryId>) -> bool {
+        let Some(sample) = &self.sample else {
+            return true;
+        };
+        decision.is_some_and(|it| sample.drawn.contains(&it))
+    }
+}
+
 /// The counts that show that no decision was left out.
 #[derive(Debug, Clone)]
 pub(crate) struct Counts {

@@ -2,7 +2,6 @@
 
 use super::incidents::{self, position};
 use super::{handovers, phrases, rules, violations};
-use crate::audit::weakening::RuleChange;
 use crate::charter::RefName;
 use crate::client::evidence::findings::kind::FindingKind;
 use crate::client::evidence::findings::model::{AuditFinding, Basis, DecisionHead};
@@ -54,22 +53,50 @@ pub fn summary(finding: &AuditFinding) -> String {
             with_and(patterns)
         ),
         Basis::Change(record, _) => change(record),
+        Basis::RejectedChange {
+            rejected,
+            carrier: Some(original),
+        } if finding.kind == FindingKind::RejectedDuplicate => format!(
+            "{}, a later copy of {} by {}, which came into {name}",
+            rejection(rejected),
+            phrases::quoted_title(original),
+            original.author
+        ),
         Basis::RejectedChange { rejected, .. } => change(rejected),
+        Basis::RejectedElsewhere(rejected) => format!(
+            "{} for {}, but {name} has its commit",
+            rejection(rejected),
+            rejected.name.short()
+        ),
+        Basis::TestedInBatch(count) => format!(
+            "for {} on {name}, the author was among the members that ran the tests, because \
+             several changes were tested together",
+            counted(*count, "change")
+        ),
         Basis::Uncompared(head, _) => decision(head),
         Basis::Waiting(count) => format!(
             "{name} lacks {}. Either that has yet to land, or the ref was moved back",
             counted(*count, "later approved change")
         ),
-        Basis::Charter(head, changes) => charter(finding, decision(head), changes),
-        Basis::FirstCharter(ledger, changes) => {
-            let when = format!("at the handover to ledger {}", ledger.short());
-            charter(finding, when, changes)
-        }
+        Basis::Charter(head, ..) => charter(finding, decision(head)),
+        Basis::FirstCharter(ledger, _) => charter(
+            finding,
+            format!("at the handover to ledger {}", ledger.short()),
+        ),
         Basis::Fault(fault) => fault_sentence(fault),
         Basis::EarlierLedger(earlier) => handovers::earlier_ledger(earlier),
         Basis::Shadow(shadow) => {
             format!("Git takes {shadow} for the protected {full_name}; delete it")
         }
+        Basis::BranchNamedLikeTag => format!(
+            "`git clone --branch {name}` takes the branch {name} for the protected tag, and no \
+             protected ref contains its commit; delete that branch"
+        ),
+        Basis::DetachedHead(commit) => format!(
+            "new clones check out commit {}, which no protected ref contains, because the \
+             server's HEAD names no branch",
+            commit.short()
+        ),
         Basis::DefaultBranch(branch) => format!(
             "new clones check out {}, which is not protected",
             RefName::shorten(branch)
@@ -124,7 +151,13 @@ pub fn details(finding: &AuditFinding) -> Vec<String> {
             let title = phrases::quoted_title(carrier);
             vec![format!("it came in with {title} by {}", carrier.author)]
         }
-        Basis::Charter(_, changes) | Basis::FirstCharter(_, changes) => {
+        Basis::Charter(_, changes, Some(overridden)) => {
+            let mut lines = rules::override_lines(overridden);
+            let weakenings = changes.iter().filter(|it| it.protects_less());
+            lines.extend(weakenings.map(rules::phrase));
+            lines
+        }
+        Basis::Charter(_, changes, None) | Basis::FirstCharter(_, changes) => {
             changes.iter().map(rules::phrase).collect()
         }
         Basis::Fault(fault) => vec![format!(
@@ -162,12 +195,27 @@ fn decision(head: &DecisionHead) -> String {
     format!("{title} by {}, {}", head.author, phrases::day(&date))
 }
 
+fn rejection(record: &ChangeRecord) -> String {
+    format!(
+        "{} rejected {} by {}",
+        with_and(record.rejections.iter().map(|it| &it.member)),
+        phrases::quoted_title(record),
+        record.author
+    )
+}
+
 /// A report gives a note only one line, so that line quotes the changes.
-fn charter(finding: &AuditFinding, subject: String, changes: &[RuleChange]) -> String {
+fn charter(finding: &AuditFinding, subject: String) -> String {
     if finding.kind != FindingKind::RulesChanged {
         return subject;
     }
-    let phrases = Vec::from_iter(changes.iter().map(rules::phrase));
+    let mut phrases = Vec::new();
+    if let Basis::Charter(_, _, Some(overridden)) = &finding.basis {
+        phrases.push(rules::owners_override(overridden));
+    }
+    if let Basis::Charter(_, changes, _) | Basis::FirstCharter(_, changes) = &finding.basis {
+        phrases.extend(changes.iter().map(rules::phrase));
+    }
     format!("{subject}: {}", phrases.join("; "))
 }
 

@@ -7,7 +7,11 @@ use crate::client::evidence::incidents::{Incident, Key, Nature, Outcome, WayOut}
 use crate::client::evidence::unexplained::MoveContent;
 use crate::id::Oid;
 use crate::quote::shell_word;
+use crate::time::rfc3339;
 use crate::wording::{counted, with_and};
+
+const NOBODY_SIGNS_A_PUSH: &str =
+    "who pushed it is not recorded: a commit can name any author, so ask for the server's log";
 
 pub fn sentence(key: &Key, incident: &Incident) -> String {
     let name = key.name.short();
@@ -80,6 +84,9 @@ pub(super) fn details(key: &Key, incident: &Incident, content: &MoveContent) -> 
         Outcome::Open | Outcome::Unbacked(_) | Outcome::Undone => {}
     }
     lines.extend(signed_sightings(incident));
+    if is_bypass && incident.is_certain {
+        lines.push(NOBODY_SIGNS_A_PUSH.to_owned());
+    }
     lines
 }
 
@@ -108,10 +115,11 @@ pub fn way_out(key: &Key, way: WayOut) -> String {
 pub(super) fn sighting_line(sighted: &Sighted) -> String {
     let values = sighted.values.iter().take(phrases::NAMED).copied();
     format!(
-        "{} saw {} {}, which no decision explained at that time",
+        "{} saw that {} was {} without approval, first on {}",
         phrases::witnesses(sighted),
         sighted.name.short(),
-        with_and(values.map(position))
+        with_and(values.map(position)),
+        phrases::day(&rfc3339(sighted.time))
     )
 }
 

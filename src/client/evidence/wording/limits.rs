@@ -7,9 +7,9 @@ use crate::client::evidence::register::model::{Question, Register};
 /// What the report cannot show, whatever it lists.
 const NOT_SHOWN: [&str; 4] = [
     "An approval shows that a key signed. It does not show who held the key, or read the change.",
-    "Times, branches, co-authors, test logs and the kinds of members are their signers' claims.",
+    "Nothing proves the times, branches, co-authors and test logs that members name, or who is a person.",
     "A server can hide entries from a clone. Only a comparison with another copy shows that.",
-    "It misses unprotected branches, and a bypass that was undone or approved before members saw it.",
+    "The report omits unprotected branches, and a bypass that was undone or approved before members saw it.",
 ];
 
 /// The caveat that the report adds if nobody vouched for the ledger id.

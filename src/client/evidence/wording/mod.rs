@@ -8,5 +8,6 @@ pub(crate) mod labels;
 pub(crate) mod limits;
 pub(crate) mod phrases;
 pub(crate) mod rows;
-mod rules;
+pub(crate) mod rules;
+pub(crate) mod terms;
 pub(crate) mod violations;

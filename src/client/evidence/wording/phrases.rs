@@ -54,17 +54,19 @@ pub fn inherited(from: &RefName) -> String {
     format!("inherited from {}", from.short())
 }
 
-/// Names who saw a value that no decision explained.
+/// Names who saw a value that no quorum had approved.
 pub fn witnesses(sighted: &Sighted) -> String {
     let members = sighted.signed.keys().map(MemberName::as_str);
     with_and(members.chain(sighted.seen_here.map(|_| "this clone")))
 }
 
-/// Says who accepted a bypass afterwards, and why.
+/// Says who accepted a bypass afterwards, when, and why.
 pub fn acceptance(accepted: &Acceptance) -> String {
+    let when = accepted.time.as_ref().map(|it| format!(" on {}", day(it)));
     format!(
-        "accepted by {}: {}",
+        "accepted by {}{}: {}",
         with_and(&accepted.by),
+        when.unwrap_or_default(),
         in_quotes(&accepted.reason)
     )
 }
@@ -81,6 +83,7 @@ pub fn earlier_verdict(rejection: &EarlierVerdict) -> String {
         }
         Fate::Replaced => format!("it replaces change {id}, which {member} rejected"),
         Fate::Outvoted => format!("rejected by {member} as change {id}, and outvoted"),
+        Fate::Duplicate => format!("{member} rejected its later duplicate {id}"),
         Fate::Unanswered => format!("rejected by {member} as change {id}"),
         Fate::Similar => format!("{member} rejected the similar change {id}"),
     };

@@ -46,7 +46,11 @@ fn remark(remark: &Remark) -> String {
         ),
         Remark::Path(PathKind::Deleted) => "this commit deleted the path".to_owned(),
         Remark::Path(PathKind::Directory) => {
-            "the path is a directory or a submodule, and this is only its last change".to_owned()
+            "the path is a directory, and this is only its last change".to_owned()
+        }
+        Remark::Path(PathKind::Submodule) => {
+            "the path is a submodule: this commit chose its version, but wrote none of its lines"
+                .to_owned()
         }
         Remark::Path(PathKind::Binary) => {
             "the file is binary or very large, and this is only its last change".to_owned()

@@ -1,7 +1,108 @@
-//! What a charter changes about the rules.
+//! What a charter says, what it changes about the rules, and who has decided it alone.
 
+use std::collections::BTreeSet;
+
+use super::phrases::in_quotes;
 use crate::audit::weakening::RuleChange;
-use crate::wording::with_and;
+use crate::charter::{Charter, Condition, RefName};
+use crate::client::evidence::findings::model::CharterOverride;
+use crate::quote::first_few;
+use crate::wording::{charter_changes, with_and, with_or};
+
+/// How many refs and how many conditions a summary names.
+const NAMED: usize = 4;
+
+/// Says in one sentence what a change needs under a charter. Has no full stop.
+pub fn summary(charter: &Charter) -> String {
+    let patterns = charter.protected().iter();
+    let refs = first_few(
+        patterns.map(|it| RefName::shorten(it.as_str()).to_owned()),
+        NAMED,
+    );
+    let threshold = charter.threshold();
+    let mut parts = vec![match threshold.n {
+        1 => format!("a change of {refs} needs the approval of the only voter"),
+        n => format!(
+            "a change of {refs} needs approvals from {} of the {n} voters",
+            threshold.q
+        ),
+    }];
+    let rules = charter.rules();
+    if rules.own_approval_counts {
+        parts.push("its author's own approval counts".to_owned());
+    }
+    if charter.policy().objections {
+        parts.push("one rejection stops it".to_owned());
+    }
+    let checks = rules.checks.iter().map(check);
+    let requirements = rules.requirements.iter().map(|it| requirement(charter, it));
+    parts.extend(checks.chain(requirements).take(NAMED));
+    let conditions = rules.checks.len() + rules.requirements.len();
+    if conditions > NAMED {
+        parts.push(format!("there are {} more such rules", conditions - NAMED));
+    }
+    let names = charter.members().iter().map(|it| &it.name);
+    let overriders = with_or(names.filter(|it| charter.may_override(it)));
+    if !overriders.is_empty() {
+        parts.push(format!(
+            "{overriders} can replace the voters' approvals by an override"
+        ));
+    }
+    parts.join("; ")
+}
+
+fn check(rule: &Condition) -> String {
+    format!("the check \"{}\" must pass for {}", rule.name, scope(rule))
+}
+
+fn requirement(charter: &Charter, rule: &Condition) -> String {
+    let holders = charter.members().iter().filter(|it| rule.by.include(it));
+    let names = holders.map(|it| &it.name);
+    let who = match rule.count {
+        1 => with_or(names),
+        count => format!("{count} of {}", with_and(names)),
+    };
+    format!(
+        "{who} must approve {} (rule \"{}\")",
+        scope(rule),
+        rule.name
+    )
+}
+
+fn scope(rule: &Condition) -> &'static str {
+    if rule.charter {
+        "changes of the rules"
+    } else if rule.paths.is_empty() && rule.refs.is_empty() {
+        "every change"
+    } else {
+        "some changes"
+    }
+}
+
+/// Says who has decided a charter by an override, why, and what that has changed.
+pub(super) fn override_lines(overridden: &CharterOverride) -> Vec<String> {
+    let mut lines = Vec::new();
+    for act in &overridden.acts {
+        let member = &act.member;
+        let mut line = format!("{member} approved it by an override, in place of a quorum.");
+        if !act.reason.trim().is_empty() {
+            line += &format!(" Reason given: {}", in_quotes(act.reason.trim()));
+        }
+        lines.push(format!("{line} Responsible: {member}"));
+    }
+    let changes = charter_changes(&overridden.before, &overridden.after);
+    lines.extend(changes.iter().map(|it| format!("what it changes: {it}")));
+    lines
+}
+
+/// Names the owners who have decided a charter.
+pub(super) fn owners_override(overridden: &CharterOverride) -> String {
+    let owners = BTreeSet::from_iter(overridden.acts.iter().map(|it| &it.member));
+    format!(
+        "{} approved it as owner, in place of the voters",
+        with_and(owners)
+    )
+}
 
 pub(super) fn phrase(change: &RuleChange) -> String {
     match change {
@@ -24,6 +125,11 @@ pub(super) fn phrase(change: &RuleChange) -> String {
         }
         RuleChange::MoreMerges => {
             "more merges now keep their approvals without a new review".to_owned()
+        }
+        RuleChange::LinesBegin => {
+            "two changes of one file now keep their approvals if their lines merge, and a check \
+             tests the result"
+                .to_owned()
         }
         RuleChange::Unprotects(pattern) => format!("{pattern} is no longer protected"),
         RuleChange::Rule(rule) if rule.is_new_key => {
