@@ -28,6 +28,9 @@ The printed object has the fields of vectors/README.md, and these:
     accounts    with --accounts: the status of each commit of each ref (accounts.md). Null if a forge
                 has ever merged a branch. It does not change the exit status
     first_moves with --accounts: the refs whose first moves are proven and open, so that they fail
+    classes     with --accounts: "note" or "exception" for each overridden charter, each charter that
+                merges more, each author's pass on a batch, each rejection of an equal change, each
+                branch that is named like a tag, and a detached HEAD of a bare repository
     branches    for each forge branch: the result of each commit, the code of each receipt, the open
                 gaps, whether the branch is rewritten, and whether it passes
 
@@ -77,6 +80,7 @@ from nacl.bindings import crypto_core_ed25519_is_valid_point, crypto_sign_open
 from nacl.exceptions import CryptoError
 
 from second_verifier.accounts import Accounts
+from second_verifier.classes import classes
 from second_verifier.first_moves import failing
 from second_verifier.lines import merge_lines
 from second_verifier.objects import Missing, Objects
@@ -1302,7 +1306,11 @@ def accounts_of(clone: Clone, ledger: Ledger, remote: str | None) -> dict[str, A
     try:
         accounts = Accounts(ledger, clone.older, refs, Objects(ledger.format.name, clone.object))
         statuses = accounts.report()
-        return {"accounts": statuses, "first_moves": None if statuses is None else failing(accounts)}
+        if statuses is None:
+            return dict.fromkeys(["accounts", "first_moves", "classes"])
+        is_detached = clone.run("rev-parse", "--is-bare-repository") == "true" and not clone.run("symbolic-ref", "-q", "HEAD")
+        head = clone.run("rev-parse", "HEAD") if is_detached else None
+        return {"accounts": statuses, "first_moves": failing(accounts), "classes": classes(accounts, refs, head)}
     except Missing as lost:
         raise Stop("INCOMPLETE_CLONE", f"{lost.oid} is missing or damaged, so there are no accounts") from None
 
@@ -1385,6 +1393,8 @@ def check_accounts(vector: dict[str, Any]) -> Any:
     found = accounts.report() or {}
     if "first_moves" in vector and failing(accounts) != vector["first_moves"]:
         return {"first_moves": failing(accounts)}
+    if "classes" in vector and (judged := classes(accounts, vector["refs"], vector["head"])) != vector["classes"]:
+        return {"classes": judged}
     return [ref for ref in found | vector["accounts"] if found.get(ref) != vector["accounts"].get(ref)]
 
 def walked(vector: dict[str, Any]) -> dict[str, Any] | None:

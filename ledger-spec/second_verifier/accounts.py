@@ -119,6 +119,8 @@ class Accounts:
         last = self.spans(ref)[-1]
         if last.status == "bypass":
             return self.refs.get(ref)
+        if ref not in self.refs and any(not it.new for it in self.decisions(ref)[-1:]):
+            return None
         holders = {self.refs[ref]} if ref in self.refs else set(self.refs.values())
         held = holders.union(*map(self.contents, holders))
         landed = [decision.new for decision in self.decisions(ref) if decision.new in held]

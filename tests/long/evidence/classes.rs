@@ -267,3 +267,23 @@ fn the_exported_script_reaches_the_class_of_the_report() {
     on_server(&team, &["update-ref", "-d", "refs/heads/main"]);
     assert_eq!(check("deleted").0, 7);
 }
+
+#[test]
+fn a_new_clone_shows_a_branch_that_is_named_like_a_tag_and_a_detached_head() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    on_server(&team, &["tag", "v1", "main"]);
+    alice.ok(&["charter", "protect", "refs/tags/*"]);
+    let unapproved = alice.commit("evil", "evil");
+    // Her own branch and her detached HEAD mislead nobody.
+    alice.git(&["branch", "v1"]);
+    let ledger = alice.git(&["config", "quorum.ledger"]);
+    alice.git(&["remote", "set-head", "origin", "--delete"]);
+    alice.ok(&["verify", "--strict", "--genesis", &ledger]);
+
+    alice.git(&["push", "-q", "origin", "HEAD:refs/heads/v1"]);
+    assert_eq!(kinds(&audit(&team, "branch")), ["shadow"]);
+    on_server(&team, &["update-ref", "--no-deref", "HEAD", &unapproved]);
+    on_server(&team, &["branch", "-D", "v1"]);
+    assert_eq!(kinds(&audit(&team, "head")), ["default-branch"]);
+}

@@ -10,6 +10,7 @@ mod earlier;
 mod example;
 mod export;
 mod history;
+mod honest;
 mod lines;
 pub mod merges;
 mod policy;

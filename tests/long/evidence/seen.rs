@@ -259,3 +259,17 @@ fn only_an_earlier_decision_about_the_same_ref_excuses_a_sighting() {
     note("main", 1);
     assert_eq!(kinds(&alice.ok(&["audit"])), ["sighting", "sighting"]);
 }
+
+#[test]
+fn a_new_key_does_not_sign_what_its_clone_saw_before() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    slip(alice);
+    alice.sync();
+    on_server(&team, &["update-ref", "refs/heads/main", "main~"]);
+    let key = team.world.key("alice-2").display().to_string();
+    alice.ok(&["charter", "rotate", "alice", &format!("{key}.pub")]);
+    alice.ok(&["join", "--as", "alice-2", "--key", &key]);
+    team.decide("later");
+    assert_eq!(sightings(alice), 1);
+}

@@ -1,16 +1,7 @@
 //! Counts the objects that commands read, to show that neither old history nor tags add work.
 
-use std::process::Output;
-
-use git_quorum::id::Oid;
-use testutils::world::World;
-
 use super::ledger::{Ledger, MAIN, Refs};
-
-struct Project {
-    ledger: Ledger,
-    refs: Refs,
-}
+use super::project::Project;
 
 impl Project {
     /// Begins a ledger after so many commits, with a tag in their middle.
@@ -19,24 +10,18 @@ impl Project {
         let mut old = vec![ledger.commit(None, false)];
         for parent in 0..commits {
             ledger.tick();
-            old.push(ledger.empty_commit(old[parent]));
+            old.push(ledger.commit_dated(old[parent], ledger.now()));
         }
         let refs = Refs::from([
             (MAIN.to_owned(), old[commits]),
             ("refs/tags/v0".to_owned(), old[commits / 2]),
         ]);
         ledger.sign_start(0, ledger.lab.ledger, &refs);
-        Self { ledger, refs }
-    }
-
-    fn land(&mut self, name: &str, to: Oid) {
-        let from = self.refs.insert(name.to_owned(), to);
-        self.ledger.decide_move(name, from, Some(to));
-    }
-
-    fn commit_on_main(&mut self) -> Oid {
-        self.ledger.tick();
-        self.ledger.commit(Some(self.refs[MAIN]), false)
+        Self {
+            ledger,
+            refs,
+            head: None,
+        }
     }
 
     /// Lands a change, and gives it a tag and a branch.
@@ -47,20 +32,9 @@ impl Project {
         self.land(&format!("refs/heads/release/{number}"), commit);
     }
 
-    fn run(&self, args: &[&str]) -> Output {
-        let world = World::new();
-        let server = world.path("server.git");
-        self.ledger.write(&server, &self.refs);
-        let mut command = world.command(testutils::program(), &server);
-        command
-            .env("GIT_DIR", &server)
-            .env("GIT_QUORUM_LOG", "trace");
-        command.args(args).output().unwrap()
-    }
-
     /// Runs a command that must succeed, and returns how many objects of a kind it reads.
     fn reads(&self, args: &[&str], kind: &str) -> usize {
-        let output = self.run(args);
+        let output = self.server().run(args);
         assert!(output.status.success(), "{output:?}");
         let log = String::from_utf8(output.stderr).unwrap();
         log.matches(&format!("object read kind={kind}")).count()
@@ -100,7 +74,7 @@ fn a_forged_tag_does_not_make_old_commits_look_like_a_bypass() {
     let mut project = Project::after(6);
     let old = project.ledger.objects.parents(project.refs[MAIN])[0];
     project.refs.insert("refs/tags/v9".to_owned(), old);
-    let output = project.run(&["verify"]);
+    let output = project.server().run(&["verify"]);
     assert_eq!(output.status.code(), Some(7));
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(text.contains("v9 was created without a decision"), "{text}");

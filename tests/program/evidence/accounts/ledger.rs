@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 
-use git_quorum::charter::{Charter, ProposedCharter};
+use git_quorum::charter::{Charter, MemberName, ProposedCharter};
 use git_quorum::consensus::Subject;
 use git_quorum::id::{Digest, EntryId, ObjectFormat, Oid};
 use git_quorum::ledger::{
@@ -65,8 +65,13 @@ fn rule(name: &str) -> Value {
 impl Ledger {
     /// Creates a ledger with so many of the first four voters.
     pub fn new(voters: usize) -> Self {
+        Self::with_rules(voters, Charter::clone)
+    }
+
+    /// The same, after an edit of the first charter.
+    pub fn with_rules(voters: usize, edit: impl FnOnce(&Charter) -> Charter) -> Self {
         Self {
-            lab: Lab::found("alice", first_charter(&FIRST_VOTERS[..voters])),
+            lab: Lab::found("alice", edit(&first_charter(&FIRST_VOTERS[..voters]))),
             earlier: None,
             objects: GitObjects::new(ObjectFormat::Sha1),
             voters: FIRST_VOTERS[..voters].to_vec(),
@@ -81,6 +86,17 @@ impl Ledger {
         self.lab.time(self.time);
     }
 
+    /// Returns the time that new commits and entries claim.
+    pub fn now(&self) -> u64 {
+        self.time
+    }
+
+    /// Stores an empty commit that claims any time.
+    pub fn commit_dated(&mut self, parent: Oid, time: u64) -> Oid {
+        let person = format!("Ann <ann@example.org> {time}");
+        self.store(&[parent], &self.objects.files(parent), &person, "Nothing")
+    }
+
     /// Stores a commit that adds a file.
     pub fn commit(&mut self, parent: Option<Oid>, is_backdated: bool) -> Oid {
         let mut files = parent.map_or(Files::new(), |it| self.objects.files(it));
@@ -93,12 +109,6 @@ impl Ledger {
             &format!("Ann <ann@example.org> {time}"),
             &name,
         )
-    }
-
-    /// Stores a commit that changes no file.
-    pub fn empty_commit(&mut self, parent: Oid) -> Oid {
-        let person = format!("Ann <ann@example.org> {}", self.time);
-        self.store(&[parent], &self.objects.files(parent), &person, "Nothing")
     }
 
     fn store(&mut self, parents: &[Oid], files: &Files, person: &str, message: &str) -> Oid {
@@ -185,7 +195,7 @@ impl Ledger {
             text: String::new(),
             title: "Add files".to_owned(),
             to,
-            touches: vec![],
+            touches: self.checks_of_every_change(),
         }
     }
 
@@ -194,7 +204,13 @@ impl Ledger {
             .say(self.voters[0], vec![Statement::Propose(proposal)])
     }
 
-    fn charter(&self) -> Charter {
+    fn checks_of_every_change(&self) -> Vec<MemberName> {
+        let mut checks = self.charter().rules().checks.clone();
+        checks.retain(|it| it.refs.is_empty());
+        checks.into_iter().map(|it| it.name).collect()
+    }
+
+    pub fn charter(&self) -> Charter {
         let tally = &self.lab.tally;
         let node = tally.dag().charter(tally.charter_in_force()).unwrap();
         node.charter.clone()
@@ -248,7 +264,7 @@ impl Ledger {
         }
     }
 
-    fn set_voters(&mut self, voters: Vec<&'static str>) {
+    pub fn set_voters(&mut self, voters: Vec<&'static str>) {
         let mut next = json!(self.charter());
         let removed = next["removed"].as_array_mut().unwrap();
         for gone in self.voters.iter().filter(|it| !voters.contains(it)) {
@@ -262,9 +278,10 @@ impl Ledger {
         self.voters = voters;
     }
 
-    fn amend(&mut self, charter: Charter) {
+    pub fn amend(&mut self, charter: Charter) -> EntryId {
         let id = self.propose_charter(charter);
         self.decide(id);
+        id
     }
 
     /// Proposes and decides a move of a ref.
@@ -272,6 +289,28 @@ impl Ledger {
         let proposal = self.proposal(name, from, to);
         let id = self.propose(proposal);
         self.decide(id);
+    }
+
+    /// Returns the entries, the objects and these refs in the form of `ledger-spec/vectors/accounts/`.
+    pub fn vector(&self, refs: &Refs) -> Value {
+        let entries = |lab: &Lab| {
+            let raw = lab.made.iter().map(|it| it.raw.clone());
+            Vec::from_iter(raw.map(|it| String::from_utf8(it).unwrap()))
+        };
+        let objects = self
+            .objects
+            .all
+            .iter()
+            .map(|(oid, object)| match object.kind.as_str() {
+                "tree" => (oid, json!({"tree": hex::encode(&object.raw)})),
+                kind => (oid, json!({kind: self.objects.text(*oid)})),
+            });
+        json!({
+            "entries": entries(&self.lab),
+            "objects": BTreeMap::from_iter(objects),
+            "old_entries": self.earlier.as_ref().map_or(Vec::new(), entries),
+            "refs": refs,
+        })
     }
 
     /// Writes a bare repository with these refs, which pins the latest ledger.
@@ -291,7 +330,7 @@ impl Ledger {
         writeln!(config, "[quorum]\nledger = {}", self.lab.ledger).unwrap();
     }
 
-    fn propose_charter(&mut self, charter: Charter) -> EntryId {
+    pub fn propose_charter(&mut self, charter: Charter) -> EntryId {
         let proposal = CharterProposal {
             base: self.lab.tally.charter_in_force(),
             charter: ProposedCharter::Known(Box::new(charter)),
@@ -304,10 +343,8 @@ impl Ledger {
 
     /// Approves a proposal or its parts, and decides it, in as few entries as possible.
     pub fn decide(&mut self, id: EntryId) {
-        let charter = self.lab.tally.charter_in_force();
-        let voters = &self.voters[..self.quorum()];
         let mut steps = Vec::new();
-        for voter in voters {
+        for &voter in &self.voters[..self.quorum()] {
             steps.extend(
                 self.lab
                     .tally
@@ -316,12 +353,15 @@ impl Ledger {
                     .map(|it| (voter, approve(it))),
             );
         }
-        steps.extend(voters.iter().rev().map(|voter| (voter, prevote(id, 0))));
-        steps.extend(
-            voters
-                .iter()
-                .map(|voter| (voter, self.lab.precommit(voter, charter, id, 0))),
-        );
+        self.vote_after(steps, id);
+    }
+
+    /// Lets members make these statements, and a quorum vote for a proposal.
+    pub fn vote_after(&mut self, mut steps: Vec<(&'static str, Statement)>, id: EntryId) {
+        let charter = self.lab.tally.charter_in_force();
+        let voters = self.voters[..self.quorum()].iter().copied();
+        steps.extend(voters.clone().rev().map(|voter| (voter, prevote(id, 0))));
+        steps.extend(voters.map(|voter| (voter, self.lab.precommit(voter, charter, id, 0))));
         for of_voter in steps.chunk_by(|a, b| a.0 == b.0) {
             self.lab.say(
                 of_voter[0].0,
@@ -355,7 +395,7 @@ impl Ledger {
         );
     }
 
-    fn comment(&mut self, voter: usize, label: &str, json: Value) {
+    pub fn comment(&mut self, voter: usize, label: &str, json: Value) {
         let comment = Comment {
             proposal: self.lab.tally.charter_in_force(),
             text: format!("{label}: {json}"),

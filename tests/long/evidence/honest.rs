@@ -1,0 +1,135 @@
+//! An honest team passes `verify --strict`. Its own watchers make its history, and it follows the
+//! advice that git-quorum gives about its charter. `HONEST_TEAMS` sets the number of seeds.
+
+use testutils::rng::{Rng, cases};
+use testutils::world::{Seat, Team, id};
+
+use super::seen::{FOUR, audit, kinds, on_server};
+
+/// How often each watcher may run until the open proposals have landed.
+const MOST_ROUNDS: usize = 40;
+
+struct Crew {
+    team: Team,
+    rng: Rng,
+    files: usize,
+}
+
+impl Crew {
+    /// Lets the watchers do their duties, in a random order.
+    fn watch_until(&mut self, is_done: impl Fn(&Team) -> bool) {
+        for _ in 0..MOST_ROUNDS {
+            let mut seats = self.team.seats.clone();
+            self.rng.shuffle(&mut seats);
+            for seat in seats {
+                seat.run(&["watch", "--checks", "--land", "--once"]);
+                if is_done(&self.team) {
+                    return;
+                }
+            }
+        }
+        panic!("{}", self.team.seats[0].run(&["status"]).out);
+    }
+
+    /// Runs a line that proposes a charter, and lets the others approve that.
+    fn amend(&mut self, line: &str) {
+        let alice = &self.team.seats[0];
+        alice.sync();
+        let printed = alice.sh(&format!("{line} --json"));
+        let output: serde_json::Value = serde_json::from_str(&printed.out).unwrap();
+        assert_eq!(printed.code, 0, "{line}: {output}");
+        let charter = id(&output["data"]);
+        for seat in &self.team.seats[1..] {
+            seat.sync();
+            let shown = seat.ok(&["charter", "show", &charter]);
+            // It may be decided before the last one comes to it.
+            seat.run(&[
+                "approve",
+                &charter,
+                "--seen",
+                shown["digest"].as_str().unwrap(),
+            ]);
+        }
+        self.watch_until(|team| team.seats[0].state(&charter) == "decided");
+    }
+
+    /// Each member proposes a change at the same time. Whatever two of them test has an author's.
+    fn land_changes_of_all(&mut self) {
+        let mut changes = Vec::new();
+        for seat in &self.team.seats {
+            self.files += 1;
+            seat.sync();
+            changes.push(seat.propose(&format!("file-{}", self.files)));
+        }
+        let first = self.rng.below(changes.len());
+        for reviewer in [1, 2] {
+            self.team.seats[(first + reviewer) % FOUR.len()].approve(&changes[first]);
+        }
+        let has_landed = |count: usize| {
+            move |team: &Team| {
+                on_server(team, &["ls-tree", "--name-only", "main"])
+                    .matches("file-")
+                    .count()
+                    == count
+            }
+        };
+        self.watch_until(has_landed(self.files - changes.len() + 1));
+        // The approvals reach the server together, so the other changes wait for one slot.
+        for (number, seat) in self.team.seats.iter().enumerate() {
+            seat.sync();
+            for author in (0..changes.len()).filter(|it| ![first, number].contains(it)) {
+                seat.ok(&["approve", &changes[author], "--local"]);
+            }
+        }
+        self.watch_until(has_landed(self.files));
+    }
+}
+
+/// Returns the commands that git-quorum advises to a team that has tests, in any order.
+fn later_advice(alice: &Seat) -> [String; 4] {
+    let key = |name| format!("{}.pub", alice.world.key(name).display());
+    [
+        "git quorum charter protect 'refs/tags/*'".to_owned(),
+        "git quorum charter require guard --charter --kind agent".to_owned(),
+        format!("git quorum charter add-member erin {} --kind ci --no-vote", key("erin")),
+        "git quorum charter require-check tests --kind agent --count 2 --not-author --run 'test -d .'".to_owned(),
+    ]
+}
+
+#[test]
+fn a_team_that_follows_our_advice_and_runs_its_watchers_passes_a_strict_verification() {
+    for seed in 0..cases("HONEST_TEAMS", 1) {
+        let mut crew = Crew {
+            team: Team::new(&FOUR),
+            rng: Rng::new(seed),
+            files: 0,
+        };
+        crew.team.patience("0");
+        crew.amend("git quorum charter upgrade --format 3 --yes");
+        let tests = "git quorum charter require-check tests --kind agent --count 2 --not-author";
+        if seed % 2 == 1 {
+            crew.amend(&format!("{tests} --run true"));
+            crew.amend("git quorum charter set --merge-lines");
+        } else {
+            crew.amend(&format!("{tests} --merge-lines --run true"));
+        }
+        crew.land_changes_of_all();
+        let mut advice = later_advice(&crew.team.seats[0]);
+        crew.rng.shuffle(&mut advice);
+        for line in advice {
+            crew.amend(&line);
+        }
+
+        let report = audit(&crew.team, "auditor");
+        assert_eq!(
+            report["verdict"], "verified",
+            "{seed}: {:#}",
+            report["findings"]
+        );
+        assert!(
+            kinds(&report).contains(&"tested-in-batch"),
+            "{seed}: no batch"
+        );
+        crew.team.seats[0].ok(&["verify", "--strict"]);
+    }
+}
