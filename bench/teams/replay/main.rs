@@ -356,8 +356,7 @@ impl<'a> Replay<'a> {
 
     /// Verifies the ledger, and counts what tools have proposed in it.
     fn finish(mut self) -> Cost {
-        self.crew.quorum(FOUR[0], &["sync"]);
-        self.crew.quorum(FOUR[0], &["verify"]);
+        self.crew.verify();
         let log = self.crew.ask(FOUR[0], &["log", "-n", "100000"]);
         let proposals = list(&log["entries"])
             .iter()

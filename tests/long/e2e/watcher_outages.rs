@@ -203,6 +203,6 @@ fn four_watchers_outlast_every_outage_and_each_approved_change_lands() {
     assert!(files.iter().all(|file| has_landed(&story.host, file)));
     for Machine { seat, watcher, .. } in &mut story.machines {
         assert_eq!(watcher.process.try_wait().unwrap(), None);
-        seat.verify();
+        seat.ok(&["verify", "--strict"]);
     }
 }
