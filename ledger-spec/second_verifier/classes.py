@@ -93,7 +93,7 @@ class Classes:
             named = [word for line in at.said["evidence"] if line.startswith(SHOWN) for word in line.split()]
             if at.said["verdict"] == "approve" and rejection.entry.id in named:
                 knowing.add(member)
-        return len(knowing & charter.voters) >= charter.q
+        return bool(len(knowing & charter.voters) >= charter.q)
 
     def of_equal_changes(self, decision: str, change: Statement, landed: set[str]) -> Iterator[Event]:
         """Judges the rejections whose link is the same change, unless their members have answered them."""
@@ -111,7 +111,7 @@ class Classes:
                     yield f"rejection {proposal}", EXCEPTION
 
     def of_changes(self) -> Iterator[Event]:
-        decisions = {}
+        decisions: dict[str, str] = {}
         for decision in self.book.decided:
             at = self.ledger.proposals[decision]
             if at.kind == "propose":
