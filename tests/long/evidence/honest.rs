@@ -9,6 +9,9 @@ use super::seen::{FOUR, audit, kinds, on_server};
 /// How often each watcher may run until the open proposals have landed.
 const MOST_ROUNDS: usize = 40;
 
+/// How many changes may land until an author has tested a batch. The first four usually suffice.
+const MOST_CHANGES: usize = 80;
+
 struct Crew {
     team: Team,
     rng: Rng,
@@ -53,7 +56,7 @@ impl Crew {
         self.watch_until(|team| team.seats[0].state(&charter) == "decided");
     }
 
-    /// Each member proposes a change at the same time. Whatever two of them test has an author's.
+    /// Each member proposes a change at the same time.
     fn land_changes_of_all(&mut self) {
         let mut changes = Vec::new();
         for seat in &self.team.seats {
@@ -113,7 +116,12 @@ fn a_team_that_follows_our_advice_and_runs_its_watchers_passes_a_strict_verifica
         } else {
             crew.amend(&format!("{tests} --merge-lines --run true"));
         }
-        crew.land_changes_of_all();
+        // The ids of the entries decide which changes share a batch, and who tests it.
+        while !kinds(&crew.team.seats[0].ok(&["audit"])).contains(&"tested-in-batch") {
+            assert!(crew.files < MOST_CHANGES, "{seed}: no author tests a batch");
+            crew.land_changes_of_all();
+            crew.team.sync(1);
+        }
         let mut advice = later_advice(&crew.team.seats[0]);
         crew.rng.shuffle(&mut advice);
         for line in advice {
@@ -125,10 +133,6 @@ fn a_team_that_follows_our_advice_and_runs_its_watchers_passes_a_strict_verifica
             report["verdict"], "verified",
             "{seed}: {:#}",
             report["findings"]
-        );
-        assert!(
-            kinds(&report).contains(&"tested-in-batch"),
-            "{seed}: no batch"
         );
         crew.team.seats[0].ok(&["verify", "--strict"]);
     }
