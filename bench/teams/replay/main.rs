@@ -356,7 +356,9 @@ impl<'a> Replay<'a> {
 
     /// Verifies the ledger, and counts what tools have proposed in it.
     fn finish(mut self) -> Cost {
-        self.crew.verify();
+        self.crew.quorum(FOUR[0], &["sync"]);
+        // One member of the trial was careless, so this is no team for `--strict`.
+        self.crew.quorum(FOUR[0], &["verify"]);
         let log = self.crew.ask(FOUR[0], &["log", "-n", "100000"]);
         let proposals = list(&log["entries"])
             .iter()
