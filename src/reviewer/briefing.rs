@@ -3,7 +3,7 @@
 
 use super::reading::Reading;
 use crate::client::Result;
-use crate::client::changes::reviewing::diff::patch_of;
+use crate::client::changes::reviewing::diff::checked_span;
 use crate::client::changes::reviewing::facts::removed_since;
 use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
 use crate::client::excerpt::clipped;
@@ -79,12 +79,12 @@ pub(super) fn last_verdict(reading: &Reading, dismissed: &[TrackedFinding]) -> S
 
 /// Returns how the version `new` of a change differs from `old`.
 pub(super) fn difference(session: &Session, old: EntryId, new: EntryId) -> Result<String> {
-    let patch = patch_of(
-        session,
-        &session.view(new)?,
-        Some(old),
-        Pathspecs::default(),
-    )?;
+    let newer = checked_span(session, &session.view(new)?)?;
+    let older = checked_span(session, &session.view(old)?)?;
+    // The whole patch follows, so this comparison may merge any file.
+    let patch = session
+        .repo
+        .patch_of_revision(older, newer, |_| true, Pathspecs::default())?;
     let text = patch.text(TextOptions::up_to(SECTION_BYTES))?.text;
     Ok(match patch.merged_with {
         Some(base) => section(

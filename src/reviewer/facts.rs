@@ -1,10 +1,12 @@
 //! The sections of a prompt with the facts that are computed about a change
 //! (`docs/reference/prompts.md`, "Computed facts").
 
-use super::briefing::section_of_lines;
+use super::briefing::{section, section_of_lines};
+use crate::client::Result;
 use crate::client::changes::reviewing::facts::Facts;
 use crate::client::session::Session;
 use crate::id::EntryId;
+use crate::repo::objects::patch::{HistoryLimits, HistoryOnly, visible};
 
 const UNDONE: &str = "Recent commits that this change undoes
 The panel has compared the change with the last commits of its branch. In the files named here, the \
@@ -22,6 +24,37 @@ list goes by the names of files, so it lacks tests inside source files.";
 const TEST_SETUP: &str = "Edits to how the tests run
 An earlier version of this change failed a check. Since then, the author has edited these files, which \
 can decide how tests run. If an edit skips, removes or loosens what failed, it weakens a test.";
+
+const HISTORY: &str = "Lines that enter only the history
+The commits of the change add these lines, and its result lacks them, so the patch does too. They \
+never run, but every clone keeps them. Report only what must not be published, such as a credential.";
+
+/// A reviewer cannot ask for more, so it gets more lines than a member does.
+pub(super) const HISTORY_LIMITS: HistoryLimits = HistoryLimits {
+    lines_of_a_file: 100,
+    quoted_bytes: 8000,
+    ..HistoryLimits::SHORT
+};
+
+/// Returns the section about what enters only the history, or about why that is not known.
+pub(super) fn history_section(found: Result<HistoryOnly>) -> String {
+    let history = match found {
+        Ok(history) => history,
+        Err(error) => return section(HISTORY, &format!("Not known: {}", error.message)),
+    };
+    let mut lines = Vec::new();
+    if history.unread_commits > 0 {
+        lines.push(format!(
+            "Commits that were not read: {}",
+            history.unread_commits
+        ));
+    }
+    for file in &history.files {
+        lines.push(file.to_string());
+        lines.extend(file.lines.iter().map(|line| format!("  {}", visible(line))));
+    }
+    section_of_lines(HISTORY, &lines)
+}
 
 pub(super) fn sections(session: &Session, id: EntryId) -> String {
     let facts = Facts::of(session, id);

@@ -4,7 +4,7 @@ use super::briefing;
 use super::conventions;
 use super::design::{DesignBriefing, JudgedDecision};
 use super::export::{BASE_DIRECTORY, WORD_FILE, new_word};
-use super::facts;
+use super::facts::{self, HISTORY_LIMITS};
 use super::material::Material;
 use super::no_result::RunResult;
 use super::reading::Reading;
@@ -18,7 +18,8 @@ use crate::client::changes::reviewing::finding_likeness::{is_same, latest_forms}
 use crate::client::changes::reviewing::finding_state::{
     FindingState, TrackedFinding, dismissed_findings, findings_without_maintainers,
 };
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::reviewing::history::history_only;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::design::{Design, DesignText, is_design_decision};
 use crate::client::session::Session;
 use crate::client::{Error, Result};
@@ -26,7 +27,8 @@ use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::quote;
-use crate::repo::Repo;
+use crate::repo::objects::patch::{HistoryOnly, Span};
+use crate::repo::{Ancestry, Repo};
 
 const INSTRUCTIONS: &str = include_str!("prompt.md");
 const DESIGN_INSTRUCTIONS: &str = include_str!("design_prompt.md");
@@ -124,7 +126,7 @@ impl Assignment {
             rules,
             claim,
             background: Vec::from_iter(branch.map(|name| format!("The change is for {name}."))),
-            briefing: String::new(),
+            briefing: facts::history_section(history_between(repo, from, to)),
             asked: Vec::new(),
             dismissed: Vec::new(),
             is_dispute: false,
@@ -257,6 +259,11 @@ impl Assignment {
                 result.describe()
             ));
         }
+        let span = Span {
+            from: change.from,
+            to: change.to,
+        };
+        let history = history_only(session, span, None, HISTORY_LIMITS);
         Ok(Self {
             digest: verdict_key(change),
             repo: session.repo.clone(),
@@ -265,7 +272,7 @@ impl Assignment {
             rules: commit_with_rules(session, first)?,
             claim: format!("{}\n\n{}", change.title, change.text),
             background,
-            briefing: facts::sections(session, first),
+            briefing: facts::sections(session, first) + &facts::history_section(history),
             asked: Vec::new(),
             dismissed: Vec::new(),
             is_dispute: false,
@@ -301,6 +308,13 @@ impl Assignment {
             decision: Some(JudgedDecision::of(session, design, id)?),
         })
     }
+}
+
+/// Returns what enters only the history with a change that belongs to no ledger.
+fn history_between(repo: &Repo, from: Option<Oid>, to: Oid) -> Result<HistoryOnly> {
+    let objects = repo.objects()?;
+    let (commits, _) = Ancestry::new(&objects).latest_new(to, from, usize::MAX)?;
+    Ok(objects.history_only(&commits, Span { from, to: Some(to) }, HISTORY_LIMITS)?)
 }
 
 /// A prompt, and the words that its answer must repeat.

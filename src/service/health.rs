@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::{Code, Error, NextStep, Result, has_service, pinned_ledger};
 use crate::consensus::Tally;
 use crate::fault;

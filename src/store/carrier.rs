@@ -139,6 +139,9 @@ impl<'a> Carrier<'a> {
         else {
             return Ok(None);
         };
+        if self.is_guarded && !commit.is_valid_for_git() {
+            return Ok(None);
+        }
         let plan = self.plan(change)?;
         if !plan.is_permitted() || !self.has_approved_files(change)? {
             return Ok(None);

@@ -11,6 +11,7 @@ mod carrier;
 mod changed_paths;
 mod clearance;
 mod copies;
+mod dates;
 mod deprecated;
 mod effect;
 mod exchange;
@@ -75,6 +76,7 @@ pub use carrier::Carrier;
 pub(crate) use carrier::Fit;
 pub use changed_paths::ChangedPaths;
 pub use clearance::{MergedOnto, merged_onto};
+pub(crate) use dates::{is_dated_after, is_dated_too_late};
 #[allow(deprecated)]
 pub use deprecated::{Train, make_train, meets_later_change, push};
 pub(crate) use effect::has_effect;

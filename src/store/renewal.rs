@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use super::dates::GITS_LAST_SECOND;
 use crate::charter::{Charter, History};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, limits};
@@ -105,6 +106,11 @@ impl RenewalCommit {
             Some(tree) => objects.write_commit(self.raw(tree).as_bytes()).map(Some),
             None => Ok(None),
         }
+    }
+
+    /// Returns whether a server that checks objects would accept the commit.
+    pub(super) fn is_valid_for_git(&self) -> bool {
+        self.seconds <= GITS_LAST_SECOND
     }
 
     /// Returns whether `commit` is this one. Its files are not looked at.

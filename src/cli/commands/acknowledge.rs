@@ -7,6 +7,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, texts};
+use crate::client::changes::reviewing::change_view::Extent;
 use crate::client::charter::workflow::parse_paths;
 use crate::client::evidence::acknowledge::{
     AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
@@ -20,7 +21,8 @@ use crate::wording::{counted, with_and};
 ///
 /// `git quorum verify` fails until such a commit is accepted or undone. It never counts as approved:
 /// `git quorum audit` lists it for ever, with your reason. Without -m, the command only shows what
-/// you would accept, and prints the command that signs exactly that.
+/// you would accept, with its patch and its rejections, and prints the command that signs exactly
+/// that.
 ///
 /// In pull-request mode, such a commit is a gap. Only a member that holds `override` can sign.
 /// Without --as, the owner of this clone signs.
@@ -61,6 +63,9 @@ pub struct AcknowledgeArgs {
     /// Why you accept it. Without a reason, nothing is signed.
     #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
     reason: Option<String>,
+    /// Show the whole patch, and all commits and texts uncut.
+    #[arg(long, conflicts_with = "reason")]
+    full: bool,
     #[command(flatten)]
     write: WriteArgs,
 }
@@ -93,6 +98,7 @@ pub fn run(args: AcknowledgeArgs) -> CommandResult {
         scope: scope(&args)?,
         name: args.name,
     };
+    let extent = Extent::full_if(args.full);
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut options = WriteOptions::from(args.write);
@@ -101,22 +107,26 @@ pub fn run(args: AcknowledgeArgs) -> CommandResult {
         && acknowledge_move::is_direct(&session, request.name.as_deref())?
     {
         let Some(reason) = reason else {
-            let answer = acknowledge_move::preview(session, &options, &request)?;
-            return reply(answer, move_text, |_| NO_REASON.to_owned());
+            let answer = acknowledge_move::preview(session, &options, &request, extent)?;
+            return reply(answer, |it| move_text(it, extent), |_| NO_REASON.to_owned());
         };
         let mut writer = Writer::open(session, &context, &options)?;
         let answer = acknowledge_move::acknowledge(&mut writer, &request, &reason)?;
-        return reply(answer, move_text, never);
+        return reply(answer, |it| move_text(it, extent), never);
     }
     let Some(reason) = reason else {
-        let answer = preview(session, &options, &request)?;
-        return reply(answer, text_of, |_| NO_REASON.to_owned());
+        let answer = preview(session, &options, &request, extent)?;
+        return reply(answer, |it| text_of(it, extent), |_| NO_REASON.to_owned());
     };
     if options.member.is_none() {
         options.member = configured_owner(&session.repo)?.map(|owner| owner.to_string());
     }
     let mut writer = Writer::open(session, &context, &options)?;
-    reply(acknowledge(&mut writer, &request, &reason)?, text_of, never)
+    reply(
+        acknowledge(&mut writer, &request, &reason)?,
+        |it| text_of(it, extent),
+        never,
+    )
 }
 
 /// Returns `None` for a request that only a branch in pull-request mode can have.
@@ -130,7 +140,7 @@ fn as_move(request: &AcknowledgeGaps) -> Option<AcknowledgeMove> {
     Some(AcknowledgeMove { name, value })
 }
 
-fn move_text(view: &AcknowledgedMove) -> Text {
+fn move_text(view: &AcknowledgedMove, extent: Extent) -> Text {
     let place = view.to.map_or("deleted".to_owned(), |it| {
         format!("moved to {}", it.short())
     });
@@ -160,7 +170,11 @@ fn move_text(view: &AcknowledgedMove) -> Text {
                 .map(|it| format!("  it also needs the holders of the requirement {it}")),
         );
     }
-    Text::lines(lines.into_iter().map(Text::from))
+    let mut text = Text::lines(lines.into_iter().map(Text::from));
+    if let Some(material) = &view.view {
+        text.append(texts::shown::move_text(&view.name, material, extent));
+    }
+    text
 }
 
 fn scope(args: &AcknowledgeArgs) -> Result<Scope, Failure> {
@@ -187,7 +201,7 @@ fn scope(args: &AcknowledgeArgs) -> Result<Scope, Failure> {
     })
 }
 
-fn text_of(view: &Acknowledged) -> Text {
+fn text_of(view: &Acknowledged, extent: Extent) -> Text {
     let branch = view.name.short();
     if view.ranges.is_empty() {
         return Text::from(format!("{branch}: there is nothing new to accept"));
@@ -220,5 +234,9 @@ fn text_of(view: &Acknowledged) -> Text {
         let gaps = counted(view.still_open, "gap");
         lines.push(Text::from(format!("still open: {gaps}")));
     }
-    Text::lines(lines)
+    let mut text = Text::lines(lines);
+    for material in &view.views {
+        text.append(texts::shown::move_text(&view.name, material, extent));
+    }
+    text
 }

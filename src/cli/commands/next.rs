@@ -234,11 +234,7 @@ impl Listed {
 
 pub fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> ListedTask {
     let hint = hints::step(&task.step);
-    let command = match task.step {
-        // Only a clean merge is a task to approve, so the reason needs no filling in.
-        NextStep::Approve(id) => format!("git quorum approve {} -m 'A clean merge.'", id.short()),
-        _ => hint.command.unwrap_or(hint.text),
-    };
+    let command = hint.command.unwrap_or(hint.text);
     let outvotable = match task.kind {
         TaskKind::Revise => outvotable.get(&task.proposal).cloned(),
         _ => None,

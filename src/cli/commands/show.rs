@@ -11,7 +11,7 @@ use crate::cli::texts::patch;
 use crate::cli::texts::shown::shown_text;
 use crate::cli::{CommandResult, shell};
 use crate::client::changes::reviewing::change_view::{
-    ChangeView, PATCH_BYTES, PatchView, Reader, change_view,
+    ChangeView, Extent, PatchView, Reader, change_view,
 };
 use crate::client::changes::reviewing::since::{Since, since_up_to};
 use crate::client::{Session, parse_name};
@@ -19,12 +19,13 @@ use crate::client::{Session, parse_name};
 /// Show all that you need to review a proposal, or show an entry.
 ///
 /// The output has the description and the commit messages, earlier rejections of the same content
-/// with their replies, the reviews and comments, warnings, the checks, and the patch. A bar stands
-/// before what others wrote. On a terminal, it goes through Git's pager.
+/// with their replies, the reviews and comments, warnings, the checks, the lines that enter only the
+/// history, and the patch. A bar stands before what others wrote. On a terminal, it goes through
+/// Git's pager.
 ///
-/// If you have reviewed an earlier version, the patch has only what is new. If you wrote or have
-/// reviewed this version, it is left out. Your approval names the earlier rejections that you were
-/// shown here.
+/// If you have approved or rejected an earlier version, the patch has only what is new. If you wrote,
+/// approved or rejected this version, it is left out. Your approval names the earlier rejections that
+/// you were shown here.
 #[derive(Debug, clap::Args)]
 pub struct ShowArgs {
     /// The id of a proposal, of its commit, or of an entry; the first digits are enough.
@@ -67,8 +68,8 @@ pub fn run(args: ShowArgs) -> CommandResult {
     };
     let reader = Reader {
         member: member.as_ref(),
-        wants_all: args.full,
-        has_patch: args.since.is_some(),
+        extent: Extent::full_if(args.full),
+        since: None,
     };
     let reply = match &args.since {
         Some(old) => show_revision(&session, &args.id, old, reader)?,
@@ -91,21 +92,17 @@ fn show_change(session: &Session, typed: &str, reader: Reader<'_>) -> CommandRes
         .as_ref()
         .and_then(|it| it.patch.as_ref());
     let warnings = patch.map_or(Vec::new(), |it| patch::warnings(&it.stat));
-    let mut text = shown_text(&answer.view, patch, reader.wants_all);
+    let mut text = shown_text(&answer.view, patch, reader.extent);
     text.push_str(&next_task::lines(task.as_ref()));
     Ok(reply(answer, |_| text, never)?.with_notes(warnings))
 }
 
 fn show_revision(session: &Session, typed: &str, old: &str, reader: Reader<'_>) -> CommandResult {
-    let limit = if reader.wants_all {
-        usize::MAX
-    } else {
-        PATCH_BYTES
-    };
-    let mut answer = since_up_to(session, typed, old, limit)?;
-    let shown = change_view(session, typed, reader)?;
+    let mut answer = since_up_to(session, typed, old, reader.extent.patch_bytes())?;
+    let since = Some(answer.view.since);
+    let shown = change_view(session, typed, Reader { since, ..reader })?;
     let patch = patch_of(&answer.view);
-    let text = shown_text(&shown.view, Some(&patch), reader.wants_all);
+    let text = shown_text(&shown.view, Some(&patch), reader.extent);
     answer.notes = shown.notes;
     let change = shown.view;
     let revision = answer.map(|since| Revision { since, change });

@@ -3,6 +3,7 @@
 use super::entry;
 use super::page::{Page, REASON_CHARS, TEXT_CHARS};
 use crate::audit::provenance::REJECTIONS_SHOWN;
+use crate::charter::RefName;
 use crate::cli::style::Role;
 use crate::client::changes::forge::relayed::Relayed;
 use crate::client::changes::forge::repeated::Repeated;
@@ -101,16 +102,22 @@ fn role_of(judgement: &JudgementView) -> Role {
     }
 }
 
-/// Adds another proposal with its rejections and its discussion. `own` is the proposal that is shown.
-pub(super) fn add_earlier_change(page: &mut Page, change: &EarlierChange, own: &ProposalView) {
+/// Adds another proposal with its rejections and its discussion. `name` is the ref of the view, and
+/// `own` its proposal. The heading has only what differs from them.
+pub(super) fn add_earlier_change(
+    page: &mut Page,
+    change: &EarlierChange,
+    name: Option<&RefName>,
+    own: Option<&ProposalView>,
+) {
     let mut heading = relation(change);
-    if change.proposer != own.proposer {
+    if own.is_none_or(|it| it.proposer != change.proposer) {
         heading += &format!(" by {}", change.proposer);
     }
-    if own.subject.ref_name() != Some(&change.name) {
+    if name != Some(&change.name) {
         heading += &format!(", for {}", change.name);
     }
-    if change.title != own.title {
+    if own.is_none_or(|it| it.title != change.title) {
         heading += &format!(": {}", change.title);
     }
     page.line(Role::Pending, heading);
@@ -150,7 +157,12 @@ fn add_earlier_text(page: &mut Page, change: &EarlierChange, text: &SignedText) 
         Some(Verdict::Approve) => SUPPORT_CHARS,
         _ => TEXT_CHARS,
     };
-    page.line(role, format!("{} {what}", text.member));
+    let whose = if held.is_some_and(|it| it.by_author) {
+        ", its own author,"
+    } else {
+        ""
+    };
+    page.line(role, format!("{}{whose} {what}", text.member));
     page.quoted(&quote::indented(&text.text), limit);
 }
 

@@ -6,20 +6,25 @@
 use super::judgements::{add_earlier_change, add_judgement};
 use super::page::{Page, REASON_CHARS, TEXT_CHARS};
 use super::{entry, patch, proposal, question};
+use crate::charter::RefName;
 use crate::cli::style::{Role, Text};
 use crate::client::changes::forge::repeated::Repeated;
 use crate::client::changes::reviewing::background::review_base;
-use crate::client::changes::reviewing::change_view::{ChangeView, PatchView, ReviewMaterial};
+use crate::client::changes::reviewing::change_view::{
+    ChangeView, Extent, PatchView, ReviewMaterial,
+};
 use crate::client::changes::reviewing::show::AboutProposal;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Bounded, SHOWN};
 use crate::id::Oid;
 use crate::ledger::Statement;
 use crate::quote;
+use crate::repo::objects::patch::visible;
 use crate::wording::counted;
 
-/// An entry, or the proposal that it makes. `patch` is the one to show. `is_full` leaves nothing out.
-pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, is_full: bool) -> Text {
+/// An entry, or the proposal that it makes. `patch` is the one to show.
+pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) -> Text {
+    let is_full = extent == Extent::Full;
     let entry = &view.shown.entry;
     let Some(about) = &view.shown.about else {
         return Text::from(entry::lines(entry));
@@ -34,7 +39,8 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, is_full: bool) -
 
     let mut page = Page::new(proposal::lines_with(&about.proposal, ""), is_full);
     add_authors_words(&mut page, about, description);
-    add_commits(&mut page, &about.proposal, material, description);
+    let said_above = format!("{}\n\n{description}", about.proposal.title);
+    add_commits(&mut page, material, Some(&said_above));
     add_discussion(&mut page, about, material);
     page.section();
     if is_rewrite {
@@ -50,6 +56,7 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, is_full: bool) -
         );
         page.line(Role::Bad, line);
     }
+    add_history(&mut page, material);
     if page.is_cut {
         let id = about.proposal.change_id.short();
         page.line(Role::Plain, format!("uncut: git quorum show {id} --full"));
@@ -62,13 +69,39 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, is_full: bool) -
         page.lines(values(&about.proposal));
     }
     match patch {
-        Some(patch) => add_patch(&mut page, &about.proposal, patch),
+        Some(patch) => {
+            add_comparison(&mut page, &about.proposal, material, patch);
+            add_patch(&mut page, patch);
+        }
         None => add_files(&mut page, about, material),
     }
     if is_full {
         page.section();
         page.lines(proposal::votes(about.proposal.id, &about.rounds));
         page.text.push_str(&format!("\n\n{}", entry::head(entry)));
+    }
+    page.text
+}
+
+/// The same for a move that nobody proposed. Each line begins with a line break.
+pub fn move_text(name: &RefName, material: &ReviewMaterial, extent: Extent) -> Text {
+    let mut page = Page::new(Text::default(), extent == Extent::Full);
+    page.section();
+    add_commits(&mut page, material, None);
+    for change in &material.earlier.shown {
+        page.section();
+        add_earlier_change(&mut page, change, Some(name), None);
+    }
+    page.section();
+    add_warnings(&mut page, material);
+    add_facts(&mut page, material);
+    add_history(&mut page, material);
+    if page.is_cut {
+        page.line(Role::Plain, "uncut: run the same command with --full");
+    }
+    page.section();
+    if let Some(patch) = &material.patch {
+        add_patch(&mut page, patch);
     }
     page.text
 }
@@ -106,7 +139,8 @@ fn add_authors_words(page: &mut Page, about: &AboutProposal, description: &str) 
     page.lines(question::cited(&about.because));
 }
 
-fn add_commits(page: &mut Page, view: &ProposalView, material: &ReviewMaterial, description: &str) {
+/// `said_above` is the title and the description, which a message need not repeat.
+fn add_commits(page: &mut Page, material: &ReviewMaterial, said_above: Option<&str>) {
     if let Some(old) = material.revises {
         page.line(Role::Plain, format!("revises {}", old.short()));
     }
@@ -121,12 +155,11 @@ fn add_commits(page: &mut Page, view: &ProposalView, material: &ReviewMaterial, 
         );
         page.is_cut |= !page.is_full;
     }
-    let said_above = format!("{}\n\n{description}", view.title);
     for commit in &material.commits.shown {
         let kind = if commit.is_merge { "merge" } else { "commit" };
         let name = format!("{kind} {}", commit.commit.short());
         let message = commit.message.trim_end();
-        if !page.is_full && message == said_above.trim_end() {
+        if !page.is_full && Some(message) == said_above.map(str::trim_end) {
             page.line(Role::Id, format!("{name} has this message"));
             continue;
         }
@@ -142,7 +175,8 @@ fn add_commits(page: &mut Page, view: &ProposalView, material: &ReviewMaterial, 
 fn add_discussion(page: &mut Page, about: &AboutProposal, material: &ReviewMaterial) {
     for change in &material.earlier.shown {
         page.section();
-        add_earlier_change(page, change, &about.proposal);
+        let own = &about.proposal;
+        add_earlier_change(page, change, own.subject.ref_name(), Some(own));
     }
     if material.earlier.more > 0 {
         let more = counted(material.earlier.more, "more earlier proposal");
@@ -172,6 +206,10 @@ fn add_background(page: &mut Page, about: &AboutProposal, material: &ReviewMater
     for fact in patch::background(&background) {
         page.line(Role::Pending, fact);
     }
+    add_warnings(page, material);
+}
+
+fn add_warnings(page: &mut Page, material: &ReviewMaterial) {
     if let Some(why) = &material.unreadable {
         page.line(
             Role::Bad,
@@ -184,22 +222,11 @@ fn add_background(page: &mut Page, about: &AboutProposal, material: &ReviewMater
 }
 
 fn add_facts(page: &mut Page, material: &ReviewMaterial) {
-    let facts = &material.facts;
-    for (heading, items) in [
-        ("it undoes recent commits", &facts.undone_commits),
-        (
-            "it removes lines that landed after its first version",
-            &material.removed_lines.shown,
-        ),
-        ("it edits existing tests", &facts.test_edits),
-        ("it edits how the tests run", &facts.test_setup_edits),
-    ] {
-        if !items.is_empty() {
-            page.line(Role::Pending, heading);
-            page.quoted(&quote::indented(&items.join("\n")), REASON_CHARS);
-        }
+    for (heading, items) in material.facts_about_files() {
+        page.line(Role::Pending, heading);
+        page.quoted(&quote::indented(&items.join("\n")), REASON_CHARS);
     }
-    for failure in &facts.earlier_failures {
+    for failure in &material.facts.earlier_failures {
         page.line(Role::Pending, "an earlier version failed a check");
         let report = page.start_and_end(failure);
         page.quoted(&report, TEXT_CHARS);
@@ -215,7 +242,40 @@ fn add_checks(page: &mut Page, about: &AboutProposal) {
     }
 }
 
-fn add_patch(page: &mut Page, view: &ProposalView, patch: &PatchView) {
+/// Adds what the commits add and the result lacks.
+fn add_history(page: &mut Page, material: &ReviewMaterial) {
+    let history = &material.history_only;
+    if history.is_empty() {
+        return;
+    }
+    page.section();
+    page.line(
+        Role::Pending,
+        "not in the patch, but it would stay in the history",
+    );
+    for file in &history.files {
+        page.line(Role::Plain, format!("adds {file}"));
+        for line in &file.lines {
+            page.lines(Text::from("\n    | ").with(Role::Good, format!("+{}", visible(line))));
+        }
+    }
+    if history.unread_commits > 0 {
+        let commits = counted(history.unread_commits, "commit");
+        page.line(
+            Role::Bad,
+            format!("and whatever is in {commits} beyond this view's limit"),
+        );
+    }
+    page.is_cut |= history.is_cut() && !page.is_full;
+}
+
+/// Says what a shortened patch is compared with, and what it leaves out.
+fn add_comparison(
+    page: &mut Page,
+    view: &ProposalView,
+    material: &ReviewMaterial,
+    patch: &PatchView,
+) {
     if let Some(since) = patch.since {
         let mut old = since.short();
         if let Some(value) = patch.merged_with {
@@ -231,7 +291,17 @@ fn add_patch(page: &mut Page, view: &ProposalView, patch: &PatchView) {
             view.change_id.short()
         );
         page.line(Role::Heading, format!("{comparison}; {whole}"));
-    } else if patch.stat.is_empty() {
+    }
+    for file in &material.not_repeated {
+        page.line(
+            Role::Pending,
+            format!("leaves out earlier edits of {}", patch::file_line(file)),
+        );
+    }
+}
+
+fn add_patch(page: &mut Page, patch: &PatchView) {
+    if patch.since.is_none() && patch.stat.is_empty() {
         page.line(Role::Plain, "changes no file");
     }
     let files = Bounded::first(Vec::from_iter(&patch.stat), SHOWN);

@@ -7,6 +7,8 @@ use super::merges::branch::{standing_rules, walk_afresh};
 use super::merges::commits::{AcceptedRange, GapView, view_gaps};
 use crate::audit::walk::Walk;
 use crate::charter::{PathPattern, RefName};
+use crate::client::changes::reviewing::change_view::{Extent, ReviewMaterial};
+use crate::client::changes::reviewing::move_view::move_view;
 use crate::client::changes::reviewing::overruling::check_may_override;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
@@ -16,6 +18,7 @@ use crate::consensus::Period;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Acknowledge, ForgeStatement, Statement};
 use crate::quote::{self, shell_word};
+use crate::repo::objects::patch::Span;
 use crate::wording::with_commas;
 
 /// How many acknowledgements share an entry. Each one repeats the reason, which can be long.
@@ -65,6 +68,10 @@ pub(crate) struct Acknowledged {
     pub still_rewritten: bool,
     /// The entries that were signed. Empty if no reason was given.
     pub entries: Vec<EntryId>,
+    /// What `show` would print for a proposal of each range that has an end. Absent once a reason is
+    /// given.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub views: Vec<ReviewMaterial>,
 }
 
 /// The statements for a request, and their effect.
@@ -80,12 +87,22 @@ pub(crate) fn preview(
     mut session: Session,
     options: &WriteOptions,
     request: &AcknowledgeGaps,
+    extent: Extent,
 ) -> Result<Answer<Acknowledged>> {
     let remote = session.exchange_remote(options)?;
     if let Some(remote) = &remote {
         session.fetch(remote)?;
     }
-    let Plan { view, note, .. } = plan(&session, remote.as_deref(), request)?;
+    let Plan { mut view, note, .. } = plan(&session, remote.as_deref(), request)?;
+    for range in view.ranges.iter().filter(|it| it.paths.is_empty()) {
+        let span = Span {
+            // A starting point is compared with a value that the branch has lost.
+            from: range.from.or(view.lost.shown.last().copied()),
+            to: range.to,
+        };
+        view.views
+            .push(move_view(&session, &view.name, span, extent));
+    }
     let answer = if view.ranges.is_empty() {
         let next = after_signing(&view);
         Answer::yes(view).next(next)
@@ -198,6 +215,7 @@ fn plan(session: &Session, remote: Option<&str>, request: &AcknowledgeGaps) -> R
         still_open,
         still_rewritten: walk.rewrite().is_some() && !is_starting_point,
         entries: Vec::new(),
+        views: Vec::new(),
     };
     Ok(Plan {
         statements,

@@ -10,12 +10,15 @@ use super::unexplained::MoveContent;
 use crate::audit::account::notices::Seen;
 use crate::audit::account::{Books, FirstMove};
 use crate::charter::{MemberName, RefName, Version};
+use crate::client::changes::reviewing::change_view::{Extent, ReviewMaterial};
+use crate::client::changes::reviewing::move_view::move_view;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::writer::Writer;
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, WriteOptions};
 use crate::id::Oid;
 use crate::quote::shell_word;
+use crate::repo::objects::patch::Span;
 use crate::wording::with_commas;
 
 /// The word for a ref that does not exist.
@@ -50,6 +53,9 @@ pub(crate) struct AcknowledgedMove {
     pub unmet: Vec<MemberName>,
     /// Whether enough members have accepted it.
     pub is_accepted: bool,
+    /// What `show` would print for a proposal of the same move. Absent once a reason is given.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub view: Option<ReviewMaterial>,
 }
 
 impl AcknowledgedMove {
@@ -70,6 +76,7 @@ impl AcknowledgedMove {
             unmet: first.unmet_requirements(charter, &signed.reasons),
             is_accepted: signed.counts(),
             accepted_by: signed.reasons.keys().cloned().collect(),
+            view: None,
         })
     }
 
@@ -97,11 +104,18 @@ pub(crate) fn preview(
     mut session: Session,
     options: &WriteOptions,
     request: &AcknowledgeMove,
+    extent: Extent,
 ) -> Result<Answer<AcknowledgedMove>> {
     if let Some(remote) = session.exchange_remote(options)? {
         session.fetch(&remote)?;
     }
-    let view = with_move(&session, request, |it| AcknowledgedMove::of(&session, it))?;
+    let view = with_move(&session, request, |first| {
+        let span = span_of(&session, first)?;
+        Ok(AcknowledgedMove {
+            view: Some(move_view(&session, &first.name, span, extent)),
+            ..AcknowledgedMove::of(&session, first)?
+        })
+    })?;
     if view.is_accepted {
         return Ok(Answer::yes(view).notes(session.notes));
     }
@@ -156,6 +170,29 @@ pub(crate) fn acknowledge(
         )));
     }
     Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+}
+
+/// Returns the values between which a move is shown. Without a known start, it begins at the last
+/// first parent that is no part of it.
+fn span_of(session: &Session, first: &FirstMove<'_>) -> Result<Span> {
+    let mut span = Span {
+        from: first.start_value(),
+        to: first.found,
+    };
+    if first.start.is_none()
+        && let Some(found) = first.found
+    {
+        let objects = session.loaded.objects();
+        let undecided = first.commits();
+        for step in objects.first_parent_line(objects.peel(found)?) {
+            let (commit, _) = step?;
+            if !undecided.contains(&commit) {
+                span.from = Some(commit);
+                break;
+            }
+        }
+    }
+    Ok(span)
 }
 
 /// Finds the move that a request is about.

@@ -48,7 +48,7 @@ pub(crate) fn after_review(session: &Session, member: &MemberName) -> Result<Opt
             Some(_) => false,
         };
         if !is_skipped {
-            session.describe_reviews(member, std::slice::from_mut(&mut task));
+            session.describe_reviews(std::slice::from_mut(&mut task));
             return Ok(Some(AfterReview::Task(Box::new(task))));
         }
     }

@@ -220,7 +220,7 @@ fn new_tasks(
             Some(_) => tasks.more += 1,
         }
     }
-    session.describe_reviews(member, &mut tasks.shown);
+    session.describe_reviews(&mut tasks.shown);
     let state = InboxState {
         seen: seen.to_string(),
         still_due,

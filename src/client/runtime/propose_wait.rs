@@ -62,8 +62,8 @@ pub(crate) struct Awaited {
     /// Why the branch has not moved to the landed commit. Absent if it has, or if it has newer commits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_moved: Option<String>,
-    /// What its reviewers are warned of, and the open changes that a new change conflicts with. Absent
-    /// if there is nothing.
+    /// What its reviewers are warned of. For a new change, also the facts that they get, and the open
+    /// changes that it conflicts with. Absent if there is nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     /// Why syncs fail. Absent if the last one worked.

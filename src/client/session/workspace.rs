@@ -80,6 +80,13 @@ pub trait Workspace {
         false
     }
 
+    /// Whether the commit of a proposal's first version, or of a part of it, is dated after the year
+    /// 9999. The member does not vote for such a proposal of its own accord.
+    #[doc(hidden)]
+    fn has_late_date(&self, _proposal: EntryId) -> bool {
+        false
+    }
+
     /// Looks at what the member has seen of protected refs, and returns the comments about that
     /// which belong in an entry with these statements. `remote` is `None` without network.
     fn collect_notices(
@@ -316,6 +323,10 @@ impl Workspace for MemberClone {
 
     fn is_mismatched(&self, proposal: EntryId) -> bool {
         self.soundness(proposal) == Soundness::Mismatched
+    }
+
+    fn has_late_date(&self, proposal: EntryId) -> bool {
+        self.session.loaded.has_late_date(proposal)
     }
 
     fn collect_notices(

@@ -639,7 +639,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// Returns the renewals and batches in open slots that are not known to match their objects, and
-    /// those of them for which prevotes of others are no substitute.
+    /// those of them for which prevotes of others are no substitute. A proposal that is dated too
+    /// late is in both sets.
     ///
     /// Merges take time. So a proposal that can get no vote in `tally` is in both sets, unexamined.
     fn doubted(&self, tally: &Tally) -> (BTreeSet<EntryId>, BTreeSet<EntryId>) {
@@ -650,6 +651,14 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
                 unsound.insert(id);
             } else if !self.workspace.is_sound(id) {
                 unsound.insert(id);
+            }
+        }
+        for slot in tally.next_ref_slots() {
+            for id in tally.rivals(&slot).map(|it| it.id) {
+                if tally.is_accepted(id) && self.workspace.has_late_date(id) {
+                    mismatched.insert(id);
+                    unsound.insert(id);
+                }
             }
         }
         (unsound, mismatched)
@@ -708,7 +717,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     /// The renewals and batches of a slot that have all approvals and match their objects.
     fn carried_into(&self, slot: &Slot) -> Vec<EntryId> {
         let mut carried = self.workspace.tally().carried_into(slot);
-        carried.retain(|id| self.workspace.is_sound(*id));
+        carried.retain(|id| self.workspace.is_sound(*id) && !self.workspace.has_late_date(*id));
         carried
     }
 

@@ -4,7 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::id::Oid;
-use crate::repo::{ObjectKind, Objects, RepoError};
+use crate::repo::{ObjectKind, Objects, RepoError, TreeFile};
+
+/// The attributes that convert a file on checkout, each with a value that needs no warning.
+const CONVERSIONS: [(&str, &str); 3] = [
+    ("working-tree-encoding", "utf-8"),
+    ("filter", "lfs"),
+    ("ident", "unset"),
+];
 
 impl Objects {
     /// Returns those of `paths` that a commit marks as generated, as GitHub reads it.
@@ -27,6 +34,26 @@ impl Objects {
         let mut values = self.attribute_in(commit, paths, "merge")?;
         values.retain(|_, value| value == "unset" || value == "binary");
         Ok(values.into_keys().collect())
+    }
+
+    /// Returns a path among those that a change adds or edits, with an attribute that makes Git check
+    /// out other text than the commit has. Line ends do not count, and Git LFS has its own guard.
+    pub(crate) fn converted_on_checkout(
+        &self,
+        from: Oid,
+        to: Oid,
+    ) -> Result<Option<(Vec<u8>, &'static str)>, RepoError> {
+        let mut files = self.changed_files(Some(from), Some(to))?;
+        files.retain(|it| it.new.is_some_and(TreeFile::is_regular));
+        let paths = Vec::from_iter(files.iter().map(|it| it.path.as_slice()));
+        for (name, harmless) in CONVERSIONS {
+            for (path, value) in self.attribute_in(to, &paths, name)? {
+                if value != "unset" && !value.eq_ignore_ascii_case(harmless) {
+                    return Ok(Some((path, name)));
+                }
+            }
+        }
+        Ok(None)
     }
 
     /// Returns an attribute of each path that has it, as `git check-attr` prints it.
@@ -86,7 +113,8 @@ impl Objects {
 /// processes in the many projects that only have lines such as `*.png binary`.
 fn may_assign(line: &str, name: &str, paths: &[&[u8]]) -> bool {
     let pattern = line.split_whitespace().next().unwrap_or_default();
-    if pattern.starts_with('#') || !(line.contains(name) || line.contains("binary")) {
+    let is_by_macro = line.contains("binary") && ["diff", "merge", "text"].contains(&name);
+    if pattern.starts_with('#') || !(line.contains(name) || is_by_macro) {
         return false;
     }
     let is_plain = !pattern.contains("[attr]") && !pattern.contains(['"', '\\']) && line.is_ascii();

@@ -78,13 +78,21 @@ impl LineCounts {
 }
 
 fn differing_lines(old: &[u8], new: &[u8]) -> usize {
-    let mut surplus: HashMap<&[u8], isize> = HashMap::new();
+    surplus(old, new)
+        .into_values()
+        .map(isize::unsigned_abs)
+        .sum()
+}
+
+/// Returns for each line how many more of it `new` has than `old`.
+pub(super) fn surplus<'a>(old: &'a [u8], new: &'a [u8]) -> HashMap<&'a [u8], isize> {
+    let mut surplus = HashMap::new();
     for (text, sign) in [(old, -1), (new, 1)] {
         for line in text.split_inclusive(|byte| *byte == b'\n') {
             *surplus.entry(line).or_default() += sign;
         }
     }
-    surplus.into_values().map(isize::unsigned_abs).sum()
+    surplus
 }
 
 #[cfg(test)]

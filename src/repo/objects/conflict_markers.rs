@@ -1,9 +1,11 @@
 //! Finds the conflict markers that a change adds (`ledger-spec/duties.md`, "Guards").
 
+use std::collections::hash_map::{Entry, HashMap};
+
 use super::changed_lines::LineCounts;
 use crate::id::Oid;
 use crate::repo::text::clean_bytes;
-use crate::repo::{Objects, RepoError};
+use crate::repo::{Objects, RepoError, TreeFile};
 
 /// The length of Git's markers, unless an attribute sets another one.
 const USUAL_SIZE: usize = 7;
@@ -25,10 +27,20 @@ impl Objects {
     ) -> Result<Vec<MarkerPlace>, RepoError> {
         let mut removed = LineCounts::default();
         let mut added = Vec::new();
+        // Many names can share one content.
+        let mut read = HashMap::new();
+        let mut markers_in = |side: Option<TreeFile>| {
+            let key = side.map(|it| (it.mode, it.oid));
+            let found = match read.entry(key) {
+                Entry::Occupied(known) => known.into_mut(),
+                Entry::Vacant(free) => free.insert(markers(&self.small_text(side)?)),
+            };
+            Ok::<_, RepoError>(found.clone())
+        };
         for file in self.changed_files(Some(from), Some(to))? {
-            let before = markers(&self.small_text(file.old)?);
+            let before = markers_in(file.old)?;
             let mut old = LineCounts::of(before.iter().map(|it| it.text.as_str()));
-            let mut new = markers(&self.small_text(file.new)?);
+            let mut new = markers_in(file.new)?;
             new.retain(|it| !old.take(&it.text));
             removed.add(old);
             if !new.is_empty() {
@@ -56,6 +68,7 @@ impl Objects {
 }
 
 /// A line that looks like a marker of some size.
+#[derive(Clone)]
 struct Marker {
     line: usize,
     size: usize,

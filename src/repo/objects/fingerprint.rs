@@ -1,7 +1,7 @@
 //! Recognises an edit whatever its base and its white space (`ledger-spec/rejections.md`,
 //! "Fingerprints").
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::change::{ChangedFile, TreeFile};
 use super::database::{ObjectKind, Objects};
@@ -42,7 +42,14 @@ impl Objects {
             return Ok(false);
         }
         let mut has_edit = false;
+        // Many names can share one content.
+        let sides =
+            |it: &ChangedFile| [it.old, it.new].map(|side| side.map(|it| (it.mode, it.oid)));
+        let mut compared = HashSet::new();
         for file in old {
+            if !compared.insert((sides(file), new_files.get(&file.path).map(|it| sides(it)))) {
+                continue;
+            }
             let Some(earlier) = Edit::of(self, file)? else {
                 continue;
             };

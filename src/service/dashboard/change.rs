@@ -15,7 +15,7 @@ use crate::client::changes::reviewing::finding_state::{TrackedFinding, findings_
 use crate::client::changes::reviewing::findings::SignedFinding;
 use crate::client::changes::reviewing::show::charter_difference;
 use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::evidence::facts::{ProposalFacts, proposal_facts};
 use crate::client::{Error, Result};
 use crate::id::{EntryId, Oid};

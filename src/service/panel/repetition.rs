@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::charter::Charter;
 use crate::client::Result;
 use crate::client::changes::reviewing::comments::statements_of_owners;
-use crate::client::changes::state::successor::revisions;
+use crate::client::changes::state::versions::revisions;
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId};

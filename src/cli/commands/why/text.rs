@@ -141,6 +141,7 @@ impl<'a> Story<'a> {
         let mut details = Vec::new();
         if let Some(record) = group.record
             && !self.may_be_new(group)
+            && group.origins.iter().any(|it| it.is_covered_by_approvals())
         {
             details = self.details(record);
         }

@@ -7,7 +7,7 @@ use crate::charter::{Charter, MemberName};
 use crate::client::changes::reviewing::comments::statements_of_owners;
 use crate::client::changes::reviewing::finding_state::Mark;
 use crate::client::changes::reviewing::request_versions::reviews_of_version;
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};

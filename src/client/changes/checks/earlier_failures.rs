@@ -1,11 +1,13 @@
 //! The checks that earlier versions of a change failed, and the edits of tests that followed
 //! (`ledger-spec/steps.md`, "Earlier failures").
 
+use super::retry::reported_failures;
 use super::test_edits::test_edits;
+use crate::charter::MemberName;
 use crate::client::changes::state::objection::signed_report;
-use crate::client::changes::state::successor::earlier_versions;
+use crate::client::changes::state::versions::{earlier_versions, versions_with_same_edits};
 use crate::client::session::witnesses::Witnesses;
-use crate::consensus::{CheckResult, Tally};
+use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{CheckReport, RefProposal};
 use crate::quote;
@@ -49,7 +51,7 @@ pub(crate) fn earlier_failures(tally: &Tally, id: EntryId) -> Vec<EarlierFailure
 fn failed_reports(tally: &Tally, version: EntryId) -> Vec<&CheckReport> {
     let witnesses = Witnesses::for_proposal(tally, version);
     let mut failed = tally.check_results(version);
-    failed.retain(|it| !it.passed && is_by_holder(tally, it) == Some(true));
+    failed.retain(|it| !it.passed && is_by_holder(tally, it.entry, &it.check) == Some(true));
     let mut reports = Vec::new();
     for result in &failed {
         let agreeing = failed.iter().filter(|it| it.check == result.check);
@@ -61,17 +63,27 @@ fn failed_reports(tally: &Tally, version: EntryId) -> Vec<&CheckReport> {
     reports
 }
 
-fn is_by_holder(tally: &Tally, result: &CheckResult) -> Option<bool> {
+/// Counts the failures that holders of a check have reported for the edits of a change, on any
+/// other proposal than `tested`. A pass on a renewal says no more about them than a retry does.
+pub(crate) fn failures_elsewhere(
+    tally: &Tally,
+    id: EntryId,
+    tested: EntryId,
+    check: &MemberName,
+) -> usize {
+    versions_with_same_edits(tally, id)
+        .filter(|version| *version != tested)
+        .flat_map(|version| reported_failures(tally, version, check))
+        .filter(|report| is_by_holder(tally, *report, check) == Some(true))
+        .count()
+}
+
+fn is_by_holder(tally: &Tally, report: EntryId, check: &MemberName) -> Option<bool> {
     let dag = tally.dag();
-    let charter = &dag
-        .charter(dag.entry(dag.find(result.entry)?).charter)?
-        .charter;
-    let check = charter
-        .rules()
-        .checks
-        .iter()
-        .find(|it| it.name == result.check)?;
-    Some(check.by.include(charter.member(&result.member)?))
+    let entry = dag.entry(dag.find(report)?);
+    let charter = &dag.charter(entry.charter)?.charter;
+    let check = charter.rules().checks.iter().find(|it| it.name == *check)?;
+    Some(check.by.include(charter.member(&entry.member)?))
 }
 
 /// Says which edits of existing tests a change has gained since it failed a check, in a line for

@@ -5,7 +5,7 @@ use crate::audit::evidence_line::EvidenceLine;
 use crate::charter::MemberName;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::changes::state::objection::{failures, signed_report};
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, Error, NextStep, Result};
@@ -123,7 +123,7 @@ pub(crate) fn is_check_retried(tally: &Tally, change: EntryId, check: &MemberNam
 }
 
 /// Returns the entries that report a failure of a check, also if a later pass has replaced it.
-fn reported_failures(
+pub(super) fn reported_failures(
     tally: &Tally,
     version: EntryId,
     check: &MemberName,

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::inherited::unanswered_by_owners;
 use crate::charter::MemberName;
 use crate::client::changes::state::proposal_state::ProposalState;
-use crate::client::changes::state::successor::successor;
+use crate::client::changes::state::versions::successor;
 use crate::client::excerpt::{REASON, start_of};
 use crate::consensus::{Proposal, ProposalReport, Signed, State, Tally};
 use crate::id::{EntryId, Oid};

@@ -16,7 +16,7 @@ use crate::client::changes::state::objection::failed_version;
 use crate::client::changes::state::status::{
     Blocker, Duty, ProposalState, Status, missing_members,
 };
-use crate::client::changes::state::successor::successor;
+use crate::client::changes::state::versions::successor;
 use crate::client::session::Session;
 use crate::consensus::{Need, Proposal, ProposalReport, State, Tally};
 use crate::id::EntryId;

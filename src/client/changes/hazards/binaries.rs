@@ -4,6 +4,8 @@
 //! Content alone never hides a file. A comment full of NUL bytes makes any program look binary, and
 //! the program still runs. So the name must be that of a binary format too.
 
+use std::collections::HashMap;
+
 use super::guards::{Hazard, HazardKind};
 use crate::client::Result;
 use crate::id::Oid;
@@ -64,6 +66,8 @@ impl BinaryGuard {
             return Ok(None);
         }
         let mut found = Vec::new();
+        // Many names can share one content.
+        let mut read = HashMap::new();
         for file in &files {
             let Some(new) = file.new.filter(|it| it.is_regular()) else {
                 continue;
@@ -75,8 +79,15 @@ impl BinaryGuard {
                 if self.holds_all || !has_binary_name(&file.path) {
                     found.push((file.path.as_slice(), HazardKind::LfsFile));
                 }
-            } else if self.holds_all && FileChange::from(file.clone()).looks_binary(objects)? {
-                found.push((file.path.as_slice(), HazardKind::Binary));
+            } else if self.holds_all {
+                let looks_binary = match read.get(&new.oid) {
+                    Some(known) => *known,
+                    None => FileChange::from(file.clone()).looks_binary(objects)?,
+                };
+                read.insert(new.oid, looks_binary);
+                if looks_binary {
+                    found.push((file.path.as_slice(), HazardKind::Binary));
+                }
             }
         }
         if let Some(branch) = branch

@@ -10,7 +10,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::quote;
 use crate::repo::{Carried, Objects, SubmodulePointer, lock_command};
-use crate::store::Carrier;
+use crate::store::{Carrier, is_dated_too_late};
 
 /// How many characters of a path are named. A status shows only the start of a notice.
 const PATH_CHARS: usize = 60;
@@ -19,7 +19,7 @@ const PATH_CHARS: usize = 60;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Hazard {
     pub kind: HazardKind,
-    /// The link, the submodule or the file.
+    /// The link, the submodule, the file or the commit.
     pub path: String,
 }
 
@@ -42,6 +42,8 @@ pub(crate) enum HazardKind {
     Binary,
     /// A file whose content is in Git LFS.
     LfsFile,
+    /// The commit is dated after the year 9999.
+    LateDate,
 }
 
 impl HazardKind {
@@ -102,13 +104,18 @@ impl fmt::Display for Hazard {
                 "no reviewer can read {path} in Git LFS; to allow such files, first land a \
                  .gitattributes that marks them linguist-generated"
             ),
+            HazardKind::LateDate => write!(
+                f,
+                "commit {path} is dated after the year 9999, so no member votes for it; date it \
+                 anew with `git commit --amend`"
+            ),
         }
     }
 }
 
 /// What the objects of a change show.
 pub(crate) struct Inspection {
-    /// Links first, then conflict markers, then submodules without an address.
+    /// Links first, then conflict markers and the date, then submodules without an address.
     pub hazards: Vec<Hazard>,
     /// The submodules that are safe if their commits were pushed. Each has an address.
     pub submodules: Vec<SubmodulePointer>,
@@ -123,6 +130,9 @@ pub(crate) fn inspect(objects: &Objects, from: Option<Oid>, to: Oid) -> Result<I
     if let Some(from) = from {
         for marker in objects.new_conflict_markers(from, to)? {
             hazards.push(HazardKind::ConflictMarker { line: marker.line }.at(&marker.path));
+        }
+        if is_dated_too_late(objects, Some(from), to) {
+            hazards.push(HazardKind::LateDate.at(&to.short()));
         }
     }
     let mut submodules = Vec::new();
@@ -269,6 +279,7 @@ mod tests {
             Unreachable,
             Binary,
             LfsFile,
+            HazardKind::LateDate,
         ] {
             let text = kind.at(&"x".repeat(500)).to_string();
             assert!(text.chars().count() <= 200, "{text}");

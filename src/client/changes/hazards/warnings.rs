@@ -6,30 +6,47 @@ use std::collections::BTreeMap;
 use super::binaries::BinaryGuard;
 use super::guards::{Hazard, HazardKind, inspect};
 use crate::client::changes::proposing::borrowed::Borrowed;
+use crate::client::changes::reviewing::history::new_commits;
 use crate::client::changes::state::proposal::ProposalView;
-use crate::client::{Result, Session};
+use crate::client::{Clock as _, Result, Session, SystemClock};
 use crate::id::Oid;
+use crate::quote;
+use crate::repo::objects::patch::Span;
+use crate::store::is_dated_after;
 use crate::wording::counted;
 
 /// How many hazards of one change are named.
 const HAZARDS_SHOWN: usize = 5;
 
+/// How far the date of a commit may lie ahead, because clocks and time zones can be wrong.
+const SECONDS_AHEAD: u64 = 24 * 60 * 60;
+
 impl Session {
-    /// Returns the warnings about a change of an existing branch, a sentence each. The list is empty
-    /// if the change is decided, or if its commits are not here. Uses no network.
+    /// Returns the warnings about a change, a sentence each. The list is empty if the change is
+    /// decided, or if its commits are not here. Uses no network.
     pub(crate) fn warnings(&self, change: &ProposalView) -> Result<Vec<String>> {
         let objects = self.loaded.objects();
-        let (Some(name), Some(from), Some(to)) =
-            (change.subject.ref_name(), change.from, change.to)
-        else {
+        let (Some(name), Some(to)) = (change.subject.ref_name(), change.to) else {
             return Ok(Vec::new());
         };
-        let is_branch = name.as_str().starts_with("refs/heads/");
-        if !is_branch || change.is_done() || !objects.contains(from)? || !objects.contains(to)? {
+        if change.is_done()
+            || !objects.contains(to)?
+            || !objects.contains(change.from.unwrap_or(to))?
+        {
             return Ok(Vec::new());
         }
-        let borrowed = Borrowed::find(self, name, &[from], to)?;
-        let mut warnings = Vec::from_iter(borrowed.map(|it| it.to_string()));
+        let mut warnings = Vec::from_iter(self.warning_on_dates(change.from, to)?);
+        let (Some(from), true) = (change.from, name.as_str().starts_with("refs/heads/")) else {
+            return Ok(warnings);
+        };
+        warnings.extend(Borrowed::find(self, name, &[from], to)?.map(|it| it.to_string()));
+        if let Some((path, attribute)) = objects.converted_on_checkout(from, to)? {
+            warnings.push(format!(
+                "The attribute {attribute} converts {} on checkout, so that file can differ from \
+                 what the patch shows.",
+                quote::path(&*String::from_utf8_lossy(&path))
+            ));
+        }
         let hazards = self.hazards(from, to)?;
         for hazard in hazards.iter().take(HAZARDS_SHOWN) {
             warnings.push(format!("In this change, {hazard}."));
@@ -39,6 +56,22 @@ impl Session {
             warnings.push(format!("The change has {more}."));
         }
         Ok(warnings)
+    }
+
+    fn warning_on_dates(&self, from: Option<Oid>, to: Oid) -> Result<Option<String>> {
+        let objects = self.loaded.objects();
+        let tomorrow = SystemClock::default().entry_time() + SECONDS_AHEAD;
+        let commits = new_commits(self, Span { from, to: Some(to) })?;
+        let ahead = commits
+            .iter()
+            .find(|it| is_dated_after(objects, from, **it, tomorrow));
+        Ok(ahead.map(|commit| {
+            format!(
+                "Commit {} is dated more than a day ahead. The commits that tools make on top of it \
+                 can inherit that date.",
+                commit.short()
+            )
+        }))
     }
 
     /// Returns all that a new panel would hold, as far as this clone can tell.

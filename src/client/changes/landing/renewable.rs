@@ -73,6 +73,7 @@ impl Session {
         } else if next_move(tally, &base.name, value) != Some(as_decided)
             || matches!(self.history_permits_renewal(id, base), Ok(false))
             || self.has_nothing_left(fit)
+            || !self.loaded.dates_permit_renewal(id, base.to)
         {
             Some(Blocker::Outdated)
         } else {

@@ -18,6 +18,7 @@ use crate::client::answer::Answer;
 use crate::client::changes::forge::clearance::{forge_state, is_final};
 use crate::client::changes::hazards::guards::refuse_hazard;
 use crate::client::changes::landing::renew::vote_and_renew;
+use crate::client::changes::reviewing::change_view::facts_for_author;
 use crate::client::changes::reviewing::merged::shown_paths;
 use crate::client::changes::reviewing::overruling::check_may_override;
 use crate::client::changes::reviewing::show::paths;
@@ -141,6 +142,7 @@ impl Submitted {
         let mut warnings = session.warnings(&view)?;
         if !self.existing {
             warnings.extend(session.conflicts_with_open_changes(&view)?);
+            warnings.extend(facts_for_author(session, &view)?);
         }
         Ok(warnings)
     }

@@ -12,9 +12,10 @@ use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::progress::is_outdated;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Blocker;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Context, Result, Writer};
-use crate::id::Oid;
+use crate::client::{Code, Context, Error, NextStep, Result, Writer};
+use crate::id::{EntryId, Oid};
 use crate::repo::objects::history::CommitText;
 
 /// What new commits on a branch do to its open change.
@@ -65,6 +66,9 @@ pub(crate) fn propose_branch(
         }
         Some(view) => {
             let has_same_files = search.has_files_of(&view)?;
+            if !has_same_files && let Some(old) = search.replaced_version(&view)? {
+                return Err(has_newer_version(old, view.change_id));
+            }
             if request.title.is_none() && search.has_reworded(&view)? {
                 request.title = Some(search.title_of_commits()?);
             }
@@ -86,6 +90,20 @@ pub(crate) fn propose_branch(
     let session = writer.session();
     head.remember(session, session.change_id(submitted.id), given_title)?;
     Ok(submitted)
+}
+
+fn has_newer_version(old: EntryId, new: EntryId) -> Error {
+    let new = new.short();
+    let message = format!(
+        "Your branch is still at the version {}, which you have replaced by {new} from somewhere \
+         else. Nothing was proposed.",
+        old.short()
+    );
+    let advice = format!(
+        "to go on with the newer version: git quorum checkout {new}\n\
+         to go back to this one: git quorum propose --replaces {new}"
+    );
+    Error::new(Code::NotDescendant, message).next(NextStep::Do(advice))
 }
 
 impl Search<'_> {
@@ -221,6 +239,24 @@ impl Search<'_> {
             return Ok(branch.repeated.iter().any(|it| it.commit != tip));
         }
         Ok(false)
+    }
+
+    /// Returns the earlier version of a change at which the branch has stayed. `None` also if the
+    /// present version came from this branch, because then its author has gone back on purpose.
+    fn replaced_version(&self, view: &ProposalView) -> Result<Option<EntryId>> {
+        let session = self.session;
+        if self.is_proposed_as(view)? || self.head.tip_in_change(session, view.change_id)?.is_some()
+        {
+            return Ok(None);
+        }
+        for old in replaced_changes(&session.loaded.tally, view.change_id) {
+            if self.head.tip_in_change(session, old)? == Some(self.head.tip)
+                || session.commits_of(old)?.contains(&self.head.tip)
+            {
+                return Ok(Some(old));
+            }
+        }
+        Ok(None)
     }
 
     fn has_files_of(&self, view: &ProposalView) -> Result<bool> {

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::charter::MemberName;
 use crate::client::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;

@@ -8,38 +8,82 @@ use super::commit_messages::{CommitMessage, commit_messages, tag_message};
 use super::diff::{patch_of, step_of_reader};
 use super::earlier_changes::{EarlierChange, earlier_changes};
 use super::facts::{Facts, removed_since};
+use super::history::{history_only, named_files};
 use super::show::{AboutProposal, Shown, show_to};
 use super::shown_rejections::ShownRejections;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::{Blocker, Duty};
-use crate::client::changes::state::successor::{replaced_changes, reviewed_before};
+use crate::client::changes::state::versions::{judged_before, replaced_changes};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
 use crate::id::{EntryId, Oid};
-use crate::repo::objects::patch::{FileStat, Pathspecs, TextOptions};
+use crate::ledger::Verdict;
+use crate::quote;
+use crate::repo::objects::patch::{
+    FileStat, HistoryLimits, HistoryOnly, Patch, Pathspecs, Span, TextOptions,
+};
 
 /// How much of a patch is shown unless the reader asks for all, in bytes.
 pub(crate) const PATCH_BYTES: usize = 24_000;
 
-/// How many commits and earlier changes are shown unless the reader asks for all.
-const COMMITS_SHOWN: usize = 20;
-const EARLIER_SHOWN: usize = 8;
+/// How many items of one fact its author is told.
+const FACTS_NAMED: usize = 3;
 
-/// How many commits are shown at most. A new ref has those of a whole project.
-const MOST_COMMITS: usize = 1000;
+/// How much of a change a view has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Extent {
+    /// It cuts what is long, and names what it cuts.
+    Short,
+    /// It leaves nothing out, not even what the reader knows.
+    Full,
+}
+
+impl Extent {
+    pub fn full_if(is_full: bool) -> Self {
+        if is_full { Self::Full } else { Self::Short }
+    }
+
+    pub fn patch_bytes(self) -> usize {
+        match self {
+            Self::Short => PATCH_BYTES,
+            Self::Full => usize::MAX,
+        }
+    }
+
+    /// Even a full view has a limit, because a new ref has the commits of a whole project.
+    pub(super) fn commits(self) -> usize {
+        match self {
+            Self::Short => 20,
+            Self::Full => 1000,
+        }
+    }
+
+    fn earlier_changes(self) -> usize {
+        match self {
+            Self::Short => 8,
+            Self::Full => usize::MAX,
+        }
+    }
+
+    pub(super) fn history(self) -> HistoryLimits {
+        match self {
+            Self::Short => HistoryLimits::SHORT,
+            Self::Full => HistoryLimits::NONE,
+        }
+    }
+}
 
 /// Who reads a change, and how much of it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Reader<'a> {
     /// `None` for an observer.
     pub member: Option<&'a MemberName>,
-    /// Whether to leave nothing out, not even what the member knows.
-    pub wants_all: bool,
-    /// Whether to leave out the patch, because the caller has one of its own.
-    pub has_patch: bool,
+    pub extent: Extent,
+    /// The version that the caller compares it with. The view then leaves the patch to the caller.
+    pub since: Option<EntryId>,
 }
 
 /// An entry. If it proposes a value of a ref, also all that its review needs.
@@ -72,6 +116,14 @@ pub(crate) struct ReviewMaterial {
     /// What would break other clones, came along from another branch, or conflicts with an open
     /// change. These block nothing.
     pub warnings: Vec<String>,
+    /// What its commits add, and its result lacks. It would stay in the history. Absent if there is
+    /// nothing, or if the member has approved these commits in an earlier version.
+    #[serde(default, skip_serializing_if = "HistoryOnly::is_empty")]
+    pub history_only: HistoryOnly,
+    /// The files of which a shortened patch leaves out lines, with the size of their whole patches.
+    /// Absent if there are none, and if the member has approved the earlier version.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_repeated: Vec<FileStat>,
     /// The patch. Absent for a deletion, for a new name of a decided commit, and if the member wrote
     /// or has reviewed this version, unless she asks for all.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -96,6 +148,72 @@ pub(crate) struct PatchView {
     pub is_cut: bool,
     /// Every file, and how much of it the text has.
     pub stat: Vec<FileStat>,
+}
+
+impl ReviewMaterial {
+    /// Returns the facts about the files that hold, each with words that follow "see that".
+    pub fn facts_about_files(&self) -> impl Iterator<Item = (&'static str, &[String])> {
+        let all = [
+            ("it undoes recent commits", &self.facts.undone_commits),
+            (
+                "it removes lines that landed after its first version",
+                &self.removed_lines.shown,
+            ),
+            ("it edits existing tests", &self.facts.test_edits),
+            ("it edits how the tests run", &self.facts.test_setup_edits),
+        ];
+        all.into_iter()
+            .filter(|(_, items)| !items.is_empty())
+            .map(|(heading, items)| (heading, items.as_slice()))
+    }
+
+    fn add_facts(&mut self, session: &Session, first: EntryId) {
+        self.facts = Facts::of(session, first);
+        if let Some(oldest) = replaced_changes(&session.loaded.tally, first).last() {
+            // As with the other facts, the review goes on if the commits are too large to compare.
+            let lines = removed_since(session, oldest, first).unwrap_or_default();
+            self.removed_lines = Bounded::first(lines, SHOWN);
+        }
+    }
+}
+
+impl PatchView {
+    pub(super) fn of(patch: &Patch, since: Option<EntryId>, extent: Extent) -> Result<Self> {
+        let shown = patch.text(TextOptions::up_to(extent.patch_bytes()))?;
+        Ok(Self {
+            since,
+            merged_with: patch.merged_with,
+            text: shown.text,
+            is_cut: shown.is_cut,
+            stat: shown.stat,
+        })
+    }
+}
+
+/// Tells an author what the reviewers of her new change will see beside its patch, a sentence each.
+pub(crate) fn facts_for_author(session: &Session, change: &ProposalView) -> Result<Vec<String>> {
+    let mut material = ReviewMaterial::default();
+    material.add_facts(session, change.change_id);
+    let mut sentences = Vec::new();
+    for (fact, items) in material.facts_about_files() {
+        let items = quote::first_few(items.iter().map(|it| quote::line(it)), FACTS_NAMED);
+        sentences.push(format!("Reviewers will see that {fact}: {items}"));
+    }
+    let history = history_only(session, span_of(change), None, HistoryLimits::SHORT)?;
+    sentences.extend(named_files(&history).map(|files| {
+        format!(
+            "Reviewers will see that its commits add lines which its result lacks, and which would \
+             stay in the history: {files}"
+        )
+    }));
+    Ok(sentences)
+}
+
+fn span_of(change: &ProposalView) -> Span {
+    Span {
+        from: review_base(change),
+        to: change.to,
+    }
 }
 
 /// Shows the entry or proposal with these digits. Notes which earlier rejections the member has
@@ -135,22 +253,15 @@ pub(crate) fn change_view(
 
 /// Returns the part of the material that needs no commits.
 fn discussion(session: &Session, proposal: &ProposalView, reader: Reader<'_>) -> ReviewMaterial {
-    let limit = if reader.wants_all {
-        SHOWN
-    } else {
-        EARLIER_SHOWN
-    };
-    let earlier = Bounded::first(earlier_changes(session, proposal.id), limit);
+    let earlier = earlier_changes(session, proposal.id, reader.extent.earlier_changes());
     if let Some(member) = reader.member {
         let applying = earlier.shown.iter().filter(|it| it.applies);
         let rejections = applying.flat_map(|it| &it.rejections);
         ShownRejections::to(member, &session.repo)
             .record(proposal.change_id, rejections.map(|it| it.reasons.entry));
     }
-    let tally = &session.loaded.tally;
-    let replaced = replaced_changes(tally, proposal.change_id).next();
     ReviewMaterial {
-        revises: replaced.filter(|old| tally.is_withdrawn(*old)),
+        revises: replaced_changes(&session.loaded.tally, proposal.id).next(),
         earlier,
         ..ReviewMaterial::default()
     }
@@ -171,36 +282,49 @@ fn read_commits(
         return Ok(());
     };
     let is_only_a_name = about.background.names_decided_commit(review_base(proposal));
-    if !reader.has_patch {
+    if reader.since.is_none() {
         material.patch = patch_for(session, proposal, reader, is_only_a_name)?;
     }
     // Servers drop the commits of changes that have ended, and their discussion is still of use.
     if !objects.contains(to)? {
         return Ok(());
     }
+    let since = reader
+        .since
+        .or(material.patch.as_ref().and_then(|it| it.since));
+    let mut approved = None;
+    if let Some(old) = since
+        && let Some(member) = reader.member.filter(|it| **it != proposal.proposer)
+    {
+        if session.loaded.tally.opinion(member, old) == Some(Verdict::Approve) {
+            approved = Some(span_of(&session.view_without_rivals(old)?));
+        } else if !is_only_a_name {
+            // She may have stopped reading at the first fault.
+            material.not_repeated = not_repeated(session, proposal, old)?;
+        }
+    }
     material.tag_message = tag_message(objects, to)?;
     if is_only_a_name {
         return Ok(());
     }
-    let limit = if reader.wants_all {
-        MOST_COMMITS
-    } else {
-        COMMITS_SHOWN
-    };
-    material.commits = commit_messages(objects, review_base(&first), to, limit)?;
+    material.commits = commit_messages(objects, review_base(&first), to, reader.extent.commits())?;
+    material.history_only =
+        history_only(session, span_of(&first), approved, reader.extent.history())?;
     if proposal.is_under_way() || proposal.state.is_lost() {
-        material.facts = Facts::of(session, first.id);
+        material.add_facts(session, first.id);
         material.warnings = session.warnings(&first)?;
         material
             .warnings
             .extend(session.conflicts_with_open_changes(proposal)?);
-        if let Some(oldest) = replaced_changes(&session.loaded.tally, first.id).last() {
-            // As with the other facts, the review goes on if the commits are too large to compare.
-            let lines = removed_since(session, oldest, first.id).unwrap_or_default();
-            material.removed_lines = Bounded::first(lines, SHOWN);
-        }
     }
     Ok(())
+}
+
+/// Returns the files whose whole patches the difference from the version `old` lacks.
+fn not_repeated(session: &Session, proposal: &ProposalView, old: EntryId) -> Result<Vec<FileStat>> {
+    let shortened = patch_of(session, proposal, Some(old), Pathspecs::default())?;
+    let whole = patch_of(session, proposal, None, Pathspecs::default())?;
+    Ok(whole.beyond(&shortened).text(TextOptions::up_to(0))?.stat)
 }
 
 /// Returns what the reader has not seen of a patch. `None` if she knows this version, or if the
@@ -211,17 +335,21 @@ fn patch_for(
     reader: Reader<'_>,
     is_only_a_name: bool,
 ) -> Result<Option<PatchView>> {
-    if reader.wants_all {
-        return patch(session, proposal, None, usize::MAX).map(Some);
+    let patch_since = |since| {
+        let patch = patch_of(session, proposal, since, Pathspecs::default())?;
+        PatchView::of(&patch, since, reader.extent)
+    };
+    if reader.extent == Extent::Full {
+        return patch_since(None).map(Some);
     }
     if let Some(member) = reader.member {
         if knows_version(session, proposal, member) {
             return Ok(None);
         }
         // The whole patch will do if the commit of the earlier version is gone.
-        if let Some(old) = reviewed_before(&session.loaded.tally, proposal.id, member)
+        if let Some(old) = judged_before(&session.loaded.tally, proposal.id, member)
             && *member != proposal.proposer
-            && let Ok(new_part) = patch(session, proposal, Some(old), PATCH_BYTES)
+            && let Ok(new_part) = patch_since(Some(old))
         {
             return Ok(Some(new_part));
         }
@@ -229,10 +357,10 @@ fn patch_for(
     if is_only_a_name {
         return Ok(None);
     }
-    patch(session, proposal, None, PATCH_BYTES).map(Some)
+    patch_since(None).map(Some)
 }
 
-/// Returns whether a member wrote or has reviewed a change, and is not asked to judge it now.
+/// Returns whether a member wrote, approved or rejected a change, and is not asked to judge it now.
 fn knows_version(session: &Session, proposal: &ProposalView, member: &MemberName) -> bool {
     // An owner reads in the clone of the member that her agents share.
     let is_asked = proposal.status.blocker == Some(Blocker::Person)
@@ -241,26 +369,9 @@ fn knows_version(session: &Session, proposal: &ProposalView, member: &MemberName
             .due_from(&Duty::Review)
             .any(|it| it == member);
     let is_author = proposal.proposer == *member && !proposal.is_elsewhere();
-    let has_reviewed =
-        proposal.proposer != *member && session.loaded.tally.opinion(member, proposal.id).is_some();
-    !is_asked && (is_author || has_reviewed)
-}
-
-fn patch(
-    session: &Session,
-    proposal: &ProposalView,
-    since: Option<EntryId>,
-    limit: usize,
-) -> Result<PatchView> {
-    let patch = patch_of(session, proposal, since, Pathspecs::default())?;
-    let shown = patch.text(TextOptions::up_to(limit))?;
-    Ok(PatchView {
-        since,
-        merged_with: patch.merged_with,
-        text: shown.text,
-        is_cut: shown.is_cut,
-        stat: shown.stat,
-    })
+    let verdict = session.loaded.tally.opinion(member, proposal.id);
+    let has_read = proposal.proposer != *member && verdict.is_some_and(|it| it != Verdict::Abstain);
+    !is_asked && (is_author || has_read)
 }
 
 /// Returns the step after the material. `None` if it is the same as without it.

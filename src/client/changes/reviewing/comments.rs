@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::request_versions::rejections_of_version;
 use crate::charter::{Charter, MemberName};
 use crate::client::changes::checks::giving_way::yields;
 use crate::client::changes::messages::notice_format::NoticeKind;
@@ -9,6 +10,7 @@ use crate::client::changes::messages::notices::standing_comments;
 use crate::client::changes::state::former_members::is_removed;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::is_pending;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
 use crate::consensus::{Subject, Tally};
@@ -55,8 +57,9 @@ impl Session {
 
     /// Returns the comments that a member has not replied to: the last one of each other member.
     ///
-    /// The author gets all comments. Whoever has reviewed or commented gets those of the author. An
-    /// approver also hears that the tests of the change hold others up.
+    /// The author gets all comments, and the rejections that have crossed her revision. Whoever has
+    /// reviewed or commented gets those of the author. An approver also hears that the tests of the
+    /// change hold others up.
     pub(crate) fn comments_for(
         &self,
         proposal: &ProposalView,
@@ -71,6 +74,9 @@ impl Session {
                 Some(NoticeKind::HoldsApproval | NoticeKind::SawMerge)
             )
         });
+        if *member == proposal.proposer {
+            comments.extend(self.crossed_rejections(proposal.change_id));
+        }
         comments.sort_by_key(|comment| (comment.entry.seq, comment.entry.id));
         let mut last: BTreeMap<_, _> = comments
             .into_iter()
@@ -103,6 +109,34 @@ impl Session {
             }
         }
         unanswered
+    }
+
+    /// Returns the rejections of earlier versions that a revision did not know when it was signed,
+    /// until their members judge a later version.
+    fn crossed_rejections(&self, change: EntryId) -> Vec<ShortComment<'_>> {
+        let tally = &self.loaded.tally;
+        let dag = tally.dag();
+        let mut later = vec![change];
+        let mut crossed = Vec::new();
+        for old in replaced_changes(tally, change) {
+            for signed in rejections_of_version(tally, old) {
+                let member = &signed.entry.member;
+                if let Some(rejection) = dag.find(signed.entry.id)
+                    && dag
+                        .find(change)
+                        .is_some_and(|it| !dag.reaches(rejection, it))
+                    && later.iter().all(|it| tally.opinion(member, *it).is_none())
+                {
+                    let reason = start_of(signed.review.text.trim_start(), REASON);
+                    crossed.push(ShortComment {
+                        entry: signed.entry,
+                        start: format!("rejected the earlier version {}: {reason}", old.short()),
+                    });
+                }
+            }
+            later.push(old);
+        }
+        crossed
     }
 
     /// Returns the entry with a member's last review of a change.

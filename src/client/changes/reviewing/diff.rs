@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::background::{Background, review_base};
+use super::history::{history_only, named_files};
 use super::show::charter_difference;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
@@ -11,9 +12,9 @@ use crate::client::changes::state::proposal::ProposalView;
 use crate::client::error::{Error, Result};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
-use crate::client::{Code, NextStep};
+use crate::client::{Code, NextStep, Note};
 use crate::id::{EntryId, Oid};
-use crate::repo::objects::patch::{FileStat, Patch, Pathspecs, Span, TextOptions};
+use crate::repo::objects::patch::{FileStat, HistoryLimits, Patch, Pathspecs, Span, TextOptions};
 
 /// What a proposal changes.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -99,7 +100,31 @@ pub(crate) fn diff_with(
     } else {
         step_after_look(session, id)?
     };
-    Ok((session.daily_answer(view, next), patch))
+    let note = if patch.is_some() {
+        note_on_history(session, &proposal)
+    } else {
+        None
+    };
+    Ok((session.daily_answer(view, next).notes(note), patch))
+}
+
+/// Points a reader of the patch to the lines that no patch has.
+fn note_on_history(session: &Session, proposal: &ProposalView) -> Option<Note> {
+    if !proposal.is_under_way() {
+        return None;
+    }
+    let change = Span {
+        from: review_base(proposal),
+        to: proposal.to,
+    };
+    // The patch is of use without the note, and `show` reports what cannot be read.
+    let history = history_only(session, change, None, HistoryLimits::SHORT).ok()?;
+    Some(Note::ToDo(format!(
+        "Its commits also add lines that the patch lacks, and that would stay in the history: {}\n\
+         To read them: git quorum show {} --full",
+        named_files(&history)?,
+        proposal.change_id.short()
+    )))
 }
 
 /// The patch of a proposal, or its difference from the earlier proposal `since`.
@@ -109,16 +134,22 @@ pub(crate) fn patch_of(
     since: Option<EntryId>,
     pathspecs: Pathspecs<'_>,
 ) -> Result<Patch> {
-    let new = span(session, proposal)?;
+    let new = checked_span(session, proposal)?;
     let Some(since) = since else {
         return Ok(session.repo.patch(new.from, new.to, pathspecs)?);
     };
-    let old = span(session, &session.view(since)?)?;
-    Ok(session.repo.patch_of_revision(old, new, pathspecs)?)
+    let old = checked_span(session, &session.view(since)?)?;
+    let (_, charter) = session.charter()?;
+    // A forge merges by lines whatever the charter says.
+    let merges_lines =
+        |path: &[u8]| proposal.status.is_for_forge || charter.merging_of(path).is_some();
+    Ok(session
+        .repo
+        .patch_of_revision(old, new, merges_lines, pathspecs)?)
 }
 
 /// The values that reviewers compare. Fails unless they are here and match the proposal.
-fn span(session: &Session, proposal: &ProposalView) -> Result<Span> {
+pub(crate) fn checked_span(session: &Session, proposal: &ProposalView) -> Result<Span> {
     if proposal.subject.ref_name().is_none() {
         let message = format!("Proposal {} changes no files.", proposal.id.short());
         return Err(Error::new(Code::BadInput, message).next(NextStep::Show(proposal.id)));

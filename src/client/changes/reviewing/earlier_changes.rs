@@ -10,7 +10,7 @@ use super::shown_rejections::ShownRejections;
 use crate::audit::judgements::causal_rank;
 use crate::charter::{MemberName, RefName};
 use crate::client::changes::messages::notices::standing_comments;
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::note::Note;
@@ -51,6 +51,10 @@ pub(crate) struct RejectionView {
     /// The later version that the same member has approved. Absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub approved_later: Option<EntryId>,
+    /// Whether the member has rejected a proposal of her own, which anybody can do to a copy of
+    /// another's change. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_author: bool,
 }
 
 /// What a member wrote.
@@ -93,22 +97,17 @@ impl SignedText {
 }
 
 /// Returns the rejected changes that bear on a change, and its earlier versions with a discussion.
-/// Similar changes come last.
-pub(super) fn earlier_changes(session: &Session, id: EntryId) -> Vec<EarlierChange> {
+/// Similar changes come last. `limit` never cuts a rejection that applies, unless it is its author's.
+pub(super) fn earlier_changes(
+    session: &Session,
+    id: EntryId,
+    limit: usize,
+) -> Bounded<EarlierChange> {
     let tally = &session.loaded.tally;
     let first = tally.first_version(id);
     let rejections = RejectionSearch::new(tally, session.loaded.objects()).all(id);
-    let mut changes = Vec::new();
-    for group in rejections.chunk_by(|a, b| a.change_id == b.change_id) {
-        if let Some(one) = group.first()
-            && let Some(mut change) = EarlierChange::of(tally, one.change_id, one.link)
-        {
-            change.applies = one.applies;
-            change.rejections = group.iter().map(|it| view_of(tally, it, first)).collect();
-            changes.push(change);
-        }
-    }
-    for old in replaced_changes(tally, first).take_while(|it| tally.is_withdrawn(*it)) {
+    let mut changes = rejected_changes(tally, &rejections, Some(first));
+    for old in replaced_changes(tally, first) {
         if changes.iter().all(|it| it.change_id != old)
             && let Some(change) = EarlierChange::of(tally, old, Link::Replaced)
             && !change.discussion.shown.is_empty()
@@ -116,7 +115,36 @@ pub(super) fn earlier_changes(session: &Session, id: EntryId) -> Vec<EarlierChan
             changes.push(change);
         }
     }
-    changes.sort_by_key(|it| !it.applies);
+    // Otherwise an author could push a rejection out of the view with rejected copies of her own.
+    let must_be_shown =
+        |it: &EarlierChange| it.applies && it.rejections.iter().any(|it| !it.by_author);
+    changes.sort_by_key(|it| (!it.applies, !must_be_shown(it)));
+    let needed = changes.iter().filter(|it| must_be_shown(it)).count();
+    Bounded::first(changes, limit.max(needed))
+}
+
+/// Groups rejections by their changes. `shown` is the change on which they bear, if there is one.
+pub(super) fn rejected_changes(
+    tally: &Tally,
+    rejections: &[EarlierRejection<'_>],
+    shown: Option<EntryId>,
+) -> Vec<EarlierChange> {
+    let mut changes = Vec::new();
+    for group in rejections.chunk_by(|a, b| a.change_id == b.change_id) {
+        if let Some(one) = group.first()
+            && let Some(mut change) = EarlierChange::of(tally, one.change_id, one.link)
+        {
+            change.applies = one.applies;
+            for rejection in group {
+                change.rejections.push(RejectionView {
+                    reasons: SignedText::of_review(tally, rejection.signed),
+                    approved_later: shown.and_then(|it| approved_later(tally, rejection, it)),
+                    by_author: rejection.is_by_author(tally),
+                });
+            }
+            changes.push(change);
+        }
+    }
     changes
 }
 
@@ -149,18 +177,20 @@ impl EarlierChange {
     }
 }
 
-fn view_of(tally: &Tally, rejection: &EarlierRejection<'_>, first: EntryId) -> RejectionView {
-    let entry = rejection.signed.entry;
+/// Returns a version after the rejected one, up to `first`, that the same member has approved.
+fn approved_later(
+    tally: &Tally,
+    rejection: &EarlierRejection<'_>,
+    first: EntryId,
+) -> Option<EntryId> {
+    let member = &rejection.signed.entry.member;
     let mut later = Vec::from_iter(replaced_changes(tally, first));
     let position = later.iter().position(|it| *it == rejection.change_id);
     later.truncate(position.unwrap_or(0));
     later.push(first);
-    RejectionView {
-        reasons: SignedText::of_review(tally, rejection.signed),
-        approved_later: later
-            .into_iter()
-            .find(|it| tally.opinion(&entry.member, *it) == Some(Verdict::Approve)),
-    }
+    later
+        .into_iter()
+        .find(|it| tally.opinion(member, *it) == Some(Verdict::Approve))
 }
 
 /// Warns a member who has approved a change, and was not shown another rejection that applies to it.

@@ -8,11 +8,14 @@ use serde::Serialize;
 
 use super::request_versions::{SignedReview, rejections_of_version};
 use crate::audit::judgements::causal_rank;
-use crate::client::changes::state::successor::earlier_versions;
+use crate::charter::RefName;
+use crate::client::changes::state::versions::earlier_versions;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
+use crate::repo::objects::patch::Span;
 use crate::repo::{Ancestry, Objects, RepoError};
+use crate::store::Loaded;
 
 /// With how many of the last rejected changes a change is compared, where no index can find them.
 const RECENT_CHANGES: usize = 128;
@@ -29,6 +32,14 @@ pub(crate) struct EarlierRejection<'a> {
     pub link: Link,
     /// Whether it applies. Otherwise it is only similar, and changes no verdict.
     pub applies: bool,
+}
+
+impl EarlierRejection<'_> {
+    /// Returns whether its member has rejected a change of her own.
+    pub fn is_by_author(&self, tally: &Tally) -> bool {
+        let rejected = tally.proposal(self.change_id);
+        rejected.is_some_and(|it| it.author == self.signed.entry.member)
+    }
 }
 
 /// What ties a rejected change to a later one. Where several hold, the first one is named.
@@ -95,10 +106,7 @@ impl<'a> RejectionSearch<'a> {
             links.insert(old, Link::SameChange);
         }
         for old in earlier_versions(tally, first) {
-            // Anybody can sign the withdrawal of another member's change, which does not count.
-            if tally.is_withdrawn(old) || tally.is_for_forge(old) {
-                links.entry(old).or_insert(Link::Replaced);
-            }
+            links.entry(old).or_insert(Link::Replaced);
         }
         for old in self.brought_in(first, change).unwrap_or_default() {
             links.entry(old).or_insert(Link::Commit);
@@ -224,6 +232,57 @@ impl<'a> RejectionSearch<'a> {
         found.sort_by_key(|it| !it.applies);
         found
     }
+}
+
+/// Returns the rejections that apply to a move of a ref which nobody has proposed. `commits` are those
+/// that it brings in.
+pub(super) fn rejections_of_move<'a>(
+    loaded: &'a Loaded,
+    name: &RefName,
+    span: Span,
+    commits: &[Oid],
+) -> Result<Vec<EarlierRejection<'a>>, RepoError> {
+    let tally = &loaded.tally;
+    let commits = BTreeSet::from_iter(commits);
+    let mut links = BTreeMap::new();
+    for commit in &commits {
+        links.extend(
+            tally
+                .rejected_with_commit(**commit)
+                .map(|old| (old, Link::Commit)),
+        );
+    }
+    // A tool may have proposed a merge of the author's commit, which no index has.
+    for proposal in tally.unsettled() {
+        if let Some(change) = tally.ref_change(proposal.id)
+            && loaded
+                .authors_commit(change)
+                .is_some_and(|it| commits.contains(&it))
+        {
+            links.insert(tally.first_version(proposal.id), Link::Commit);
+        }
+    }
+    let digest = loaded.objects().change_digest(span.from, span.to)?;
+    links.extend(
+        tally
+            .rejected_with_change(digest)
+            .map(|old| (old, Link::SameChange)),
+    );
+    let mut found = Vec::new();
+    for (change_id, link) in links {
+        let applies = tally
+            .ref_change(change_id)
+            .is_some_and(|it| it.name == *name);
+        for signed in rejections_of_version(tally, change_id) {
+            found.push(EarlierRejection {
+                change_id,
+                signed,
+                link,
+                applies,
+            });
+        }
+    }
+    Ok(found)
 }
 
 fn is_tag_or_deletion(change: &RefProposal) -> bool {

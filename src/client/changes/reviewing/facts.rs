@@ -1,7 +1,7 @@
 //! What is computed about a change, because no reviewer can see it in the patch
 //! (`docs/reference/prompts.md`, "Computed facts"). A member's view and a panel's prompt have the same.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -16,7 +16,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::quote;
 use crate::repo::objects::changed_lines::LineCounts;
-use crate::repo::objects::patch::{FileChange, LineKind, Patch, Pathspecs};
+use crate::repo::objects::patch::{FileChange, LineKind, NumberedFile, Pathspecs, Span};
 use crate::repo::{Objects, Repo};
 
 /// How many bytes of a patch are searched for removed lines.
@@ -71,21 +71,36 @@ impl Facts {
         let Some(change) = session.loaded.tally.ref_change(id) else {
             return Self::default();
         };
+        if change.from.is_none() || change.to.is_none() {
+            return Self::default();
+        }
+        let failures = earlier_failures(&session.loaded.tally, id);
+        let span = Span {
+            from: change.from,
+            to: change.to,
+        };
+        Self {
+            earlier_failures: failures.iter().map(failure_text).collect(),
+            test_setup_edits: match failures.first() {
+                Some(last) => setup_edits_after(session, last, change).unwrap_or_default(),
+                None => Vec::new(),
+            },
+            ..Self::of_files(session, span)
+        }
+    }
+
+    /// Computes the facts that need no proposal.
+    pub(super) fn of_files(session: &Session, change: Span) -> Self {
         let (Some(from), Some(to)) = (change.from, change.to) else {
             return Self::default();
         };
         // Old commits may be gone, or too large to compare. The review goes on without that fact.
         let edits =
             test_edits(session.loaded.objects(), change.from, change.to).unwrap_or_default();
-        let failures = earlier_failures(&session.loaded.tally, id);
         Self {
             undone_commits: undone_commits(&session.repo, from, to).unwrap_or_default(),
-            earlier_failures: failures.iter().map(failure_text).collect(),
             test_edits: edits.iter().map(ToString::to_string).collect(),
-            test_setup_edits: match failures.first() {
-                Some(last) => setup_edits_after(session, last, change).unwrap_or_default(),
-                None => Vec::new(),
-            },
+            ..Self::default()
         }
     }
 }
@@ -95,46 +110,101 @@ fn failure_text(failure: &EarlierFailure<'_>) -> String {
 }
 
 /// Returns the lines that have landed since the version `old`, and that the version `new` removes.
+/// A line that it rewrites is not removed.
 pub(crate) fn removed_since(session: &Session, old: EntryId, new: EntryId) -> Result<Vec<String>> {
     let before = session.view(old)?;
     let now = session.view(new)?;
     if before.from == now.from {
         return Ok(Vec::new());
     }
-    let landed = session
-        .repo
-        .patch(before.from, now.from, Pathspecs::default())?;
-    let own = session.repo.patch(now.from, now.to, Pathspecs::default())?;
-    let is_added: fn(LineKind) -> bool = |it| matches!(it, LineKind::Added { .. });
-    let is_removed: fn(LineKind) -> bool = |it| matches!(it, LineKind::Removed { .. });
-    let added = net_lines(&landed, is_added, is_removed)?;
-    let removed = net_lines(&own, is_removed, is_added)?;
-    Ok(Vec::from_iter(&added & &removed))
+    let numbered = |from, to| {
+        session
+            .repo
+            .patch(from, to, Pathspecs::default())?
+            .numbered(COMPARED_BYTES)
+    };
+    let landed = numbered(before.from, now.from)?;
+    let own = numbered(now.from, now.to)?;
+    // Servers drop the commits of replaced versions.
+    let earlier = numbered(before.from, before.to).unwrap_or_default();
+    // To put one side of a conflict in place of the other one is no rewrite.
+    let sides = lines_of(&landed, is_removed).chain(lines_of(&earlier, is_added));
+    let sides = HashSet::from_iter(sides.map(str::trim));
+    let mut removed = net_lines(&own, is_removed, is_added);
+    for file in &own {
+        for line in rewritten_lines(file, &sides) {
+            removed.remove(&labelled(file, line));
+        }
+    }
+    Ok(Vec::from_iter(
+        &net_lines(&landed, is_added, is_removed) & &removed,
+    ))
+}
+
+fn is_added(kind: LineKind) -> bool {
+    matches!(kind, LineKind::Added { .. })
+}
+
+fn is_removed(kind: LineKind) -> bool {
+    matches!(kind, LineKind::Removed { .. })
+}
+
+fn lines_of(files: &[NumberedFile], is_wanted: fn(LineKind) -> bool) -> impl Iterator<Item = &str> {
+    let all = files.iter().flat_map(|file| &file.lines);
+    all.filter(move |it| is_wanted(it.kind))
+        .map(|it| it.text.as_str())
+}
+
+fn labelled(file: &NumberedFile, line: &str) -> String {
+    format!("{}: {}", file.stat.path, line.trim())
 }
 
 /// Returns the wanted lines of a patch, each after its path. A line that is only moved or indented
 /// has an opposite somewhere in the patch, and is left out.
 fn net_lines(
-    patch: &Patch,
+    files: &[NumberedFile],
     is_wanted: fn(LineKind) -> bool,
     is_opposite: fn(LineKind) -> bool,
-) -> Result<BTreeSet<String>> {
-    let files = patch.numbered(COMPARED_BYTES)?;
-    let all = files.iter().flat_map(|file| &file.lines);
-    let mut opposites = LineCounts::of(
-        all.filter(|it| is_opposite(it.kind))
-            .map(|it| it.text.as_str()),
-    );
+) -> BTreeSet<String> {
+    let mut opposites = LineCounts::of(lines_of(files, is_opposite));
     let mut lines = BTreeSet::new();
-    for file in &files {
+    for file in files {
         for line in file.lines.iter().filter(|it| is_wanted(it.kind)) {
             let is_moved = opposites.take(&line.text);
             if !is_moved {
-                lines.insert(format!("{}: {}", file.stat.path, line.text.trim()));
+                lines.insert(labelled(file, &line.text));
             }
         }
     }
-    Ok(lines)
+    lines
+}
+
+/// Returns the removed lines of which the lines in their place keep at least half the words. Added
+/// lines that are among the `known` ones rewrite nothing.
+fn rewritten_lines<'a>(file: &'a NumberedFile, known: &HashSet<&str>) -> Vec<&'a str> {
+    let words = |line: &'a str| {
+        line.split(|c: char| !c.is_alphanumeric())
+            .filter(|it| !it.is_empty())
+    };
+    let mut rewritten = Vec::new();
+    for edit in file
+        .lines
+        .split(|it| matches!(it.kind, LineKind::Kept { .. }))
+    {
+        let new = edit
+            .iter()
+            .filter(|it| is_added(it.kind) && !known.contains(it.text.trim()));
+        let new_words = HashSet::<&str>::from_iter(new.flat_map(|it| words(&it.text)));
+        for line in edit.iter().filter(|it| is_removed(it.kind)) {
+            let kept = words(&line.text)
+                .filter(|it| new_words.contains(it))
+                .count();
+            if kept > 0 && 2 * kept >= words(&line.text).count() {
+                rewritten.push(line.text.as_str());
+            }
+        }
+    }
+    rewritten
 }
 
 /// Returns a line for each recent commit whose edit of a file the change takes back.
@@ -142,7 +212,8 @@ fn undone_commits(repo: &Repo, from: Oid, to: Oid) -> Result<Vec<String>> {
     let objects = repo.objects()?;
     let patch = repo.patch(Some(from), Some(to), Pathspecs::default())?;
     let changed = BTreeMap::from_iter(patch.files().iter().map(|it| (&it.path, it)));
-    let mut compared = 0;
+    // Many names can share one content.
+    let mut compared = HashMap::new();
     let mut lines = Vec::new();
     for step in objects.first_parent_line(from).take(RECENT_COMMITS) {
         let (commit, parents) = step?;
@@ -154,10 +225,15 @@ fn undone_commits(repo: &Repo, from: Oid, to: Oid) -> Result<Vec<String>> {
             let Some(&own) = changed.get(&landed.path) else {
                 continue;
             };
-            compared += 1;
-            if own.new == landed.old
-                || (compared <= COMPARED_FILES && takes_back(&objects, own, &landed.into())?)
+            let landed = FileChange::from(landed);
+            let key = [own.contents(), landed.contents()];
+            if own.new != landed.old
+                && !compared.contains_key(&key)
+                && compared.len() < COMPARED_FILES
             {
+                compared.insert(key, takes_back(&objects, own, &landed)?);
+            }
+            if own.new == landed.old || compared.get(&key) == Some(&true) {
                 paths.push(own.label());
             }
         }

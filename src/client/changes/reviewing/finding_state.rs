@@ -16,7 +16,7 @@ use crate::charter::{Charter, MemberName};
 use crate::client::Result;
 use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::changes::messages::notice_format::{Notice, OverrulingReason};
-use crate::client::changes::state::successor::{replaced_changes, revisions};
+use crate::client::changes::state::versions::{replaced_changes, revisions};
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};

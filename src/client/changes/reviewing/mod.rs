@@ -3,7 +3,6 @@
 pub mod background;
 pub(crate) mod change_view;
 pub(crate) mod cited_answers;
-mod clean_merge;
 pub mod comment;
 pub(crate) mod comments;
 pub(crate) mod commit_messages;
@@ -14,8 +13,10 @@ pub(crate) mod facts;
 pub(crate) mod finding_likeness;
 pub(crate) mod finding_state;
 pub mod findings;
+pub(crate) mod history;
 pub(crate) mod last_word;
 pub mod merged;
+pub(crate) mod move_view;
 pub(crate) mod overruling;
 pub(crate) mod request_versions;
 pub(crate) mod response;

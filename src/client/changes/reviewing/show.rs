@@ -157,11 +157,8 @@ pub(super) fn show_to(
         other => other,
     };
     let mut notes = session.daily_notes(None);
-    if let Some(about) = &about
-        && member == Some(&about.proposal.proposer)
-        && let Some(outvotable) = session.outvotable(&about.proposal)
-    {
-        notes.push(Note::ToDo(outvotable.choice()));
+    if let Some(about) = &about {
+        notes.extend(session.note_on_choice(&about.proposal, member));
     }
     if let Some(node) = tally.dag().charter(id) {
         notes.extend(session.note_on_absences(&node.charter));

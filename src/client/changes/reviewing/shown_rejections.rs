@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use crate::audit::provenance::REJECTIONS_SHOWN;
 use crate::charter::MemberName;
-use crate::client::changes::state::successor::earlier_versions;
+use crate::client::changes::state::versions::earlier_versions;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Review, limits};

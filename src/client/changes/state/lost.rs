@@ -261,8 +261,10 @@ impl Session {
         if self.member()?.as_ref() != Some(&change.proposer) || self.is_author_of_panel() {
             return Ok(Vec::new());
         }
+        if let Some(choice) = self.note_on_choice(change, Some(&change.proposer)) {
+            return Ok(vec![choice]);
+        }
         let mut notes = Vec::from_iter(change.status.lost_to.as_ref().and_then(|it| it.advice()));
-        notes.extend(self.outvotable(change).map(|it| it.choice()));
         if change.state == ProposalState::Rejected
             && change.to.is_some()
             && holds_first_versions(&self.loaded.tally)
@@ -274,7 +276,7 @@ impl Session {
             ));
         }
         if change.status.blocker == Some(Blocker::Objection)
-            && (change.state == ProposalState::Rejected || self.is_stopped(change))
+            && !change.status.is_for_forge
             && change.to.is_some()
             && self.charter()?.1.policy().history != History::Linear
         {

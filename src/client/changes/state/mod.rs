@@ -21,5 +21,5 @@ pub(crate) mod rivals;
 pub(crate) mod standing_out;
 pub mod status;
 pub(crate) mod stopped;
-pub(crate) mod successor;
 pub(crate) mod unreviewed;
+pub(crate) mod versions;

@@ -13,7 +13,7 @@ use super::origins::Origins;
 use super::outvotable::Outvotable;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
-use super::successor::{replaced_by, reviewed_before};
+use super::versions::{judged_before, replaced_changes};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::reviewing::earlier_rejections::{Link, RejectionSearch};
@@ -112,7 +112,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     };
     let open = session.open_proposals(usize::MAX)?.shown;
     let mut agenda = session.agenda(&member, &open, limit)?;
-    session.describe_reviews(&member, &mut agenda.tasks.shown);
+    session.describe_reviews(&mut agenda.tasks.shown);
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     let departure = match replacement(&session.loaded.tally, &member) {
         Some(new) => Some(how_to_go_on(&member, new)),
@@ -199,7 +199,7 @@ impl Session {
         // are quick to review. Proposals that passed their checks come next.
         to_review.sort_by_cached_key(|proposal| {
             (
-                reviewed_before(&self.loaded.tally, proposal.id, member).is_none(),
+                judged_before(&self.loaded.tally, proposal.id, member).is_none(),
                 !missing_checks(proposal).is_empty(),
                 self.loaded.tally.age(proposal.id),
             )
@@ -274,19 +274,15 @@ impl Session {
 
     /// Adds to each review what only its commits show. That takes time, so it is done only for the
     /// tasks that are shown.
-    pub(crate) fn describe_reviews(&self, member: &MemberName, tasks: &mut [Task]) {
+    pub(crate) fn describe_reviews(&self, tasks: &mut [Task]) {
         let tally = &self.loaded.tally;
         let mut search = RejectionSearch::new(tally, self.loaded.objects());
         for task in tasks.iter_mut().filter(|it| it.kind == TaskKind::Review) {
             let rejections = search.applying(task.proposal);
-            if let Some(old) = self.cleanly_merged(task.proposal, member, &rejections) {
-                let old = old.short();
-                task.reason = format!("only Git's clean merge of {old}, which you approved");
-                task.step = NextStep::Approve(task.change_id);
-                continue;
-            }
             let mut reasons = Vec::from_iter(self.contained_in_words(task));
-            if let Some(same) = rejections.iter().find(|it| it.link == Link::SameChange) {
+            // Any member can propose a copy of a change and reject that.
+            let mut by_others = rejections.iter().filter(|it| !it.is_by_author(tally));
+            if let Some(same) = by_others.find(|it| it.link == Link::SameChange) {
                 reasons.push(format!("rejected before as {}", same.change_id.short()));
             }
             if !task.reason.is_empty() {
@@ -300,9 +296,9 @@ impl Session {
     fn contained_in_words(&self, task: &Task) -> Option<String> {
         let from = self.loaded.tally.ref_change(task.proposal)?.from;
         let mut inside = self.loaded.changes_inside(task.proposal, from);
-        inside.retain(|old| {
-            self.successor(*old).map(|it| self.change_id(it)) != Some(task.change_id)
-        });
+        for old in replaced_changes(&self.loaded.tally, task.change_id) {
+            inside.remove(&old);
+        }
         let more = if inside.len() > 1 { " and more" } else { "" };
         Some(format!("contains {}{more}", inside.first()?.short()))
     }
@@ -361,10 +357,8 @@ impl Session {
                 reasons.push(format!("{} objected before", objection.member));
             }
         }
-        if let Some(first) = self.loaded.tally.proposal(proposal.change_id)
-            && let Some(old) = replaced_by(&self.loaded.tally, first)
-        {
-            reasons.push(format!("revises {}", self.change_id(old).short()));
+        if let Some(old) = replaced_changes(&self.loaded.tally, proposal.id).next() {
+            reasons.push(format!("revises {}", old.short()));
         }
         for check in missing_checks(proposal) {
             if let Some(name) = &check.name {
@@ -375,7 +369,7 @@ impl Session {
             }
         }
         let reason = start_of(&reasons.join(", "), REASON);
-        let step = match reviewed_before(&self.loaded.tally, proposal.id, member) {
+        let step = match judged_before(&self.loaded.tally, proposal.id, member) {
             Some(since) if proposal.to.is_some() && self.has_commit_of(since) => {
                 NextStep::ReviewSince {
                     proposal: proposal.change_id,

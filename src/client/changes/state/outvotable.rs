@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::proposal::{ProposalState, ProposalView};
 use super::status::{Blocker, Duty};
 use crate::charter::MemberName;
+use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::wording::with_and;
 
@@ -36,6 +37,18 @@ impl Outvotable {
 }
 
 impl Session {
+    /// Tells the author of a change that she may wait or revise. `None` for any other reader.
+    pub(crate) fn note_on_choice(
+        &self,
+        view: &ProposalView,
+        reader: Option<&MemberName>,
+    ) -> Option<Note> {
+        if reader != Some(&view.proposer) {
+            return None;
+        }
+        Some(Note::ToDo(self.outvotable(view)?.choice()))
+    }
+
     /// Returns `None` if nobody rejects a change, or if it cannot go on without its author.
     pub(crate) fn outvotable(&self, view: &ProposalView) -> Option<Outvotable> {
         let status = &view.status;

@@ -1,5 +1,6 @@
 //! Why a protected ref has a line or a commit: its status in the ref's account, and its change.
 
+mod history;
 mod lines;
 pub(crate) mod model;
 mod query;
@@ -26,7 +27,7 @@ use crate::client::{Answer, Code, Error, NextStep, Note, Result, SHOWN};
 use crate::id::{EntryId, Oid};
 use crate::quote;
 use lines::Lines;
-use model::{Explanation, Remark, Source, Why};
+use model::{Explanation, PathKind, Remark, Source, Why};
 use query::{Query, parse_query};
 use trace::Tracer;
 
@@ -63,6 +64,11 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
         Query::Path(path, kind, commit) => {
             let mut source = tracer.source_of(commit)?;
             source.remarks.push(Remark::Path(kind));
+            if kind == PathKind::Deleted {
+                source
+                    .remarks
+                    .extend(history::remark_on_path(&tracer, &source, &path)?);
+            }
             Explanation {
                 path: Some(path),
                 ..with_records(&tracer, vec![source])?
@@ -137,7 +143,10 @@ fn or_other_branch(session: &Session, request: &Why, error: Error) -> Error {
 }
 
 fn explain_commit(tracer: &mut Tracer<'_>, commit: Oid) -> Result<Explanation> {
-    let source = tracer.source_of(commit)?;
+    let mut source = tracer.source_of(commit)?;
+    source
+        .remarks
+        .extend(history::remark_on_commit(tracer, &source)?);
     with_records(tracer, vec![source])
 }
 

@@ -97,6 +97,10 @@ pub(crate) enum Remark {
     },
     /// The path has no lines, and this commit changed it last.
     Path(PathKind),
+    /// It adds lines to these files that the result of its change lacks.
+    AddsToHistoryOnly(String),
+    /// The path was only in the commits of the change, and neither before it nor in its result.
+    PathInHistoryOnly,
 }
 
 /// What a ref has at a path, if that is no text.
@@ -129,6 +133,14 @@ impl Source {
         self.cause()
             .filter(|it| it.status == CommitStatus::Approved)?
             .decision
+    }
+
+    /// Returns whether the approvals of its change are about what was asked.
+    pub fn is_covered_by_approvals(&self) -> bool {
+        !self
+            .remarks
+            .iter()
+            .any(|it| matches!(it, Remark::PathInHistoryOnly))
     }
 
     /// Adds a line that comes after those that are there.

@@ -9,6 +9,7 @@ use super::testimony::Testimony;
 use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
 use crate::charter::{Charter, MemberName};
 use crate::client::changes::checks::by_hand::command_of;
+use crate::client::changes::checks::earlier_failures::failures_elsewhere;
 use crate::client::evidence::facts::{CheckFact, ProposalFacts};
 use crate::client::session::witnesses::{Claim, Witnesses};
 use crate::consensus::{ConditionKind, Tally, head_of_report};
@@ -23,7 +24,8 @@ pub struct CheckRecord {
     pub name: MemberName,
     /// How it ended.
     pub outcome: CheckOutcome,
-    /// How many reports of a failure it had, although it passed. Absent if there are none.
+    /// How many reports of a failure it had, although it passed. Those on other versions with the same
+    /// edits count too. Absent if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub failures: usize,
     /// The runs of the forge's CI that passed, as one text. Absent unless witnesses confirm them.
@@ -130,6 +132,12 @@ pub(super) fn checks_of(testimony: &Testimony<'_>, head: Option<Oid>) -> Vec<Che
             if matches!(record.outcome, CheckOutcome::Passed) {
                 record.failures = reports.iter().filter(|it| !it.passed).count();
                 record.former_command = former_command(testimony, &record.name);
+                // The proposals of a pull request are tested on different heads.
+                if !tally.is_for_forge(facts.proposal) {
+                    let id = facts.proposal;
+                    let tested = tally.deciding_batch(id).unwrap_or(id);
+                    record.failures += failures_elsewhere(tally, id, tested, &record.name);
+                }
                 add_runs(&mut record, &witnesses, &reports);
             }
             records.push(record);

@@ -20,7 +20,7 @@ use crate::client::changes::reviewing::findings::{Finding, latest_reviews};
 use crate::client::changes::reviewing::request_versions::{
     equal_proposals, rejections_of_version, reviews_of_version,
 };
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::witnesses::Claim;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::record::ChangeRecord;
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::reviewing::request_versions::rejections_of_version;
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::consensus::{Proposal, Tally};
 use crate::id::{EntryId, Oid};
 
@@ -72,10 +72,9 @@ pub(super) fn is_accepted(tally: &Tally, proposal: &Proposal) -> bool {
 
 /// Returns a change, the ones that it replaces, and the other proposals for its request.
 fn versions(tally: &Tally, id: EntryId) -> impl Iterator<Item = EntryId> {
-    let replaced = replaced_changes(tally, id).take_while(|it| tally.is_withdrawn(*it));
     // Any member can bind a local change to a request, so a binding makes no version.
     let number = |id| tally.named_request(id).map(|it| it.number);
     let mut of_request = tally.proposals_of_same_request(id);
     of_request.retain(|it| number(*it).is_some() && number(*it) == number(id));
-    replaced.chain(of_request).chain([id])
+    replaced_changes(tally, id).chain(of_request).chain([id])
 }

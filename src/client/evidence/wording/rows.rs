@@ -39,6 +39,14 @@ fn remark(remark: &Remark) -> String {
             commit.short(),
             status.code()
         ),
+        Remark::AddsToHistoryOnly(files) => format!(
+            "it adds lines to {files} that the result of its change lacks, and no approval is for \
+             these"
+        ),
+        Remark::PathInHistoryOnly => {
+            "the path was only in the commits of that change, and no approval is for its lines"
+                .to_owned()
+        }
         Remark::Tagged { branch, status } => format!(
             "this is about the tag; the status of its commit on {} is: {}",
             branch.short(),

@@ -3,6 +3,7 @@
 use git2::DiffOptions;
 
 use super::escape::{hunks_as_text, quoted_path};
+use crate::id::Oid;
 use crate::repo::RepoError;
 use crate::repo::objects::change::{ChangedFile, TreeFile};
 use crate::repo::objects::database::{MAX_BYTES, ObjectKind, Objects, database};
@@ -22,6 +23,9 @@ pub(crate) struct FileChange {
     pub old: Option<TreeFile>,
     pub new: Option<TreeFile>,
 }
+
+/// The mode and the id of a file before and after a change.
+pub(crate) type Contents = [Option<(u32, Oid)>; 2];
 
 /// Where a renamed file was.
 #[derive(Debug, Clone)]
@@ -62,6 +66,11 @@ impl From<ChangedFile> for FileChange {
 impl FileChange {
     pub fn old_path(&self) -> &[u8] {
         self.rename.as_ref().map_or(&self.path, |it| &it.from)
+    }
+
+    /// Returns both sides as a key. Many names can share one content, and it is compared only once.
+    pub fn contents(&self) -> Contents {
+        [self.old, self.new].map(|side| side.map(|file| (file.mode, file.oid)))
     }
 
     /// Returns the path, or both paths of a rename, quoted.
@@ -263,7 +272,7 @@ fn content(objects: &Objects, side: Option<TreeFile>) -> Result<Vec<u8>, RepoErr
 }
 
 /// Returns the content of a side. Returns `None` if it is binary or too large, unless `as_text`.
-fn text_of(
+pub(super) fn text_of(
     objects: &Objects,
     side: Option<TreeFile>,
     as_text: bool,

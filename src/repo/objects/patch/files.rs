@@ -125,6 +125,14 @@ impl Patch {
         paths.map(|it| String::from_utf8_lossy(it).into()).collect()
     }
 
+    /// Keeps the files that another patch lacks, or compares with something else.
+    pub fn beyond(mut self, other: &Self) -> Self {
+        let shown = BTreeMap::from_iter(other.files.iter().map(|it| (&it.path, it.contents())));
+        self.files
+            .retain(|it| shown.get(&it.path) != Some(&it.contents()));
+        self
+    }
+
     /// Adds the files that differ between two trees, if `is_wanted` accepts their paths.
     pub(super) fn add(
         &mut self,

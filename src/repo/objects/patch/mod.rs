@@ -9,6 +9,7 @@
 mod escape;
 mod file;
 mod files;
+mod history_only;
 mod numbered;
 mod render;
 mod revision;
@@ -18,6 +19,7 @@ mod tests;
 pub(crate) use escape::visible;
 pub(crate) use file::FileChange;
 pub(crate) use files::{Patch, Pathspecs};
+pub(crate) use history_only::{HistoryLimits, HistoryOnly};
 pub(crate) use numbered::{LineKind, NumberedFile, NumberedLine};
 pub use render::{Coverage, FileStat};
 pub(crate) use render::{PatchText, TextOptions};

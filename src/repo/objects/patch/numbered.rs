@@ -1,7 +1,7 @@
 //! A patch file by file, with the number that each line has in the old and in the new file.
 
 use super::files::Patch;
-use super::render::{Coverage, FileStat};
+use super::render::{Coverage, FileStat, FittedFile, TextOptions};
 use crate::repo::RepoError;
 
 /// The lines that a patch has for one file.
@@ -46,16 +46,12 @@ impl LineKind {
 
 impl Patch {
     /// Returns every file, and the lines of each one that still fits into `limit` bytes.
-    pub fn numbered(&self, mut limit: usize) -> Result<Vec<NumberedFile>, RepoError> {
+    pub fn numbered(&self, limit: usize) -> Result<Vec<NumberedFile>, RepoError> {
         let mut files = Vec::new();
-        for file in &self.files {
-            let sections = file.sections(&self.objects, false)?;
-            let (mut stat, mut lines) = (FileStat::of(file, &sections), Vec::new());
-            let texts = sections.iter().map(|section| section.text(&self.objects));
-            let texts = texts.collect::<Result<Vec<_>, _>>()?;
-            if let Some(left) = limit.checked_sub(texts.iter().map(String::len).sum()) {
-                (limit, stat.shown) = (left, Coverage::Whole);
-                lines.extend(texts.iter().flat_map(|text| number(text)));
+        for FittedFile { stat, sections } in self.fit(TextOptions::up_to(limit))? {
+            let mut lines = Vec::new();
+            if stat.shown == Coverage::Whole {
+                lines.extend(sections.iter().flat_map(|text| number(text)));
             }
             files.push(NumberedFile { stat, lines });
         }

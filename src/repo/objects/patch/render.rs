@@ -1,5 +1,7 @@
 //! Prints a patch: as bytes for `git apply`, or as text of a limited length for readers.
 
+use std::collections::HashMap;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -96,20 +98,13 @@ impl Patch {
     pub fn text(&self, options: TextOptions) -> Result<PatchText, RepoError> {
         let mut patch = PatchText::default();
         let mut first_left_out = None;
-        for (index, file) in self.files.iter().enumerate() {
-            let sections = file.sections(&self.objects, options.as_text)?;
-            let mut stat = FileStat::of(file, &sections);
-            let mut text = String::new();
-            for section in &sections {
-                text += &section.text(&self.objects)?;
-            }
-            if text.len() <= options.limit - patch.text.len() {
-                patch.text += &text;
-                stat.shown = Coverage::Whole;
+        for (index, file) in self.fit(options)?.into_iter().enumerate() {
+            if file.stat.shown == Coverage::Whole {
+                patch.text.extend(file.sections);
             } else if first_left_out.is_none() {
-                first_left_out = Some((index, text));
+                first_left_out = Some((index, file.sections.concat()));
             }
-            patch.stat.push(stat);
+            patch.stat.push(file.stat);
         }
         let Some((index, text)) = first_left_out else {
             return Ok(patch);
@@ -126,22 +121,81 @@ impl Patch {
         }
         Ok(patch)
     }
+
+    /// Returns every file, and marks those as whole that still fit into the limit.
+    pub(super) fn fit(&self, options: TextOptions) -> Result<Vec<FittedFile>, RepoError> {
+        let mut room = options.limit;
+        let mut too_long = HashMap::new();
+        let mut files = Vec::new();
+        for file in &self.files {
+            if let Some(size) = too_long.get(&file.contents()) {
+                files.push(FittedFile::without_text(file, *size));
+                continue;
+            }
+            let sections = file.sections(&self.objects, options.as_text)?;
+            let size = Size::of(&sections);
+            let mut fitted = FittedFile::without_text(file, size);
+            let texts = sections.iter().map(|it| it.text(&self.objects));
+            let texts = texts.collect::<Result<Vec<_>, _>>()?;
+            if let Some(left) = room.checked_sub(texts.iter().map(String::len).sum()) {
+                room = left;
+                fitted.stat.shown = Coverage::Whole;
+                fitted.sections = texts;
+            } else {
+                if too_long.is_empty() {
+                    fitted.sections = texts;
+                }
+                too_long.insert(file.contents(), size);
+            }
+            files.push(fitted);
+        }
+        Ok(files)
+    }
 }
 
-impl FileStat {
-    pub(super) fn of(file: &FileChange, sections: &[Section]) -> Self {
+/// A file in a text of a limited length.
+pub(super) struct FittedFile {
+    pub stat: FileStat,
+    /// The texts of its sections. Of the files that do not fit, only the first one has them.
+    pub sections: Vec<String>,
+}
+
+/// How many lines the patch of a file changes.
+#[derive(Clone, Copy)]
+struct Size {
+    added: usize,
+    removed: usize,
+    is_binary: bool,
+}
+
+impl Size {
+    fn of(sections: &[Section]) -> Self {
         let counts = || sections.iter().filter_map(Section::line_counts);
-        let rename = file.rename.as_ref();
         Self {
+            added: counts().map(|(added, _)| added).sum(),
+            removed: counts().map(|(_, removed)| removed).sum(),
+            is_binary: counts().count() < sections.len(),
+        }
+    }
+}
+
+impl FittedFile {
+    fn without_text(file: &FileChange, size: Size) -> Self {
+        let rename = file.rename.as_ref();
+        let stat = FileStat {
             path: String::from_utf8_lossy(&file.path).into_owned(),
             renamed_from: rename.map(|it| String::from_utf8_lossy(&it.from).into_owned()),
             old_mode: file.old.map(|old| format!("{:o}", old.mode)),
             new_mode: file.new.map(|new| format!("{:o}", new.mode)),
-            added: counts().map(|(added, _)| added).sum(),
-            removed: counts().map(|(_, removed)| removed).sum(),
-            is_binary: counts().count() < sections.len(),
+            added: size.added,
+            removed: size.removed,
+            is_binary: size.is_binary,
             shown: Coverage::Nothing,
             label: file.label(),
+        };
+        Self {
+            stat,
+            sections: Vec::new(),
         }
     }
 }

@@ -101,7 +101,7 @@ impl Bench {
         whole(
             &self
                 .repo
-                .patch_of_revision(older, newer, Pathspecs::default())
+                .patch_of_revision(older, newer, |_| true, Pathspecs::default())
                 .unwrap(),
         )
     }
@@ -415,4 +415,14 @@ fn the_same_commit_on_a_later_base_shows_what_it_undoes() {
     let second = bench.texts(&[first], &[("f", "1"), ("g", "fix")]);
     let text = bench.revision([first, change], [second, change]);
     assert!(text.contains("-fix") && !text.contains("a/f"), "{text}");
+}
+
+#[test]
+fn a_revision_shows_the_lines_that_a_conflict_would_bring_back() {
+    let bench = Bench::new();
+    let first = bench.texts(&[], &[("f", "unsafe\nold\n")]);
+    let old = bench.texts(&[first], &[("f", "unsafe\nnew\n")]);
+    let second = bench.texts(&[first], &[("f", "old\n")]);
+    let text = bench.revision([first, old], [second, old]);
+    assert!(text.contains("\n+unsafe\n"), "{text}");
 }

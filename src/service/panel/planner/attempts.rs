@@ -8,7 +8,7 @@ use super::plan::{JobId, Planning, ReviewId};
 use super::situation::Situation;
 use crate::backoff::Backoff;
 use crate::charter::MemberName;
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::consensus::Opinion;
 use crate::id::Digest;
 use crate::reviewer::no_result::{Lack, NoResult, Reaction};

@@ -4,7 +4,7 @@
 use super::plan::Planning;
 use super::situation::OpenChange;
 use crate::client::changes::state::status::{Blocker, ProposalState};
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::design::is_design_decision;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};

@@ -6,7 +6,7 @@ use super::situation::Situation;
 use crate::client::changes::reviewing::request_versions::{
     last_equal_proposal, rejected_proposals, rejections_of_version, standing_reviews,
 };
-use crate::client::changes::state::successor::{replaced_changes, successor};
+use crate::client::changes::state::versions::{replaced_changes, successor};
 use crate::consensus::{Opinion, Tally};
 use crate::id::{Digest, EntryId};
 use crate::ledger::Verdict;

@@ -18,7 +18,7 @@ use crate::client::changes::reviewing::request_versions::{
     VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
 };
 use crate::client::changes::state::status::{Blocker, ProposalState};
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::witnesses::Witnesses;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;

@@ -10,7 +10,7 @@ use super::plan::Planning;
 use super::situation::{Guard, OpenChange, Roster, Situation};
 use crate::client::changes::landing::conflict_queue::{QueueItem, QueuePlace};
 use crate::client::changes::state::status::Blocker;
-use crate::client::changes::state::successor::replaced_changes;
+use crate::client::changes::state::versions::replaced_changes;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 

@@ -1,8 +1,12 @@
 //! A member reviews with `show`, and `approve` or `reject`.
 
+mod dates;
 mod disguises;
 mod rounds;
+mod shown;
+mod signers;
 mod terminal;
+mod versions;
 mod view;
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];

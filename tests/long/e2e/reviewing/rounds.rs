@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 use testutils::fixtures::inbox::{look, tasks};
-use testutils::world::{Seat, Team, id};
+use testutils::world::{Seat, Team};
 
 use super::{FOUR, assert_in_order, last_line};
 
@@ -102,58 +102,6 @@ fn a_wait_ends_with_the_last_change_of_its_member_and_names_each_landing_once() 
         json!([{"change_id": two, "title": "two"}])
     );
     assert_eq!(look(alice)["landed"], json!([]));
-}
-
-#[test]
-fn only_a_clean_merge_of_an_approved_change_is_offered_for_approval() {
-    let team = Team::new(&FOUR);
-    let [alice, bob, carol, dave] = &team.seats[..] else {
-        panic!()
-    };
-    let file = |first: &str, last: &str| format!("{first}\n{}{last}\n", "pass\n".repeat(9));
-    let land = |text: &str| {
-        alice.commit("code", text);
-        let change = id(&alice.ok(&["propose", "-m", "Code"]));
-        bob.approve(&change);
-        carol.approve(&change);
-        team.settle(&change);
-        alice.ok(&["land", &change]);
-        dave.git(&["fetch", "-q", "origin"]);
-    };
-    land(&file("first", "last"));
-    dave.git(&["checkout", "-q", "--detach", "origin/main"]);
-    dave.commit("code", &file("first", "mine"));
-    let mut change = id(&dave.ok(&["propose", "-m", "Mine"]));
-    bob.approve(&change);
-    land(&file("theirs", "last"));
-    dave.git(&["merge", "-q", "--no-edit", "origin/main"]);
-    let merge = dave.git(&["rev-parse", "HEAD"]);
-    let command_of = |seat: &Seat| {
-        tasks(&look(seat), "command")[0]
-            .as_str()
-            .unwrap()
-            .to_owned()
-    };
-
-    // Two further commits cancel out, but both would land.
-    dave.commit("secret", "hunter2\n");
-    dave.git(&["revert", "--no-edit", "HEAD"]);
-    change = id(&dave.ok(&["propose", "--replaces", &change]));
-    assert!(command_of(bob).starts_with("git quorum show "));
-
-    dave.git(&["reset", "-q", "--hard", &merge]);
-    change = id(&dave.ok(&["propose", "--replaces", &change]));
-    assert!(command_of(carol).starts_with("git quorum show "));
-    let approval = command_of(bob);
-    assert_in_order(
-        &bob.run(&["next"]).out,
-        &["only Git's clean merge of", &approval],
-    );
-    bob.works(&approval);
-    assert_eq!(
-        bob.ok(&["show", &change])["proposal"]["approvals"],
-        json!(["bob", "dave"])
-    );
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Finds the proposal that an author made in place of another one.
+//! The versions of a change (`ledger-spec/view.md`, "Versions"): the revisions that its
+//! author made, and the renewals of each. Every command that looks beyond one proposal asks here.
 
 use std::cmp::Reverse;
 
@@ -7,7 +8,7 @@ use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::consensus::{Proposal, Tally};
 use crate::id::EntryId;
-use crate::ledger::Statement;
+use crate::ledger::{Statement, Verdict};
 use crate::store::ChangedPaths;
 
 /// How many replacements back earlier versions are looked for.
@@ -35,9 +36,7 @@ pub(crate) fn successor(tally: &Tally, id: EntryId) -> Option<EntryId> {
             .proposals_by(&old.proposer, seq + 1)
             .take_while(|new| tally.dag().entry(new.place.entry).seq <= end);
         let replaces = later.find(|new| {
-            let replaced = replaced_by(tally, new);
-            tally.first_version(new.id) == new.id
-                && replaced.is_some_and(|replaced| tally.first_version(replaced) == first)
+            tally.first_version(new.id) == new.id && replaced_by(tally, new) == Some(first)
         });
         // A renewal replaces nothing. So each step leads to a later entry, and this ends.
         let Some(new) = replaces else {
@@ -58,24 +57,27 @@ fn last_seq_of_request(tally: &Tally, id: EntryId) -> Option<u64> {
         .max()
 }
 
-/// The proposal that the entry of another one withdraws, and so replaces.
-pub(crate) fn replaced_by(tally: &Tally, proposal: &Proposal) -> Option<EntryId> {
+/// Returns the change that a proposal replaces: one of the same author that its entry withdraws.
+///
+/// Anybody can sign the withdrawal of another member's change, and that makes no version.
+fn replaced_by(tally: &Tally, proposal: &Proposal) -> Option<EntryId> {
     let entry = tally.dag().entry(proposal.place.entry);
-    entry
-        .statements
-        .iter()
-        .find_map(|statement| match statement {
-            Statement::Withdraw(withdraw) => Some(withdraw.proposal),
-            _ => None,
-        })
+    for statement in &entry.statements {
+        if let Statement::Withdraw(withdraw) = statement
+            && let Some(old) = tally.proposal(tally.first_version(withdraw.proposal))
+            && old.author == proposal.author
+            && tally.is_withdrawn(old.id)
+        {
+            return Some(old.id);
+        }
+    }
+    None
 }
 
 /// Returns the changes that a change replaces, directly or through others, the newest first.
 pub(crate) fn replaced_changes(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
-    let chain = std::iter::successors(Some(change), |id| {
-        let old = replaced_by(tally, tally.proposal(*id)?)?;
-        Some(tally.first_version(old))
-    });
+    let first = tally.first_version(change);
+    let chain = std::iter::successors(Some(first), |id| replaced_by(tally, tally.proposal(*id)?));
     chain.skip(1).take(REPLACEMENTS)
 }
 
@@ -94,10 +96,41 @@ pub(crate) fn earlier_versions(tally: &Tally, first: EntryId) -> Vec<EntryId> {
     versions
 }
 
-/// Returns the last change that a proposal revises, and that the member has reviewed.
-pub(crate) fn reviewed_before(tally: &Tally, id: EntryId, member: &MemberName) -> Option<EntryId> {
-    replaced_changes(tally, tally.first_version(id))
-        .find(|old| tally.ref_change(*old).is_some() && tally.opinion(member, *old).is_some())
+/// Returns every proposal of the same edits as `id`: its renewals, and the revisions before it that
+/// differ only in their commits or their words, with their renewals.
+pub(crate) fn versions_with_same_edits(
+    tally: &Tally,
+    id: EntryId,
+) -> impl Iterator<Item = EntryId> {
+    let first = tally.first_version(id);
+    replaced_changes(tally, first)
+        .filter(move |old| tally.is_same_change(*old, first))
+        .chain([first])
+        .flat_map(|change| tally.versions(change))
+}
+
+/// Returns the last earlier version for the same ref that a member has approved or rejected. That is
+/// the very proposal which she judged, so it can be a renewal. A member who abstains has read nothing.
+pub(crate) fn judged_before(tally: &Tally, id: EntryId, member: &MemberName) -> Option<EntryId> {
+    let name = &tally.ref_change(id)?.name;
+    replaced_changes(tally, id)
+        .filter(|old| tally.ref_change(*old).is_some_and(|it| it.name == *name))
+        .find_map(|old| judged_version(tally, old, member))
+}
+
+fn judged_version(tally: &Tally, change: EntryId, member: &MemberName) -> Option<EntryId> {
+    let mut opinions = tally.opinions(change).into_iter();
+    let own = opinions.find(|it| it.member == *member && it.verdict != Verdict::Abstain)?;
+    let entry = tally.dag().entry(tally.dag().find(own.entry)?);
+    entry
+        .statements
+        .iter()
+        .find_map(|statement| match statement {
+            Statement::Review(it) if tally.first_version(it.proposal) == change => {
+                Some(it.proposal)
+            }
+            _ => None,
+        })
 }
 
 /// Returns the changes that replace a change, directly or through others, the newest first.
