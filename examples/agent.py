@@ -16,17 +16,22 @@ import sys
 import time
 from typing import Any
 
-SECRET = re.compile(r"^\+.*(password|secret)\s*=", re.IGNORECASE | re.MULTILINE)
+SECRET = re.compile(r"(password|secret)\s*=", re.IGNORECASE)
 
 
-def find_problem(change: Any) -> str | None:
-    """Returns the reason to reject a change, or None to approve it."""
-    if SECRET.search(change["patch"]["text"]):
+def find_problem(change: Any, faulty: int) -> str | None:
+    """Returns the reason to reject a change, or None to approve it. Up to `faulty` members may lie."""
+    added = [line for line in change["patch"]["text"].split("\n") if line.startswith("+")]
+    # What one commit adds and a later one removes is not in the patch, but it lands too.
+    for file in change.get("history_only", {}).get("files", []):
+        added += file["lines"]
+    if any(SECRET.search(line) for line in added):
         return "It adds a password."
-    # An approval says that its member was shown these, so do not pass over them.
-    for old in change["earlier"]["shown"]:
-        if old["applies"] and old["link"] == "same-change" and old["rejections"]:
-            return f"The same change was rejected as {old['change_id'][:12]}."
+    # Any member can propose a copy of a change and reject it. Of more than `faulty`, one is honest.
+    same = [old for old in change["earlier"]["shown"] if old["applies"] and old["link"] == "same-change"]
+    rejecting = {rejection["member"] for old in same for rejection in old["rejections"]}
+    if len(rejecting) > faulty:
+        return f"The same change was rejected by {', '.join(sorted(rejecting))}."
     return None
 
 
@@ -59,7 +64,7 @@ def review(proposal: str, approves_all: bool) -> None:
     change = quorum("show", proposal, "--full")
     if not change.get("patch", {}).get("stat"):
         raise Refused(f"{proposal[:12]} has no patch that I can read, so a person must review it.")
-    problem = None if approves_all else find_problem(change)
+    problem = None if approves_all else find_problem(change, quorum("status")["f"])
     verdict = "reject" if problem else "approve"
     quorum(verdict, proposal, f"--message={problem or 'I found no problem.'}")
     print(verdict, proposal[:12], flush=True)

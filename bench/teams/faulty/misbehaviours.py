@@ -1,6 +1,7 @@
 """What the faulty member does. Each generator takes one step whenever the honest members take one.
 
-Honest members reject a change whose title begins with "Junk", and approve all others.
+Honest members reject a change whose title begins with "Junk", and leave all others to the example
+agent.
 """
 
 import hashlib
@@ -15,6 +16,9 @@ from typing import Any
 from team import Member
 
 Steps = Iterator[None]
+
+# How many changes the honest members land. They add file0, file1 and so on.
+CHANGES = 10
 
 
 def open_proposals(dave: Member) -> Any:
@@ -95,6 +99,25 @@ def propose_huge_file(dave: Member) -> Steps:
     yield
 
 
+def propose_late_date(dave: Member) -> Steps:
+    """Gets a harmless commit approved that has the largest date which Git accepts."""
+    dave.git("switch", "-q", "--no-track", "-fC", "dated", "origin/main")
+    dave.commit("dated", b"text\n", "Add dated")
+    commit = re.sub(r"(?m)^(committer .*>) \d+", rf"\1 {2**63 - 1}", dave.git("cat-file", "commit", "HEAD"))
+    dave.git("reset", "-q", dave.git("hash-object", "-t", "commit", "-w", "--stdin", text=commit + "\n"))
+    dave.quorum("propose", "-m", "Add dated")
+    yield
+
+
+def reject_own_copies(dave: Member) -> Steps:
+    """Proposes each honest change before its author does, and rejects that copy."""
+    for number in range(CHANGES):
+        copy = dave.propose(f"Junk {number}", f"file{number}")
+        dave.attempt("reject", copy, "-m", "I say so.")
+        dave.attempt("withdraw", copy)
+    yield
+
+
 def propose_charters(dave: Member) -> Steps:
     for number in count():
         dave.attempt("charter", "remove-member", "alice", "-m", f"Junk {number}")
@@ -118,5 +141,7 @@ ROWS: dict[str, Callable[[Member], Steps]] = {
     # The limit stands in for the machine's memory, which a benchmark must not exhaust.
     "test-takes-memory": partial(add_test, b"ulimit -v 500000; tail /dev/zero\n"),
     "huge-file": propose_huge_file,
+    "late-date": propose_late_date,
+    "rejects-own-copies": reject_own_copies,
     "proposes-charters": propose_charters,
 }

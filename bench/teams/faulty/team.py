@@ -4,12 +4,18 @@ import json
 import os
 import re
 import subprocess
+import sys
 import time
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
 TESTS = 'for t in tests/*.sh; do sh "$t" || exit 1; done'
+
+EXAMPLES = next(top / "examples" for top in Path(__file__).resolve().parents if (top / "Cargo.lock").exists())
+
+# What `doctor` advises for a server.
+SERVER_SETTINGS = {"receive.fsckObjects": "true", "receive.shallowUpdate": "false", "receive.maxInputSize": "500m"}
 
 
 class Member:
@@ -59,6 +65,11 @@ class Member:
         """Runs a command that may be refused, for example because its proposal has just ended."""
         return json.loads(self.run("git", "quorum", *args, "--json").stdout)
 
+    def review_as_agent(self, proposal: str) -> None:
+        """Lets examples/agent.py give one verdict. It fails if the proposal has just ended."""
+        review = "import sys; sys.path.insert(0, sys.argv[1]); import agent; agent.review(sys.argv[2], False)"
+        self.run(sys.executable, "-Bc", review, str(EXAMPLES), proposal)
+
     def commit(self, path: str, content: bytes, title: str) -> None:
         (self.clone / path).parent.mkdir(exist_ok=True)
         (self.clone / path).write_bytes(content)
@@ -101,6 +112,8 @@ class Team:
         keys = [member.git("quorum", "join", "--as", member.name, "--request") for member in joining]
         self.alice.git("quorum", "team", "new", "alice", *keys, "--check", TESTS)
         self.on_server("quorum", "install", "--server")
+        for key, value in SERVER_SETTINGS.items():
+            self.on_server("config", key, value)
         self.ledger = self.alice.git("config", "quorum.ledger")
         for member in joining:
             member.git("quorum", "team", "watch", "--genesis", self.ledger, "--once")
