@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use testutils::rng::{Rng, cases};
 use testutils::world::{Seat, Team, id};
 
@@ -175,7 +175,11 @@ impl Story {
                 return;
             }
         }
-        panic!("seed {}: {:?}", self.seed, bob.run(&["status", change]));
+        // If Alice has proposed the same edit before, both are its authors, and nobody may test it.
+        let status = bob.ok(&["status", change]);
+        let testers = &status["proposal"]["conditions"][0]["missing"];
+        assert_eq!(*testers, json!([]), "seed {}: {status}", self.seed);
+        bob.ok(&["withdraw", change]);
     }
 
     /// Alice does something to her branch that an honest or a sly author might do.
