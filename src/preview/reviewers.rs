@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use super::provider::{Route, route};
 use crate::charter::MemberName;
-use crate::client::runtime::jobs::is_name_of_secret;
+use crate::client::masking::is_name_of_secret;
 use crate::client::{Code, Error, NextStep, Result, parse_name};
 use crate::repo::Repo;
 use crate::reviewer::export::Exports;

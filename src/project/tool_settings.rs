@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::patterns::{lines_of, matches, table, words};
 use crate::client::Result;
-use crate::client::runtime::jobs::is_name_of_secret;
+use crate::client::masking::is_name_of_secret;
 use crate::quote;
 use crate::reviewer::isolation::Host;
 use crate::reviewer::toolchains::in_home;

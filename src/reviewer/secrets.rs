@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 
 use super::network::proxy_secrets;
-use crate::client::credentials::mask_credentials;
-use crate::client::runtime::jobs::{is_name_of_secret, masked, secrets};
+use crate::client::masking::{SecretValues, is_name_of_secret, mask_suspected};
+use crate::client::runtime::jobs::masked;
 use crate::reader::to_text_lossy;
 
 /// The bytes of the shortest value that counts as an API key.
@@ -26,7 +26,7 @@ impl Secrets {
 
     /// Masks the values of the variables, and everything else that looks like a credential.
     pub fn mask_all(&self, text: &str) -> String {
-        mask_credentials(&masked(text, &secrets(&self.0)))
+        mask_suspected(&masked(text, &SecretValues::of(&self.0)))
     }
 
     /// Removes colours and API keys before an output is kept or cut. Other values are masked later,
@@ -34,8 +34,7 @@ impl Secrets {
     pub fn mask_keys(&self, output: &[u8]) -> Vec<u8> {
         let mut keys = self.0.clone();
         keys.retain(|(name, _)| is_name_of_secret(&name.to_string_lossy()));
-        let mut values = secrets(&keys);
-        values.retain(|value| value.len() >= SHORTEST_KEY);
+        let values = SecretValues::of(&keys).at_least(SHORTEST_KEY);
         masked(&to_text_lossy(output), &values).into_bytes()
     }
 }

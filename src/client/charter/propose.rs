@@ -213,13 +213,12 @@ pub(crate) fn propose_charter_with(
     let Adjusted { charter, note } = next_charter(session, &request.next, forge)?;
     let changes = charter_changes(in_force, &charter);
     let notes = notes_about(session, &request.next, &charter)?;
-    let mut proposal = CharterProposal {
+    let proposal = writer.masked(CharterProposal {
         base,
         charter: ProposedCharter::Known(Box::new(charter)),
         text: request.text.clone(),
         title: request.title.clone(),
-    };
-    writer.mask([&mut proposal.title, &mut proposal.text]);
+    });
     Ok(submit(writer, proposal, changes, request.approve)?
         .notes(note)
         .notes(notes))

@@ -131,8 +131,7 @@ pub(crate) fn acknowledge(
         mut view,
         note,
     } = plan(writer.session(), remote, request)?;
-    let mut reason = reason.to_owned();
-    writer.mask([&mut reason]);
+    let reason = writer.masked(reason.to_owned());
     for part in statements.chunks(PER_ENTRY) {
         let with_reason = part.iter().map(|statement| {
             Statement::Forge(ForgeStatement::Acknowledge(Acknowledge {

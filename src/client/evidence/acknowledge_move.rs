@@ -133,8 +133,7 @@ pub(crate) fn acknowledge(
     request: &AcknowledgeMove,
     reason: &str,
 ) -> Result<Answer<AcknowledgedMove>> {
-    let mut reason = reason.to_owned();
-    writer.mask([&mut reason]);
+    let reason = writer.masked(reason.to_owned());
     let session = writer.session();
     if session.charter()?.1.version() == Version::ONE {
         let message = "A ledger in format 1 has no comments, so nobody can sign this notice.";

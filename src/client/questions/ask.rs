@@ -111,9 +111,8 @@ pub fn plan_answer(session: &Session, request: &ProposeAnswer) -> Result<Answer<
 }
 
 /// Asks a question, and pushes. The same question again adds nothing.
-pub fn ask(writer: &mut Writer, mut question: Ask) -> Result<Answer<Asked>> {
-    writer.mask([&mut question.title, &mut question.text]);
-    writer.mask(question.options.iter_mut().chain(&mut question.reading));
+pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
+    let question = writer.masked(question);
     check_title(&question.title)?;
     let existing = find_question(writer, &question);
     let slug = question.slug.clone();
@@ -212,8 +211,8 @@ pub(crate) fn withdraw_question_because(
         Some(id) => id,
         None => {
             // Older programs take the withdrawal for an answer, and ask for approvals.
-            let mut text = format!("The question is withdrawn. Do not approve this.\n\n{reason}");
-            writer.mask([&mut text]);
+            let reason = writer.masked(reason.to_owned());
+            let text = format!("The question is withdrawn. Do not approve this.\n\n{reason}");
             let proposal = AnswerProposal {
                 base: question,
                 question,
@@ -232,8 +231,8 @@ pub(crate) fn withdraw_question_because(
 /// Proposes the answer to a question, approves the proposal, and pushes. The same proposal again
 /// adds nothing. A later answer supersedes the one before.
 pub fn propose_answer(writer: &mut Writer, request: &ProposeAnswer) -> Result<Answer<Proposed>> {
-    let (slot, mut proposal) = next_answer(writer.session(), request)?;
-    writer.mask([&mut proposal.title, &mut proposal.text]);
+    let (slot, proposal) = next_answer(writer.session(), request)?;
+    let proposal = writer.masked(proposal);
     let existing = find_answer(writer, &slot, &proposal);
     let id = match existing {
         Some(id) => id,

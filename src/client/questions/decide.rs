@@ -121,8 +121,7 @@ pub(super) fn sign(
     request: &Decide,
     seen: &mut SeenDesign,
 ) -> Result<EntryId> {
-    let mut whole = request.text();
-    writer.mask([&mut whole]);
+    let whole = writer.masked(request.text());
     let session = writer.session();
     let branch = own_branch(session)?;
     let text = DesignText {

@@ -19,8 +19,8 @@ use crate::audit::account::notices::Seen;
 use crate::charter::{Charter, Version};
 use crate::client::clock::Clock;
 use crate::client::context::{Context, WriteOptions};
-use crate::client::credentials::mask_texts;
 use crate::client::error::{Error, Result};
+use crate::client::masking::{MemberTexts, mask};
 use crate::client::note::Note;
 use crate::client::session::{Session, required_charter};
 use crate::client::{Code, NextStep};
@@ -161,11 +161,15 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         self.confirmed = proposals;
     }
 
-    /// Masks the credentials in texts that the member is about to sign, and notes that.
-    pub(crate) fn mask<'a>(&mut self, texts: impl IntoIterator<Item = &'a mut String>) {
-        if let Some(note) = mask_texts(texts) {
+    /// Takes in what the member has written, and notes it if a credential had to be masked.
+    ///
+    /// An action does this first, and not at [`Self::append`], because it compares the texts with
+    /// those that the member has signed before.
+    pub(crate) fn masked<T: MemberTexts>(&mut self, mut written: T) -> T {
+        if let Some(note) = mask(&mut written) {
             self.workspace.note(note);
         }
+        written
     }
 
     /// Gives the workspace and the timers back.

@@ -129,7 +129,8 @@ fn no_text_of_a_member_brings_a_token_into_the_ledger() {
     let team = Team::with_options(&FOUR[..2], &["--history", "linear"]);
     let alice = &team.seats[0];
     let token = ["ghp", "_0123456789abcdefghijABCDEFGHIJ012345"].concat();
-    let text = &format!("It fails with {token}");
+    let link = "https://docs.example.org/d/1Qx7Lm2Vb9Rt4Kp8Zs3Yn6Hc1Jd5Wf0Ga";
+    let text = &format!("It fails with {token} at db://a:sesame@h, see {link}");
     let other = team.seats[1].propose("b");
     let own = alice.propose("a");
     alice.git(&["switch", "-qc", "topic", "origin/main"]);
@@ -156,6 +157,9 @@ fn no_text_of_a_member_brings_a_token_into_the_ledger() {
         );
         let once = ledger();
         assert!(!once.contains(&token), "{command:?}");
+        assert!(!once.contains("sesame"), "{command:?}");
+        let kept = once.matches(&format!("db://a:***@h, see {link}")).count();
+        assert!(kept > 0 && kept == once.matches("db://").count(), "{once}");
         alice.ok(command);
         assert_eq!(ledger(), once, "{command:?} signs again");
     }

@@ -42,11 +42,8 @@ pub fn check(writer: &mut Writer, report: CheckReport) -> Result<Answer<Proposal
 }
 
 /// The same as [`check()`], also for a proposal that its author has withdrawn.
-pub fn check_anyway(
-    writer: &mut Writer,
-    mut report: CheckReport,
-) -> Result<Answer<ProposalAnswer>> {
-    writer.mask([&mut report.text]);
+pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<ProposalAnswer>> {
+    let report = writer.masked(report);
     let id = report.proposal;
     let session = writer.session();
     let waives = is_waiver(session.charter()?.1, writer.member(), &report);

@@ -3,6 +3,7 @@
 use crate::charter::RefName;
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::error::{Error, Result};
+use crate::client::masking::MemberTexts;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Remote, Session, Workspace};
 use crate::id::{EntryId, Oid};
@@ -33,6 +34,13 @@ impl Wanted {
             && old.title == self.title
             && old.text == self.text
             && old.because == self.because
+    }
+}
+
+/// The texts of a squash come from the messages of its commits.
+impl MemberTexts for Wanted {
+    fn texts(&mut self) -> Vec<&mut String> {
+        vec![&mut self.title, &mut self.text]
     }
 }
 

@@ -25,9 +25,9 @@ use crate::client::changes::reviewing::show::paths;
 use crate::client::changes::state::former_members::is_inherited;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
-use crate::client::credentials::mask_credentials;
 use crate::client::design::is_design_decision;
 use crate::client::error::{Error, Result};
+use crate::client::masking::{MemberTexts, mask_suspected};
 use crate::client::session::Session;
 use crate::client::session::machines::Machine;
 use crate::client::session::writer::Writer;
@@ -191,7 +191,7 @@ pub(crate) fn submit(
     request: &Propose,
     options: &ProposeOptions,
 ) -> Result<Submitted> {
-    let request = &masked(writer, request);
+    let request = &writer.masked(request.clone());
     if options.overrides {
         check_may_override(writer)?;
     }
@@ -283,11 +283,10 @@ pub(crate) fn submit(
     })
 }
 
-/// Returns a request with the texts that will be signed, so that they can be compared with earlier ones.
-pub(super) fn masked(writer: &mut Writer, request: &Propose) -> Propose {
-    let mut masked = request.clone();
-    writer.mask(masked.title.iter_mut().chain(&mut masked.text));
-    masked
+impl MemberTexts for Propose {
+    fn texts(&mut self) -> Vec<&mut String> {
+        self.title.iter_mut().chain(&mut self.text).collect()
+    }
 }
 
 /// A single panel keeps a change private until its reviewers have approved it.
@@ -526,7 +525,8 @@ impl Replaced {
         };
         let branch = Branch::read(session, &self.change.name, (from, tip), true)?;
         let text = Squash::of(session, &branch, from)?.text(&self.change.title, None);
-        Ok(mask_credentials(&text) == mask_credentials(&self.change.text))
+        // Release 0.8.0 masked a member's text by the guess too.
+        Ok(mask_suspected(&text) == mask_suspected(&self.change.text))
     }
 }
 

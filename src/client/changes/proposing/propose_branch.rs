@@ -2,7 +2,7 @@
 
 use super::branch::Branch;
 use super::branch_change::{Head, Search};
-use super::propose::{Propose, ProposeOptions, Submitted, Target, implied_ref, masked, submit};
+use super::propose::{Propose, ProposeOptions, Submitted, Target, implied_ref, submit};
 use super::proposed_value::override_own;
 use super::squash::title_of;
 use super::squash_text::without_skip_ci;
@@ -36,7 +36,7 @@ pub(crate) fn propose_branch(
     options: &ProposeOptions,
     new_commits: NewCommits,
 ) -> Result<Submitted> {
-    let request = &masked(writer, request);
+    let request = &writer.masked(request.clone());
     let search = Search::new(writer.session(), writer.member(), head, request)?;
     let own = search.change_to_go_on_with(new_commits)?;
     let mut request = request.clone();

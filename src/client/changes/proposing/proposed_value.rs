@@ -21,9 +21,9 @@ use crate::client::changes::reviewing::review::{ReviewOptions, review_with};
 use crate::client::changes::state::former_members::{give_up_once, giving_up};
 use crate::client::changes::state::status::ProposalState;
 use crate::client::changes::state::unreviewed::check_may_add_proposal;
-use crate::client::credentials::mask_texts;
 use crate::client::error::{Error, Result};
 use crate::client::excerpt::clipped;
+use crate::client::masking::mask;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Note};
@@ -327,9 +327,7 @@ impl Order<'_> {
         if let (Some(end), None) = (wanted.title.find('\n'), description) {
             wanted.title.truncate(end);
         }
-        ready
-            .notes
-            .extend(mask_texts([&mut wanted.title, &mut wanted.text]));
+        ready.notes.extend(mask(wanted));
         if let Some(borrowed) = borrowed
             && !squash.is_needless()?
         {

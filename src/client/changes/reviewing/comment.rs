@@ -13,8 +13,8 @@ use crate::ledger::{Comment, Statement};
 /// # Errors
 /// [`Code::WouldNotCount`] if the format version of the ledger has no comments, and
 /// [`Code::BadInput`] if the text is blank.
-pub fn comment(writer: &mut Writer, mut comment: Comment) -> Result<Answer<ProposalAnswer>> {
-    writer.mask([&mut comment.text]);
+pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalAnswer>> {
+    let comment = writer.masked(comment);
     let id = comment.proposal;
     let (_, charter) = writer.session().charter()?;
     if !charter.version().has_comments {

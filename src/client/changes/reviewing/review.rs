@@ -63,10 +63,10 @@ pub fn review_anyway(
 /// The same as [`review()`], and an approval can overrule objections or override the quorum.
 pub fn review_with(
     writer: &mut Writer,
-    mut review: Review,
+    review: Review,
     options: &ReviewOptions,
 ) -> Result<Answer<ProposalAnswer>> {
-    writer.mask([&mut review.text]);
+    let mut review = writer.masked(review);
     let id = review.proposal;
     let approves = review.verdict == Verdict::Approve;
     let mut statements = Vec::new();
@@ -183,11 +183,10 @@ pub(crate) fn withdraw_because(
     id: EntryId,
     reason: &str,
 ) -> Result<Answer<ProposalAnswer>> {
-    let mut comment = Comment {
+    let comment = writer.masked(Comment {
         proposal: id,
         text: reason.to_owned(),
-    };
-    writer.mask([&mut comment.text]);
+    });
     let session = writer.session();
     let mut statements = Vec::new();
     let mut note = None;

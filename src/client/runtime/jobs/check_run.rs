@@ -5,12 +5,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use super::command::{CheckCommand, SecondOpinion};
-use super::log::{Logs, RunLog, secrets_beside};
+use super::log::{Logs, RunLog};
 use crate::charter::MemberName;
 use crate::client::changes::checks::check::{
     CheckOutcome, check_whole, note_on_lacking, prepare_check, proposed_commit,
 };
 use crate::client::error::Result;
+use crate::client::masking::SecretValues;
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};
 use crate::ledger::CheckReport;
@@ -112,7 +113,7 @@ pub(crate) fn create_log(
     name: &str,
     command: &CheckCommand,
 ) -> Result<RunLog> {
-    let secrets = secrets_beside(command.files.values()?, &command.request.environment);
+    let secrets = SecretValues::of(&command.request.environment).and(command.files.values()?);
     RunLog::create_in(logs.clone(), repo, name, secrets)
 }
 

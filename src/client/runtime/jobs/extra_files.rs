@@ -6,8 +6,8 @@ use std::{fs, io};
 
 use serde::Deserialize;
 
-use super::log::is_name_of_secret;
 use crate::client::error::{Error, Result};
+use crate::client::masking::is_name_of_secret;
 use crate::repo::{Prepared, remove_all};
 
 /// The longest value that can be ordinary, in bytes.

@@ -13,9 +13,9 @@ use std::path::{Path, PathBuf};
 use anstyle_parse::{Parser, Perform, Utf8Parser};
 
 use crate::charter::MemberName;
-use crate::client::credentials::mask_credentials;
 use crate::client::error::Result;
 use crate::client::input::number_in_settings;
+use crate::client::masking::{SecretValues, mask_suspected};
 use crate::id::{Digest, EntryId};
 use crate::ledger::limits;
 use crate::quote;
@@ -35,33 +35,6 @@ const LINES_SETTING: &str = "quorum.logLines";
 const DEFAULT_LINES: usize = 20;
 /// How many bytes a report quotes for each of these lines, on average.
 const BYTES_PER_LINE: usize = 200;
-
-/// Variables whose values are no secrets. A name that ends with `_` is a prefix.
-const PUBLIC: [&str; 16] = [
-    "HOME",
-    "LANG",
-    "LC_",
-    "LOGNAME",
-    "NO_PROXY",
-    "no_proxy",
-    "OLDPWD",
-    "PATH",
-    "PWD",
-    "RUSTUP_HOME",
-    "SHELL",
-    "TERM",
-    "TMPDIR",
-    "TZ",
-    "USER",
-    "XDG_",
-];
-/// Shorter values occur in any output, so they are not masked.
-const MIN_SECRET_BYTES: usize = 4;
-
-/// Parts of the names of secrets.
-const SECRET_NAMES: [&str; 9] = [
-    "auth", "cred", "key", "pass", "pin", "pw", "salt", "secret", "token",
-];
 
 /// Where logs are written, and how.
 #[derive(Debug, Clone)]
@@ -144,7 +117,7 @@ pub(crate) struct RunLog {
     /// The start of a line, which waits for its end to be masked.
     pending: Vec<u8>,
     lines: usize,
-    secrets: Vec<String>,
+    secrets: SecretValues,
 }
 
 impl RunLog {
@@ -153,7 +126,7 @@ impl RunLog {
     /// # Errors
     /// If `quorum.logLines` is not a number.
     pub fn create(repo: &Repo, name: &str, variables: &[(OsString, OsString)]) -> Result<Self> {
-        Self::create_in(Logs::of(repo), repo, name, secrets(variables))
+        Self::create_in(Logs::of(repo), repo, name, SecretValues::of(variables))
     }
 
     /// The same among other logs, for a command that knows these secrets.
@@ -161,7 +134,7 @@ impl RunLog {
         logs: Logs,
         repo: &Repo,
         name: &str,
-        secrets: Vec<String>,
+        secrets: SecretValues,
     ) -> Result<Self> {
         let lines = number_in_settings(repo, LINES_SETTING, DEFAULT_LINES)?;
         // A check runs without its file too. The report takes the end of the output from memory.
@@ -293,56 +266,14 @@ fn make_room(directory: &Path, most: usize) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the lines of all values that may be secrets, the longest first.
-pub(crate) fn secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
-    secrets_beside(Vec::new(), variables)
-}
-
-/// The same as [`secrets`], together with further ones.
-pub(super) fn secrets_beside(
-    mut secrets: Vec<String>,
-    variables: &[(OsString, OsString)],
-) -> Vec<String> {
-    for (name, value) in variables {
-        let name = name.to_string_lossy();
-        let is_public = |it: &&str| name == *it || (it.ends_with('_') && name.starts_with(it));
-        let is_location = Path::new(value).is_absolute() && Path::new(value).exists();
-        if !PUBLIC.iter().any(is_public) && !is_location {
-            secrets.extend(
-                value
-                    .to_string_lossy()
-                    .lines()
-                    .map(|line| line.trim().to_owned()),
-            );
-        }
-    }
-    secrets.retain(|secret| secret.len() >= MIN_SECRET_BYTES && !is_switch(secret));
-    secrets.sort_by_key(|secret| Reverse(secret.len()));
-    secrets
-}
-
-fn is_switch(value: &str) -> bool {
-    matches!(value.to_lowercase().as_str(), "true" | "false")
-}
-
-/// Returns whether the name of a variable or setting says that its value is a secret.
-pub(crate) fn is_name_of_secret(name: &str) -> bool {
-    let name = name.to_lowercase();
-    SECRET_NAMES.iter().any(|part| name.contains(part))
-}
-
 /// Returns an output without colors and secrets. A color could split a secret.
-pub(crate) fn masked(output: &str, secrets: &[String]) -> String {
-    let mut text = without_colors(output);
-    for secret in secrets {
-        text = text.replace(secret, "***");
-    }
-    text
+pub(crate) fn masked(output: &str, secrets: &SecretValues) -> String {
+    secrets.mask(&without_colors(output))
 }
 
 /// Returns the end of an output as a text that the ledger accepts, with masked secrets.
-fn last_lines(output: &[u8], secrets: &[String], count: usize, bytes: usize) -> String {
-    let text = mask_credentials(&masked(&String::from_utf8_lossy(output), secrets));
+fn last_lines(output: &[u8], secrets: &SecretValues, count: usize, bytes: usize) -> String {
+    let text = mask_suspected(&masked(&String::from_utf8_lossy(output), secrets));
     let mut lines: Vec<_> = text
         .split(['\n', '\r'])
         .rev()
@@ -405,13 +336,14 @@ mod tests {
     #[test]
     fn the_reset_of_tput_splits_no_secret_and_tabs_stay() {
         let output = "ses\x1b(B\x1b[mame\t\x1b[2 q✓\x1b7\r\n";
-        assert_eq!(masked(output, &["sesame".to_owned()]), "***\t✓\r\n");
+        let secrets = SecretValues::default().and(vec!["sesame".to_owned()]);
+        assert_eq!(masked(output, &secrets), "***\t✓\r\n");
     }
 
     #[test]
     fn the_end_has_no_colors_control_characters_or_secrets() {
         let variables = [("KEY", "first\nsecond"), ("CI", "1"), ("LC_ALL", "POSIX")];
-        let secrets = secrets(&variables.map(|(name, value)| (name.into(), value.into())));
+        let secrets = SecretValues::of(&variables.map(|(name, value)| (name.into(), value.into())));
         let output = b"early\n\x1b[1;31msec\x1b[0mond 1\r\n\nPOSIX\x07\xff\n";
         assert_eq!(
             last_lines(output, &secrets, 2, 100),
@@ -425,7 +357,7 @@ mod tests {
         let repo = sandbox.bare("r");
         let logs = Logs::at(repo.git_dir()).masked(true);
         let variables = [("KEY", "sesame"), ("CI", "true"), ("JAVA_HOME", "/usr")];
-        let secrets = secrets(&variables.map(|(name, value)| (name.into(), value.into())));
+        let secrets = SecretValues::of(&variables.map(|(name, value)| (name.into(), value.into())));
         let mut log = RunLog::create_in(logs, &repo, "x", secrets).unwrap();
         let path = log.path().unwrap().to_owned();
         for piece in ["true ses", "ame\n/usr ses", "ame"] {
@@ -437,7 +369,8 @@ mod tests {
 
     #[test]
     fn a_long_line_loses_its_start_between_two_characters() {
-        assert_eq!(last_lines("aäöü".as_bytes(), &[], 5, 5), "öü");
-        assert_eq!(last_lines(b"a", &[], 5, 0), "");
+        let none = SecretValues::default();
+        assert_eq!(last_lines("aäöü".as_bytes(), &none, 5, 5), "öü");
+        assert_eq!(last_lines(b"a", &none, 5, 0), "");
     }
 }

@@ -27,7 +27,7 @@ pub(crate) use due::CheckId;
 pub(crate) use due::has_reported;
 pub(crate) use extra_files::ExtraFiles;
 pub(crate) use job::{Alarm, Job};
-pub(crate) use log::{Logs, RunLog, is_name_of_secret, masked, secrets, without_colors};
+pub(crate) use log::{Logs, RunLog, masked, without_colors};
 pub(crate) use trial::try_confined;
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

@@ -1,0 +1,18 @@
+//! Keeps credentials out of the ledger, which holds a text for ever and may be published.
+//!
+//! | the text comes from | what is masked | file |
+//! | --- | --- | --- |
+//! | a member | credentials of a known format | `member_texts.rs` |
+//! | a check or a reviewer program | also its variables, and words that look random | `output.rs` |
+
+mod addresses;
+mod known;
+mod member_texts;
+mod output;
+mod tokens;
+
+pub(crate) use member_texts::{MemberTexts, mask};
+pub(crate) use output::{SecretValues, is_name_of_secret, mask_suspected};
+
+/// What stands in place of a credential.
+const MASK: &str = "***";
