@@ -6,6 +6,7 @@
 //!
 //! | the text is | function | line breaks |
 //! | --- | --- | --- |
+//! | a member's title, reason or other words | `Untrusted` | become escapes, or get a bar |
 //! | a value in a line | [`line()`] | become escapes |
 //! | a path | [`path`] | become escapes, as Git prints them |
 //! | several lines | [`indented`], [`continued`] | stay, and a bar marks each line |
@@ -13,7 +14,11 @@
 //!
 //! JSON holds the exact texts, so nothing is quoted there.
 
+mod untrusted;
+
 use std::path::Path;
+
+pub(crate) use untrusted::Untrusted;
 
 /// The bytes that Git, C and the shell escape by a letter.
 const LETTERS: [(u8, char); 8] = [

@@ -13,6 +13,15 @@ pub fn start_of(text: &str, limit: usize) -> String {
     start.chain(['…']).collect()
 }
 
+/// Like [`start_of`], for a sentence that quotes others. Closes a quotation in which it is cut.
+pub(crate) fn start_with_quotations(sentence: &str, limit: usize) -> String {
+    let mut start = start_of(sentence, limit);
+    if start.matches('"').count() % 2 == 1 {
+        start.push('"');
+    }
+    start
+}
+
 /// Returns a text of at most `bytes` bytes. A text that was cut ends with a mark, if that fits.
 pub(crate) fn clipped(mut text: String, bytes: usize) -> String {
     if text.len() <= bytes {

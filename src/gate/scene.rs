@@ -13,7 +13,7 @@ use crate::charter::{Charter, RefName};
 use crate::consensus::{Admission, Chain, Need, Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LedgerRefs, RefProposal, Verdict};
-use crate::quote::shell_word;
+use crate::quote::{Untrusted, shell_word};
 use crate::repo::CheckedOut;
 use crate::store::{LaneProblem, charter_in_force};
 use crate::wording::{and_more, approval_count, counted, override_clause, with_commas};
@@ -206,9 +206,10 @@ impl Scene<'_> {
         if title.is_empty() {
             format!("proposal {}", id.short())
         } else if short.len() < title.len() {
-            format!("proposal {} \"{short}...\"", id.short())
+            let start = format!("{short}...");
+            format!("proposal {} {}", id.short(), Untrusted(&start).quoted())
         } else {
-            format!("proposal {} \"{title}\"", id.short())
+            format!("proposal {} {}", id.short(), Untrusted(title).quoted())
         }
     }
 

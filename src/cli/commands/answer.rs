@@ -10,6 +10,7 @@ use crate::cli::texts::question::ids;
 use crate::client::Writer;
 use crate::client::changes::proposing::propose::Proposed;
 use crate::client::questions::ask::{AnswerPlan, ProposeAnswer, plan_answer, propose_answer};
+use crate::quote::Untrusted;
 
 /// Propose the answer to a question, approve it, and push.
 ///
@@ -61,7 +62,8 @@ pub fn run(args: AnswerArgs) -> CommandResult {
 fn answer_plan_text(plan: &AnswerPlan) -> String {
     let mut text = format!(
         "nothing was signed; {} members would have to approve this answer to: {}",
-        plan.q, plan.title
+        plan.q,
+        Untrusted(&plan.title).last_field()
     );
     if let Some(old) = plan.supersedes {
         text.push_str(&format!("\n    it would supersede {}", old.short()));

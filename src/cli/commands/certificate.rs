@@ -6,7 +6,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::certificate::{Certified, write_certificate};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::wording::override_clause;
 
 /// Write the certificate of a decision: one file that anybody can check without the ledger.
@@ -52,7 +52,7 @@ fn written_text(written: &Certified) -> String {
         written.keys.len(),
         override_clause(&written.overridden_by),
         written.subject,
-        written.title,
+        Untrusted(&written.title).last_field(),
         written.charter
     )
 }

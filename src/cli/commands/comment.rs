@@ -14,6 +14,7 @@ use crate::client::Writer;
 use crate::client::changes::reviewing::comment::comment;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::ledger::Comment;
+use crate::quote::Untrusted;
 
 /// Comment on a proposal without a verdict, and push.
 ///
@@ -58,6 +59,9 @@ pub fn run(args: CommentArgs) -> CommandResult {
 }
 
 fn commented_text(answer: &ProposalAnswer) -> Text {
-    let (id, title) = (answer.proposal.change_id.short(), &answer.proposal.title);
-    Text::from(format!("commented on {id} \"{title}\""))
+    let (id, title) = (
+        answer.proposal.change_id.short(),
+        Untrusted(&answer.proposal.title).quoted(),
+    );
+    Text::from(format!("commented on {id} {title}"))
 }

@@ -19,7 +19,7 @@ use crate::client::runtime::wait_for_code::wait_for_code;
 use crate::client::{
     Answer, Code, Error, NextStep, Outcome, Participant, Session, WriteOptions, Writer, parse_name,
 };
-use crate::quote;
+use crate::quote::Untrusted;
 
 const HOW_TO_WAIT: &str =
     "If you need code that another agent is writing: git quorum decide --wait";
@@ -248,7 +248,7 @@ fn work_lines(work: &ParallelWork) -> Vec<Text> {
             "  {} ({}): {}",
             change.change_id.short(),
             texts::design::author(&change.member, change.branch.as_deref()),
-            quote::line(&change.title)
+            Untrusted(&change.title).last_field()
         )));
         if let Some(commit) = change.build_on {
             let merge = format!("    to build on it: {}", merge_command(commit));

@@ -22,11 +22,12 @@ use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::changes::reviewing::show::charter_difference;
 use crate::client::changes::state::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
 use crate::client::changes::state::outvotable::Outvotable;
+use crate::client::excerpt::start_with_quotations;
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
 use crate::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::service::attention::{attention, dismiss};
 use crate::service::health::{PanelHealth, PanelState};
 use crate::wording::counted;
@@ -509,7 +510,7 @@ fn tasks_text(listed: &Listed, room: usize) -> Text {
 
 /// The start of a title in quotation marks, which it cannot close.
 fn quoted_title(title: &str) -> String {
-    format!("\"{}\"", start_of(title, TITLE_CHARS).replace('"', "'"))
+    Untrusted(&start_of(title, TITLE_CHARS)).quoted()
 }
 
 /// A task in one line: what, why, and the command. Its findings or its charter follow.
@@ -548,16 +549,19 @@ pub fn summary(listed: &ListedTask, longest_reason: usize) -> String {
     // The findings follow in full, so their start would only repeat them.
     let reason = if task.reason.is_empty() || !task.findings.is_empty() {
         String::new()
-    } else if task.kind == TaskKind::ProposeAgain {
-        // The file and the line of a conflict come last.
-        format!(
-            " ({})",
-            start_of(&task.reason, longest_reason.max(CONFLICT_CHARS))
-        )
     } else {
-        format!(" ({})", start_of(&task.reason, longest_reason))
+        format!(" ({})", reason_text(task, longest_reason))
     };
     what + &reason
+}
+
+fn reason_text(task: &Task, longest: usize) -> String {
+    if task.kind == TaskKind::ProposeAgain {
+        // This reason quotes what it cites. The file and the line of a conflict come last.
+        return start_with_quotations(&task.reason, longest.max(CONFLICT_CHARS));
+    }
+    // A member's words follow her name and a colon, so they always get quotation marks.
+    Untrusted(&start_of(&task.reason, longest)).last_field()
 }
 
 /// The command of a task, with what the member does before or after it.
@@ -584,7 +588,7 @@ pub fn details(listed: &ListedTask) -> String {
         text += &format!("\n  if you agree with all of it: {approval}");
     }
     for signed in &listed.task.findings {
-        text += &quote::indented(&format!("{}, {}", signed.member, signed.finding));
+        text += &Untrusted(&format!("{}, {}", signed.member, signed.finding)).barred();
     }
     text
 }

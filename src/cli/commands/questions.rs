@@ -7,8 +7,8 @@ use crate::cli::texts::question::ids;
 use crate::cli::{CommandResult, shell};
 use crate::client::SHOWN;
 use crate::client::questions::list::{QuestionList, QuestionView, questions};
-use crate::quote;
-use crate::wording::approved_by;
+use crate::quote::Untrusted;
+use crate::wording::{approved_by, with_commas};
 
 /// Show what was asked and answered.
 #[derive(Debug, clap::Args)]
@@ -63,9 +63,10 @@ fn list_text(list: &QuestionList) -> Text {
 
 fn question_text(question: &QuestionView) -> Text {
     let mut text = Text::of(Role::Id, question.id.short());
-    text.push_str(&format!("  {}: {}", question.slug, question.title));
+    let title = Untrusted(&question.title).last_field();
+    text.push_str(&format!("  {}: {title}", question.slug));
     if let Some(answer) = &question.settled_by {
-        let (id, title) = (answer.id.short(), &answer.answer);
+        let (id, title) = (answer.id.short(), Untrusted(&answer.answer).last_field());
         text.push_str(&format!(
             "\n    ANSWER: {title}\n    decided as {id}, for another question called {}",
             question.slug
@@ -76,11 +77,12 @@ fn question_text(question: &QuestionView) -> Text {
         if question.withdrawn {
             text.push_str(&format!("\n    withdrawn by {}", question.member));
         }
-        let options = question.options.join(", ");
+        let options = with_commas(question.options.iter().map(|it| Untrusted(it).last_field()));
         if !options.is_empty() {
             text.push_str(&format!("\n    options: {options}"));
         }
         if let Some(reading) = &question.reading {
+            let reading = Untrusted(reading).last_field();
             text.push_str(&format!("\n    until it is answered: {reading}"));
         }
         let proposed = ids(&question.proposed);
@@ -92,17 +94,20 @@ fn question_text(question: &QuestionView) -> Text {
         return text;
     };
     let approvals = approved_by(&answer.approvals, &answer.overridden_by);
-    text.push_str(&format!("\n    ANSWER: {}", answer.answer));
+    text.push_str(&format!(
+        "\n    ANSWER: {}",
+        Untrusted(&answer.answer).last_field()
+    ));
     text.push_str(&format!(
         "\n    decided as {}, {approvals}",
         answer.id.short()
     ));
-    text.push_str(&quote::indented(&answer.text));
+    text.push_str(&Untrusted(&answer.text).barred());
     let earlier = question.answers.iter().rev().skip(1);
     for old in earlier {
         text.push_str(&format!(
             "\n    superseded: {} ({})",
-            old.answer,
+            Untrusted(&old.answer).last_field(),
             old.id.short()
         ));
     }

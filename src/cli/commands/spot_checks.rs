@@ -7,6 +7,7 @@ use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::spot_checks::{SpotChecks, spot_checks};
 use crate::client::setup::spot_checks::set_spot_checks;
+use crate::quote::Untrusted;
 
 /// Review a random sample of the decided changes.
 ///
@@ -59,7 +60,11 @@ fn text(view: &SpotChecks) -> Text {
         view.due.shown.len() + view.due.more
     ))];
     for drawn in &view.due.shown {
-        let rest = format!("  {} (by {})", drawn.title, drawn.proposer);
+        let rest = format!(
+            "  {} (by {})",
+            Untrusted(&drawn.title).last_field(),
+            drawn.proposer
+        );
         lines.push(Text::of(Role::Id, drawn.change_id.short()).with(Role::Plain, rest));
     }
     Text::lines(lines)

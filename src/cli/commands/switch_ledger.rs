@@ -8,7 +8,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::setup::switch_ledger::{ContinuedRef, Succeed, Successor, succeed};
-use crate::quote;
+use crate::quote::Untrusted;
 use crate::wording::with_commas;
 
 /// Switch to a new ledger when too few members are left to decide anything.
@@ -63,7 +63,7 @@ fn text(successor: &Successor) -> Text {
         (true, true) => format!("this repository is back at ledger {ledger}"),
     });
     text.push_str(&format!("\n    created by {}", successor.founder));
-    text.push_str(&quote::indented(&successor.text));
+    text.push_str(&Untrusted(&successor.text).barred());
     text.push_str(&format!(
         "\n    keep their votes: {}",
         listed(&successor.staying)

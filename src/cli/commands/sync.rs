@@ -8,6 +8,7 @@ use crate::cli::{CommandResult, texts};
 use crate::client::Participant;
 use crate::client::changes::state::pending::record_owed;
 use crate::client::runtime::sync::{Synced, WaitingView, sync_ledger};
+use crate::quote::Untrusted;
 use crate::wording::counted;
 
 /// Fetch lanes, cast every vote that is due, and push.
@@ -61,9 +62,12 @@ fn synced_text(synced: &Synced, lost: Vec<Text>, is_alone: bool) -> Text {
     };
     let mut lines = vec![Text::from(head)];
     for renewal in &synced.renewed {
-        let (id, title) = (renewal.change_id.short(), &renewal.title);
+        let (id, title) = (
+            renewal.change_id.short(),
+            Untrusted(&renewal.title).quoted(),
+        );
         let line = if renewal.parts.is_empty() {
-            format!("renewed on the latest decision: {id} \"{title}\"")
+            format!("renewed on the latest decision: {id} {title}")
         } else {
             format!(
                 "made {id}, a batch of {}",

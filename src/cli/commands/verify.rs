@@ -22,7 +22,7 @@ use crate::client::evidence::wording::handovers::earlier_ledger;
 use crate::client::session::published::{Refresh, fetch_published};
 use crate::client::session::service::has_service;
 use crate::client::{Bounded, NextStep, SHOWN};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::wording::{counted, override_clause};
 
 /// Check that a quorum approved everything on the protected refs.
@@ -234,7 +234,7 @@ fn decision_line(decision: &AuditedDecision) -> String {
         "  decision {} {:#}: {} (proposed by {}{renewed}, round {}){overridden}{unchecked}{merges}",
         decision.proposal.short(),
         decision.subject,
-        decision.title,
+        Untrusted(&decision.title).last_field(),
         decision.proposer,
         decision.round,
     )

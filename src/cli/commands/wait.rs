@@ -10,7 +10,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, progress, texts};
 use crate::client::runtime::wait::{Wait, Waited, wait};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 
 /// Wait until a proposal is settled.
 ///
@@ -90,7 +90,7 @@ fn objection(waited: &Waited) -> String {
     if waited.objection.is_empty() {
         return String::new();
     }
-    format!(" (objection by {})", waited.objection)
+    format!(" (objection by {})", Untrusted(&waited.objection).quoted())
 }
 
 fn waited_text(waited: &Waited) -> Text {

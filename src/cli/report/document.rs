@@ -7,7 +7,7 @@ use crate::cli::style::{Role, Text};
 pub use crate::client::evidence::findings::kind::Severity;
 use crate::consensus::Subject;
 use crate::id::EntryId;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 
 pub struct Document {
     pub title: String,
@@ -129,7 +129,11 @@ impl Decision {
     }
 
     pub fn text(&self) -> Text {
-        let about = format!("  {:#}  {}", self.subject, self.title);
+        let about = format!(
+            "  {:#}  {}",
+            self.subject,
+            Untrusted(&self.title).last_field()
+        );
         let head = Text::of(Role::Id, self.id.short())
             .with(Role::Good, "  decided")
             .with(Role::Plain, quote::line(&about));
@@ -174,7 +178,7 @@ impl Event {
     pub fn text(&self) -> Text {
         let role = if self.is_bad { Role::Bad } else { Role::Plain };
         Text::of(role, format!("    {}", quote::line(&self.words.text)))
-            .with(Role::Plain, quote::indented(&self.quote))
+            .with(Role::Plain, Untrusted(&self.quote).barred())
     }
 }
 

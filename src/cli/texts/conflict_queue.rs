@@ -2,7 +2,7 @@
 
 use crate::client::changes::landing::conflict_queue::{Ahead, QueuePlace};
 use crate::client::changes::state::proposal::ProposalView;
-use crate::quote;
+use crate::quote::Untrusted;
 use crate::wording::counted;
 
 /// What the author of a change in the conflict queue must know. An agent may have read nothing else
@@ -22,9 +22,9 @@ pub fn place(view: &ProposalView) -> Option<String> {
             let id = other.short();
             match &view.status.ahead {
                 Some(Ahead { title, count }) => format!(
-                    "waits in the conflict queue for {id} \"{}\", which changes the same lines \
+                    "waits in the conflict queue for {id} {}, which changes the same lines \
                      ({} ahead)",
-                    quote::line(title),
+                    Untrusted(title).quoted(),
                     counted(*count, "change")
                 ),
                 None => {

@@ -13,7 +13,7 @@ use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
 use crate::client::evidence::facts::{CheckFact, DecisionFact, ProposalFacts, ReviewFact, Signer};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::Verdict;
-use crate::quote::{self, indented};
+use crate::quote::{self, Untrusted, indented};
 use crate::wording::{approved_by, kind_name, override_clause, with_commas};
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.
@@ -26,7 +26,11 @@ pub fn lines(facts: &ProposalFacts) -> Text {
     let mut text = Text::of(Role::Id, facts.proposal.short())
         .with(Role::Plain, "  ")
         .with(role, state);
-    text.push_str(&format!("  {:#}  {}", facts.subject, facts.title));
+    text.push_str(&format!(
+        "  {:#}  {}",
+        facts.subject,
+        Untrusted(&facts.title).last_field()
+    ));
     text.push_str(&indented(&facts.text));
     Text::lines(once(text).chain(events(facts, Times::Hidden).iter().map(Event::text)))
 }
@@ -174,7 +178,7 @@ fn timing_and_reason(is_known_to_votes: bool, reason: &str) -> String {
         " (no deciding vote knew this)"
     };
     let colon = if reason.is_empty() { "" } else { ": " };
-    format!("{timing}{colon}{reason}")
+    format!("{timing}{colon}{}", Untrusted(reason).last_field())
 }
 
 /// Says that a decision rests on an override, and who approved only afterwards. Empty otherwise.

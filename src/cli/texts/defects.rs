@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::claims;
 use crate::client::changes::forge::relayed::accepted_over;
 use crate::client::evidence::records::defects::{KnownDefect, LineNow, by_line};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::wording::with_and;
 
 /// Describes each defect with the texts of all its reviewers, and then says who let them in.
@@ -94,6 +94,6 @@ pub fn with_reason(text: &str, reason: &str) -> String {
     let text = text.trim_end_matches('.');
     quote::line(&match reason {
         "" => format!("{text}."),
-        _ => format!("{text}. Reason given: \"{reason}\""),
+        _ => format!("{text}. Reason given: {}", Untrusted(reason).quoted()),
     })
 }

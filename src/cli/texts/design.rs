@@ -5,7 +5,7 @@ use crate::cli::style::Text;
 use crate::client::Bounded;
 use crate::client::design::DesignState;
 use crate::client::questions::design_list::DesignDecisionView;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 
 pub fn state(state: DesignState) -> &'static str {
     match state {
@@ -33,8 +33,8 @@ pub fn decision(view: &DesignDecisionView) -> String {
         view.topic,
         author(&view.member, view.branch.as_deref()),
         state(view.state),
-        quote::line(first_line),
-        quote::indented(rest),
+        Untrusted(first_line).last_field(),
+        Untrusted(rest).barred(),
     );
     if let Some(reason) = &view.reason {
         let label = match view.state {
@@ -42,7 +42,7 @@ pub fn decision(view: &DesignDecisionView) -> String {
             DesignState::Withdrawn => "reason:",
             _ => "it waits for the owner, says",
         };
-        text += &format!("\n    {label} {}", quote::line(reason));
+        text += &format!("\n    {label} {}", Untrusted(reason).last_field());
     }
     text
 }

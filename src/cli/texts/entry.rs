@@ -8,7 +8,7 @@ use crate::client::entry::EntryView;
 use crate::client::excerpt::start_of;
 use crate::client::session::witnesses::is_witness_name;
 use crate::ledger::{Acknowledge, CheckReport, ForgeStatement, Statement, Verdict};
-use crate::quote::{self, indented};
+use crate::quote::Untrusted;
 
 /// The ids of an entry, its author and its time.
 pub fn head(entry: &EntryView) -> String {
@@ -56,22 +56,34 @@ pub fn summary(entry: &EntryView) -> String {
 /// A statement. The first line says what it does; more lines hold its text.
 pub fn statement_text(member: &MemberName, statement: &Statement) -> String {
     match statement {
-        Statement::Propose(s) => format!("proposes {}: {}", s.name, s.title),
-        Statement::ProposeCharter(s) => format!("proposes a charter: {}", s.title),
+        Statement::Propose(s) => {
+            format!("proposes {}: {}", s.name, Untrusted(&s.title).last_field())
+        }
+        Statement::ProposeCharter(s) => {
+            format!("proposes a charter: {}", Untrusted(&s.title).last_field())
+        }
         Statement::Ask(s) => {
             let options = s
                 .options
                 .iter()
-                .map(|option| format!("\n    option: {option}"));
-            let reading = s.reading.iter().map(|r| format!("\n    until then: {r}"));
+                .map(|option| format!("\n    option: {}", Untrusted(option).last_field()));
+            let reading = s
+                .reading
+                .iter()
+                .map(|r| format!("\n    until then: {}", Untrusted(r).last_field()));
             let more: String = options.chain(reading).collect();
-            format!("asks {}: {}{}{more}", s.slug, s.title, indented(&s.text))
+            format!(
+                "asks {}: {}{}{more}",
+                s.slug,
+                Untrusted(&s.title).last_field(),
+                Untrusted(&s.text).barred()
+            )
         }
         Statement::ProposeAnswer(s) => {
-            let (question, text) = (s.question.short(), indented(&s.text));
+            let (question, text) = (s.question.short(), Untrusted(&s.text).barred());
             format!(
                 "proposes the answer to question {question}: {}{text}",
-                s.title
+                Untrusted(&s.title).last_field()
             )
         }
         Statement::Review(s) => {
@@ -85,7 +97,11 @@ pub fn statement_text(member: &MemberName, statement: &Statement) -> String {
                 Some(relayed) => format!("records for {id}: {relayed}"),
                 None => format!("{verdict} {id}"),
             };
-            format!("{said}{}{}", indented(&s.text), evidence(&s.evidence))
+            format!(
+                "{said}{}{}",
+                Untrusted(&s.text).barred(),
+                evidence(&s.evidence)
+            )
         }
         Statement::Check(s) => {
             let result = check_result(s);
@@ -96,15 +112,23 @@ pub fn statement_text(member: &MemberName, statement: &Statement) -> String {
                 "reports that {} {result} on {}{}{}{log}",
                 s.name,
                 s.proposal.short(),
-                indented(&s.text),
+                Untrusted(&s.text).barred(),
                 evidence(&s.evidence)
             )
         }
         Statement::Comment(s) => match NoticeKind::of(&s.text) {
             Some(kind) if kind.is_about_attendance() && is_witness_name(member) => {
-                format!("notes on {}: {}", s.proposal.short(), quote::line(&s.text))
+                format!(
+                    "notes on {}: {}",
+                    s.proposal.short(),
+                    Untrusted(&s.text).last_field()
+                )
             }
-            _ => format!("comments on {}{}", s.proposal.short(), indented(&s.text)),
+            _ => format!(
+                "comments on {}{}",
+                s.proposal.short(),
+                Untrusted(&s.text).barred()
+            ),
         },
         Statement::Override(s) => format!("overrides the quorum on {}", s.proposal.short()),
         Statement::Overrule(s) => format!("overrules {} on {}", s.member, s.proposal.short()),
@@ -138,7 +162,7 @@ fn forge_text(statement: &ForgeStatement) -> String {
         }
         ForgeStatement::Revoke(s) => {
             let verb = if s.veto { "vetoes" } else { "revokes" };
-            let text = indented(&s.text);
+            let text = Untrusted(&s.text).barred();
             format!(
                 "{verb} {} after {}{text}",
                 s.proposal.short(),
@@ -167,13 +191,27 @@ fn acknowledgement_text(statement: &Acknowledge) -> String {
     for path in &statement.paths {
         text += &format!("\n    path: {}", path.as_str());
     }
-    text + &indented(&statement.text)
+    text + &Untrusted(&statement.text).barred()
 }
 
 /// Evidence, one item a line.
 pub fn evidence(items: &[String]) -> String {
-    let lines = items.iter().map(|item| format!("\n    evidence: {item}"));
-    lines.collect()
+    let mut text = String::new();
+    for item in items {
+        // Programs write evidence as `key: value`.
+        let shown = match item.split_once(": ") {
+            Some((key, value))
+                if key
+                    .chars()
+                    .all(|it| it.is_ascii_lowercase() || " -".contains(it)) =>
+            {
+                format!("{key}: {}", Untrusted(value).last_field())
+            }
+            _ => Untrusted(item).last_field(),
+        };
+        text += &format!("\n    evidence: {shown}");
+    }
+    text
 }
 
 /// Completes "reports that the check".

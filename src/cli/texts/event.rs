@@ -4,7 +4,7 @@ use std::io::ErrorKind::{QuotaExceeded, StorageFull};
 use std::ops::ControlFlow;
 
 use crate::client::runtime::events::{Event, EventKind};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 
 /// Breaks if a line could not be printed because nobody reads any more.
 pub fn goes_on(printed: std::io::Result<()>) -> ControlFlow<()> {
@@ -20,13 +20,14 @@ pub fn goes_on(printed: std::io::Result<()>) -> ControlFlow<()> {
 /// An event in a line.
 pub fn event_text(event: &Event) -> String {
     let id = event.change_id.map_or(String::new(), |id| id.short());
-    let title = format!("{id} \"{}\"", event.title);
+    let title = format!("{id} {}", Untrusted(&event.title).quoted());
     let by = match &event.member {
         Some(member) => format!(" by {member}"),
         None => String::new(),
     };
     let reason = &event.reason;
     let (line, continued) = (quote::line(reason), quote::continued(reason));
+    let words = Untrusted(reason).quoted();
     match event.kind {
         EventKind::Proposed if !reason.is_empty() => format!("{reason}{by}: {title}"),
         EventKind::Proposed => format!("proposed{by}: {title}"),
@@ -35,8 +36,8 @@ pub fn event_text(event: &Event) -> String {
         EventKind::Checked => format!("checked {title}: {continued}"),
         EventKind::Unchecked => format!("could not check {title}: {continued}"),
         EventKind::Rejected if reason.is_empty() => format!("rejected{by}: {title}"),
-        EventKind::Rejected => format!("rejected{by}: {title} ({line})"),
-        EventKind::Commented => format!("comment{by}: {title} ({line})"),
+        EventKind::Rejected => format!("rejected{by}: {title} ({words})"),
+        EventKind::Commented => format!("comment{by}: {title} ({words})"),
         EventKind::Asked => format!("asked{by}: {title}"),
         EventKind::Decided => format!("decided: {title}"),
         EventKind::Landed => format!("landed: {title}"),
@@ -46,7 +47,7 @@ pub fn event_text(event: &Event) -> String {
             format!("your proposal {what}: {title}; `git quorum next` says more")
         }
         EventKind::Failing => {
-            format!("your proposal fails a check: {title} ({line}); `git quorum next` says more")
+            format!("your proposal fails a check: {title} ({words}); `git quorum next` says more")
         }
         EventKind::Failed if !id.is_empty() => format!("{title}: {continued}"),
         EventKind::Failed => format!("failed{by}, and is tried again: {continued}"),
@@ -59,7 +60,7 @@ pub fn event_text(event: &Event) -> String {
             format!("needs the owner: {line}; `git quorum audit` says more")
         }
         EventKind::NeedsPerson => {
-            format!("needs the owner: {title} ({line}); `git quorum next` says what to do")
+            format!("needs the owner: {title} ({words}); `git quorum next` says what to do")
         }
         EventKind::Red | EventKind::Green | EventKind::Replacing | EventKind::Removing => continued,
         EventKind::Mirrored | EventKind::Diverged => line,

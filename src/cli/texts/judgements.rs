@@ -13,7 +13,7 @@ use crate::client::changes::reviewing::show::JudgementView;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::wording::counted;
 
 /// The short form cuts the text of an approval or a passed check after this many characters.
@@ -118,7 +118,7 @@ pub(super) fn add_earlier_change(
         heading += &format!(", for {}", change.name);
     }
     if own.is_none_or(|it| it.title != change.title) {
-        heading += &format!(": {}", change.title);
+        heading += &format!(": {}", Untrusted(&change.title).last_field());
     }
     page.line(Role::Pending, heading);
     let mut texts = Vec::from_iter(change.rejections.iter().map(|it| &it.reasons));

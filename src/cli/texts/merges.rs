@@ -5,7 +5,7 @@ use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
 use crate::client::evidence::wording::phrases::{NAMED, acknowledgement};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::wording::{and_more, counted};
 
 /// Says how many changes are backed, and what is wrong with the others.
@@ -179,7 +179,7 @@ pub fn gap_details(gap: &GapView) -> Vec<String> {
             } else {
                 &commit.time
             },
-            quote::line(&commit.title)
+            Untrusted(&commit.title).last_field()
         ));
     }
     lines.extend(gap_effects(gap));

@@ -8,7 +8,7 @@ use crate::cli::{environment, hints, shell};
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::changes::state::next::start_of;
 use crate::client::{Bounded, Result, Session};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::service::takeover::notice_in_clone;
 
 /// The longest title, in characters.
@@ -80,18 +80,21 @@ pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
 }
 
 pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
-    let title = quote::line(&start_of(&need.title, TITLE_CHARS));
+    let start = start_of(&need.title, TITLE_CHARS);
+    // Only the title of a proposal is a member's.
+    let quoted = Untrusted(&start).quoted();
+    let title = quote::line(&start);
     let (role, what) = match need.kind {
         NeedKind::Takeover | NeedKind::Stopped | NeedKind::Failure => (Role::Bad, title),
         NeedKind::RedMain => (Role::Bad, format!("{title} is red")),
         NeedKind::Gaps => (Role::Bad, format!("look at {title}")),
         NeedKind::Login => (Role::Bad, format!("log {title} in")),
-        NeedKind::Charter => (Role::Pending, format!("judge the charter \"{title}\"")),
-        NeedKind::Approve => (Role::Pending, format!("approve \"{title}\"")),
-        NeedKind::Override => (Role::Pending, format!("judge \"{title}\"")),
-        NeedKind::Waive => (Role::Pending, format!("waive a check of \"{title}\"")),
+        NeedKind::Charter => (Role::Pending, format!("judge the charter {quoted}")),
+        NeedKind::Approve => (Role::Pending, format!("approve {quoted}")),
+        NeedKind::Override => (Role::Pending, format!("judge {quoted}")),
+        NeedKind::Waive => (Role::Pending, format!("waive a check of {quoted}")),
         NeedKind::Mirror => (Role::Pending, format!("the mirror to {title} is stuck")),
-        NeedKind::Merge => (Role::Plain, format!("look at \"{title}\"")),
+        NeedKind::Merge => (Role::Plain, format!("look at {quoted}")),
         NeedKind::Replaced => (Role::Plain, format!("the design decision on {title}")),
         NeedKind::Unavailable => (Role::Plain, format!("{title} cannot review")),
         NeedKind::Budget => (Role::Pending, title),
@@ -100,7 +103,7 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
         NeedKind::Paused => (Role::Plain, format!("{title} is paused")),
     };
     let reason = quote::line(&need.reason);
-    let details = quote::indented(&need.details.join("\n"));
+    let details = Untrusted(&need.details.join("\n")).barred();
     let mut text = Text::of(role, what).with(Role::Plain, format!(": {reason}{details}"));
     if let Some(request) = &need.request {
         text.push_str(&format!("\n  {}", request.link_with_author()));

@@ -9,7 +9,7 @@ use crate::client::changes::state::progress::{Progress, Stage};
 use crate::client::design::{Design, is_design_decision};
 use crate::client::overview::Overview;
 use crate::client::{Result, Session};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::service::health::PanelHealth;
 use crate::wording::with_and;
 
@@ -38,7 +38,7 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
     let origins = Origins::of(session)?;
     for change in changes {
         let mut text = heading(&change);
-        text.push_str(&format!(" {}", quote::line(&change.title)));
+        text.push_str(&format!(" {}", Untrusted(&change.title).last_field()));
         if let Some(branch) = origins.branch(change.change_id).map(quote::line) {
             text.push_str(&if origins.is_elsewhere(change.change_id) {
                 format!(" ({branch}, in another worktree)")

@@ -16,7 +16,7 @@ use crate::client::changes::state::status::Blocker;
 use crate::client::runtime::propose_wait::Awaited;
 use crate::consensus::ConditionKind;
 use crate::id::EntryId;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::service::forge::Delivery;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::wording::with_and;
@@ -132,7 +132,11 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
                 .filter(|it| has_turn || it.state != PanelState::Running)
                 .and_then(|health| work_on(health, view, now()));
             let why = match &progress.outvotable {
-                Some(it) => format!("it has a rejection ({})\n{}", it.reason, it.choice()),
+                Some(it) => format!(
+                    "it has a rejection ({})\n{}",
+                    Untrusted(&it.reason).quoted(),
+                    it.choice()
+                ),
                 None => work.unwrap_or_else(|| pending(view)),
             };
             lines.push(format!("{id} is pending: {why}"));
@@ -273,7 +277,12 @@ fn pending(view: &ProposalView) -> String {
 }
 
 fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
-    let (id, text) = (id.short(), quote::continued(&complaint.text));
+    let id = id.short();
+    let (first, rest) = complaint
+        .text
+        .split_once('\n')
+        .unwrap_or((&complaint.text, ""));
+    let text = Untrusted(first).last_field() + &Untrusted(rest).barred();
     if let Some(check) = &complaint.check {
         return vec![format!("{check} failed on {id}: {text}")];
     }
@@ -303,6 +312,6 @@ fn finding(finding: &Finding) -> String {
     // Without a line number, the colon alone separates the path from the text.
     let line = finding.line.map(|it| it.to_string()).unwrap_or_default();
     let what = finding.what.replacen(". When: ", " When: ", 1);
-    let what = quote::line(&what.replacen(" When: ", ". ", 1));
+    let what = Untrusted(&what.replacen(" When: ", ". ", 1)).last_field();
     format!("{}:{line} {what}", quote::path(&finding.file))
 }

@@ -12,7 +12,7 @@ use crate::client::changes::state::status::Blocker;
 use crate::client::{Bounded, Result, Session};
 use crate::consensus::{ConditionKind, ConditionReport, Need, RoundReport};
 use crate::id::{EntryId, Oid};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::wording::{approval_count, counted, with_and, with_commas, with_or};
 
 /// How many parts of a batch are named.
@@ -26,7 +26,7 @@ pub fn lines(proposal: &ProposalView) -> Text {
 /// Returns the title of a change. A batch is named by its parts.
 pub fn title(proposal: &ProposalView) -> String {
     if proposal.parts.is_empty() {
-        return proposal.title.clone();
+        return Untrusted(&proposal.title).last_field();
     }
     let Bounded { shown, more } = Bounded::first(proposal.parts.clone(), PARTS_NAMED);
     let mut parts = Vec::from_iter(shown.iter().map(EntryId::short));
@@ -157,7 +157,7 @@ pub fn objection_line(objection: &ObjectionView) -> String {
         _ => " (cannot be overruled)".to_owned(),
     };
     if !reason.is_empty() {
-        line += &format!(": {}", quote::line(reason));
+        line += &format!(": {}", Untrusted(reason).last_field());
     }
     line
 }
@@ -194,7 +194,7 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
         return Some(format!("replaced by {}", new.short()));
     }
     if let Some(why) = &status.needs_person {
-        return Some(format!("needs the owner ({})", quote::line(why)));
+        return Some(format!("needs the owner ({})", Untrusted(why).quoted()));
     }
     if let Some(words) =
         super::request::waits_for(proposal).or_else(|| super::conflict_queue::place(proposal))
@@ -380,17 +380,19 @@ pub fn dormant(count: NonZeroUsize) -> Text {
 
 fn lost_line(lost: &LostProposal, view: &ProposalView, is_shared: bool) -> Text {
     let id = lost.change_id.short();
+    let title = Untrusted(&lost.title).quoted();
+    let reason = Untrusted(&lost.reason).quoted();
     if lost.waits_for_turn() {
         let advice = super::conflict_queue::DO_NOT_MERGE;
-        let text = format!(" \"{}\" is in the conflict queue: {advice}", lost.title);
+        let text = format!(" {title} is in the conflict queue: {advice}");
         return Text::of(Role::Pending, format!("your proposal {id}")).with(Role::Plain, text);
     }
     let against = with_commas(&lost.rejections);
     let mut reasons = Vec::new();
     if !against.is_empty() && !view.status.is_closed {
-        reasons.push(format!("was rejected by {against} ({})", lost.reason));
+        reasons.push(format!("was rejected by {against} ({reason})"));
     } else if !lost.reason.is_empty() {
-        reasons.push(format!("cannot be decided ({})", lost.reason));
+        reasons.push(format!("cannot be decided ({reason})"));
     }
     reasons.extend(lost.obstacle_in(view));
     if reasons.is_empty() {
@@ -403,8 +405,7 @@ fn lost_line(lost: &LostProposal, view: &ProposalView, is_shared: bool) -> Text 
         Some(repeat) => format!("{}, or ", repeat_advice(repeat)),
     };
     let text = format!(
-        " \"{}\" {why}: {again}{}",
-        lost.title,
+        " {title} {why}: {again}{}",
         withdraw_command(lost.change_id)
     );
     Text::of(Role::Bad, format!("your proposal {id}")).with(Role::Plain, text)

@@ -2,6 +2,7 @@
 
 use crate::client::questions::list::CitedAnswer;
 use crate::id::EntryId;
+use crate::quote::Untrusted;
 use crate::wording::with_commas;
 
 pub fn ids(ids: &[EntryId]) -> String {
@@ -28,5 +29,9 @@ fn cited_line(cited: &CitedAnswer) -> String {
     let later = cited.superseded_by.map_or(String::new(), |later| {
         format!(" (SUPERSEDED by {})", later.short())
     });
-    format!("\n    because {} is {}{later}", cited.slug, cited.answer)
+    format!(
+        "\n    because {} is {}{later}",
+        cited.slug,
+        Untrusted(&cited.answer).last_field()
+    )
 }

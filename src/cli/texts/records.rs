@@ -10,8 +10,8 @@ use crate::client::evidence::records::{
     ApprovalBasis, ChangeException, ChangeRecord, CheckOutcome, CheckRecord, ExceptionKind,
     Finding, KnownDefect, ModelApproval, PersonApproval, Weight,
 };
-use crate::client::evidence::wording::phrases::{earlier_verdict, in_quotes};
-use crate::quote;
+use crate::client::evidence::wording::phrases::earlier_verdict;
+use crate::quote::{self, Untrusted};
 use crate::wording::{counted, with_and};
 
 pub const NOT_RECORDED: &str = "not recorded";
@@ -152,7 +152,7 @@ fn check(check: &CheckRecord) -> String {
         words += &format!(" after {}", counted(check.failures, "failure"));
     }
     if let Some(command) = &check.former_command {
-        words += &format!(" (the command was then {})", in_quotes(command));
+        words += &format!(" (the command was then {})", Untrusted(command).quoted());
     }
     words
 }
@@ -171,11 +171,13 @@ pub fn rejections(record: &ChangeRecord, shown: &[KnownDefect]) -> Vec<String> {
             }
         }
     }
-    let mut lines = Vec::from_iter(
-        by_reason
-            .iter()
-            .map(|(reason, members)| format!("rejected by {}: {reason}", with_and(members))),
-    );
+    let mut lines = Vec::from_iter(by_reason.iter().map(|(reason, members)| {
+        format!(
+            "rejected by {}: {}",
+            with_and(members),
+            Untrusted(reason).last_field()
+        )
+    }));
     lines.sort();
     lines
 }

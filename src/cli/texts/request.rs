@@ -7,7 +7,7 @@ use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Blocker;
 use crate::client::runtime::events::{Event, EventKind};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::service::state::request::OpenRequest;
 use crate::wording::{counted, with_and};
 
@@ -25,7 +25,7 @@ pub(crate) fn states<'a>(
     }
     let mut lines = vec![Text::from(heading.to_owned())];
     for request in shown {
-        let title = quote::line(&request.title);
+        let title = Untrusted(&request.title).last_field();
         let state = quote::line(&request.sentence());
         lines.push(Text::from(format!(
             "#{} {title}\n    {state}",
@@ -88,7 +88,11 @@ pub fn event_text(event: &Event, request: Option<&RequestView>) -> String {
     let mut text = match (event.kind, event.change_id) {
         (EventKind::Proposed, Some(id)) if !request.is_local => {
             let author = quote::line(&request.author);
-            format!("proposed by {author}: {} \"{}\"", id.short(), event.title)
+            format!(
+                "proposed by {author}: {} {}",
+                id.short(),
+                Untrusted(&event.title).quoted()
+            )
         }
         _ => super::event::event_text(event),
     };

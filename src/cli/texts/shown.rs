@@ -18,8 +18,8 @@ use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Bounded, SHOWN};
 use crate::id::Oid;
 use crate::ledger::Statement;
-use crate::quote;
 use crate::repo::objects::patch::visible;
+use crate::quote::{self, Untrusted};
 use crate::wording::counted;
 
 /// An entry, or the proposal that it makes. `patch` is the one to show.
@@ -118,7 +118,7 @@ fn add_authors_words(page: &mut Page, about: &AboutProposal, description: &str) 
                 "carries {} by {}: {}",
                 part.id.short(),
                 part.proposer,
-                part.title
+                Untrusted(&part.title).last_field()
             );
             page.line(Role::Plain, line);
         }
@@ -128,7 +128,11 @@ fn add_authors_words(page: &mut Page, about: &AboutProposal, description: &str) 
     page.lines(patch::indented(&about.charter_changes));
     page.line(
         Role::Heading,
-        format!("{} proposes: {}", view.author(), view.title),
+        format!(
+            "{} proposes: {}",
+            view.author(),
+            Untrusted(&view.title).last_field()
+        ),
     );
     // The text of an answer is what members approve, so they see all of it.
     let limit = match view.subject.ref_name() {

@@ -357,7 +357,7 @@ fn every_view_names_who_rejected_and_why_and_never_as_an_approver() {
     assert!(others[1].contains(&format!(" let in by decision {outvoted:.12}\n")));
     for text in reports.iter().chain([&alice.run(&["why", &refused]).out]) {
         assert!(
-            text.contains("rejected by alice and bob: A backdoor. Verified:"),
+            text.contains("rejected by alice and bob: ") && text.contains("A backdoor. Verified:"),
             "{text}"
         );
     }

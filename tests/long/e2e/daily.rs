@@ -44,7 +44,7 @@ fn an_author_revises_what_was_rejected_and_reviewers_see_what_is_new() {
     bob.sync();
     let told = bob.run(&["next"]).out;
     let mend = format!(
-        "fix \"two\" (carol: It panics.): commit the revision, then: git quorum propose --replaces \
+        "fix \"two\" (\"carol: It panics.\"): commit the revision, then: git quorum propose --replaces \
          {short}\n"
     );
     assert!(told == mend, "{told}");

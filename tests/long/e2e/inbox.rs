@@ -79,7 +79,7 @@ fn comments_rejections_and_questions_reach_those_whom_they_concern() {
     assert_eq!(tasks(&told, "reason"), json!(["bob: It panics.", ""]));
     assert_eq!(tasks(&told, "title"), json!(["one", "storage"]));
     let events = carol.run(&["watch", "--once"]).out;
-    for words in ["(Why?)", "(It panics.)", "asked by bob"] {
+    for words in ["(\"Why?\")", "(\"It panics.\")", "asked by bob"] {
         assert!(events.contains(words), "{events}");
     }
 

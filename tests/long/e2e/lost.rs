@@ -137,7 +137,7 @@ fn the_author_learns_who_rejected_a_proposal() {
     }
     let told = bob.run(&["sync"]).out;
     assert!(
-        told.contains("\"two\" was rejected by carol, dave (dave: no): "),
+        told.contains("\"two\" was rejected by carol, dave (\"dave: no\"): "),
         "{told}"
     );
     bob.propose("something else");
@@ -292,7 +292,7 @@ fn the_author_hears_of_a_rejection_before_the_same_commit_is_proposed_again() {
     assert_eq!(task(bob), told, "while others may still approve it");
     decide(&team, &one);
     assert_eq!(task(bob), told, "after another decision");
-    let line = "\"two\" was rejected by carol (carol: It panics.): ";
+    let line = "\"two\" was rejected by carol (\"carol: It panics.\"): ";
     assert!(bob.run(&["status"]).out.contains(line));
 }
 

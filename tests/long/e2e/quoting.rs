@@ -67,6 +67,120 @@ fn no_text_of_others_begins_a_line_of_an_answer() {
     assert_no_row_is_forged(alice, &proposal);
 }
 
+/// Returns a text that tries to end its place in a line, and to go on as a command. Its field
+/// follows, so that a failure names it.
+fn posing(field: &str) -> String {
+    format!("x\"): {POSE}-{field}; y")
+}
+
+const POSE: &str = "POSE";
+
+/// Fails if a posing text is neither behind a bar nor in quotation marks. Returns what was printed.
+fn marked_output(seat: &Seat, row: &[&str]) -> String {
+    let run = seat.run(row);
+    let output = run.out + &run.err;
+    for line in output.lines() {
+        for (at, _) in line.match_indices(POSE) {
+            let is_quoted = line[..at].matches('"').count() % 2 == 1 && line[at..].contains('"');
+            let is_escaped = line[..at].ends_with("x'): ");
+            let is_barred = line.trim_start().starts_with("| ");
+            assert!(is_barred || (is_quoted && is_escaped), "{row:?}: {line}");
+        }
+    }
+    output
+}
+
+/// Runs every command that prints text for a terminal about one of the proposals, or about all.
+fn output_of_readers(seat: &Seat, proposals: &[&str]) -> String {
+    let mut output = String::new();
+    for row in ROWS {
+        let has_own_text = row.iter().any(|word| [NAME, TEXT, TITLE].contains(word));
+        if has_own_text || row.contains(&"--format") || ["review", "try"].contains(&row[0]) {
+            continue;
+        }
+        let count = if row.contains(&ID) {
+            proposals.len()
+        } else {
+            1
+        };
+        for proposal in &proposals[..count] {
+            let words = row.iter().map(|it| if *it == ID { *proposal } else { it });
+            output += &marked_output(seat, &Vec::from_iter(words));
+        }
+    }
+    output
+}
+
+#[test]
+fn no_text_that_a_member_signs_can_pose_as_a_part_of_its_line() {
+    let names = ["alice", "bob", "carol", "dave"];
+    let team = Team::with_options(&names, &["--history", "linear", "--check", "true"]);
+    let [alice, bob, carol, dave] = &team.seats[..] else {
+        panic!("a team of four");
+    };
+    let mut output = String::new();
+    let mut fields = Vec::new();
+    // A word that begins with `@` names a field, and gets a posing value.
+    let mut sign = |seat: &Seat, line: &str| {
+        let mut words = Vec::new();
+        for word in line.split(' ') {
+            let field = word.strip_prefix('@');
+            fields.extend(field.map(str::to_owned));
+            words.push(field.map_or(word.to_owned(), posing));
+        }
+        let printed = marked_output(seat, &Vec::from_iter(words.iter().map(String::as_str)));
+        let has_worked = !printed.contains("error: ") || printed.contains("[TIMEOUT]");
+        assert!(has_worked, "{line}: {printed}");
+        output += &printed;
+    };
+    let open_with = |seat: &Seat, title: &str| {
+        let status = seat.ok(&["status"]);
+        let mut open = status["proposals"]["shown"].as_array().unwrap().iter();
+        id(open.find(|it| it["title"] == posing(title)).unwrap())
+    };
+
+    alice.commit("a", "a");
+    sign(alice, "propose -m @title --description @description");
+    let change = open_with(alice, "title");
+    sign(
+        bob,
+        &format!("reject {change} -m @reason --evidence @evidence"),
+    );
+    sign(carol, &format!("comment {change} -m @comment"));
+    sign(carol, &format!("check {change} tests --fail -m @report"));
+    sign(
+        bob,
+        "ask why -m @question --description @context --option @option --reading @reading",
+    );
+    sign(bob, "answer why @answer -m @argument");
+    sign(bob, "charter protect refs/tags/* -m @charter");
+    let charter = open_with(bob, "charter");
+    let answer = open_with(bob, "answer");
+    let question = id(&bob.ok(&["questions"])["questions"]["shown"][0]);
+    for seat in [alice, dave] {
+        sign(seat, "watch --once");
+        sign(seat, "sync");
+        sign(seat, "next --all");
+    }
+    sign(alice, &format!("wait {change} --timeout 0"));
+    let mut read = output_of_readers(alice, &[&change, &charter, &question, &answer]);
+
+    for seat in [bob, carol, dave] {
+        sign(seat, &format!("approve {change} -m @approval"));
+        sign(seat, &format!("check {change} tests"));
+    }
+    team.settle(&change);
+    sign(alice, &format!("land {change}"));
+    sign(bob, &format!("withdraw {charter} -m @withdrawal"));
+    alice.sync();
+    read += &output_of_readers(alice, &[&change, &charter]);
+
+    for field in fields {
+        let value = format!("{POSE}-{field};");
+        assert!(read.contains(&value) || output.contains(&value), "{field}");
+    }
+}
+
 #[test]
 fn no_setting_and_no_hook_begins_a_line_of_an_answer() {
     let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 1);

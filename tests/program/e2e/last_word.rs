@@ -12,7 +12,7 @@ fn waiting_says_who_is_against_the_proposal_and_why() {
     bob.ok(&["reject", &proposal, "-m", "It panics."]);
     let late = alice.no(6, "TIMEOUT", &["wait", &proposal, "--timeout", "0"]);
     let message = late["message"].as_str().unwrap();
-    assert!(message.contains("objection by bob: It panics."), "{late}");
+    assert!(message.contains("objection by \"bob: It panics."), "{late}");
     assert_eq!(late["data"]["objection"], "bob: It panics.");
     let notes = late["notes"].to_string();
     assert!(notes.contains("carol and dave can still approve"), "{late}");

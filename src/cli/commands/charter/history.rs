@@ -6,6 +6,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::show::{CharterHistory, charter_history};
 use crate::client::evidence::register::model::CharterPeriod;
+use crate::quote::Untrusted;
 use crate::wording::with_commas;
 
 /// List all charters that were in force, and what each changed.
@@ -26,7 +27,7 @@ pub fn run(_args: HistoryArgs) -> CommandResult {
 }
 
 fn period_text(period: &CharterPeriod) -> Text {
-    let title = period.title.as_deref().unwrap_or("the first charter");
+    let title = Untrusted(period.title.as_deref().unwrap_or("the first charter")).last_field();
     let mut text = Text::of(Role::Id, period.charter.short()).with(
         Role::Plain,
         format!(

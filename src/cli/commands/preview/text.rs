@@ -5,7 +5,7 @@ use crate::cli::texts::health::cost;
 use crate::preview::{
     Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview,
 };
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::wording::{counted, with_and};
 
 /// How many files that a reviewer did not read are named.
@@ -67,7 +67,7 @@ pub fn heading(change: &PreviewedChange) -> Text {
             format!("no result from {}", with_and(silent)),
         ),
     };
-    let title = format!("  {}", quote::line(&change.title));
+    let title = format!("  {}", Untrusted(&change.title).last_field());
     text.with(role, outcome).with(Role::Plain, title)
 }
 
@@ -124,7 +124,7 @@ fn findings(review: &PreviewedReview, is_whole: bool) -> Vec<Text> {
         let line = format!(
             "    {} checked:{}",
             review.reviewer,
-            quote::indented(summary)
+            Untrusted(summary).barred()
         );
         lines.push(Text::of(Role::Faint, line));
     }
@@ -146,7 +146,7 @@ fn finding(review: &PreviewedReview, found: &PreviewedFinding) -> Text {
     if let Some(commit) = found.changed_in {
         text.push_str(&format!("  (changed later, in {})", commit.short()));
     }
-    text.with(Role::Plain, quote::indented(&finding.what))
+    text.with(Role::Plain, Untrusted(&finding.what).barred())
 }
 
 fn not_read(change: &PreviewedChange) -> Option<Text> {

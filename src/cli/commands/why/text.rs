@@ -14,7 +14,7 @@ use crate::client::evidence::records::{ChangeRecord, ChangeState, CheckOutcome};
 use crate::client::evidence::wording::phrases;
 use crate::client::evidence::wording::rows::remarks_on_source;
 use crate::client::{Bounded, SHOWN, Session};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::wording::{counted, with_and};
 
 /// How many ranges of lines a sentence names.
@@ -332,7 +332,8 @@ impl<'a> Story<'a> {
         let commit = origin.commit?;
         let mut line = format!("commit {}", commit.short());
         if self.all || group.record.is_none() || origin.status() != Some(CommitStatus::Approved) {
-            line += &format!(" by {}: {}", origin.head.author, origin.head.title);
+            let title = Untrusted(&origin.head.title).last_field();
+            line += &format!(" by {}: {title}", origin.head.author);
         }
         line.extend(
             origin

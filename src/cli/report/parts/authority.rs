@@ -10,8 +10,9 @@ use crate::client::evidence::register::Audited;
 use crate::client::evidence::register::model::{CharterPeriod, ListedDecision, Register};
 use crate::client::evidence::register::panels::PanelCounts;
 use crate::client::evidence::wording::handovers::earlier_ledger;
-use crate::client::evidence::wording::phrases::{day, in_quotes};
+use crate::client::evidence::wording::phrases::day;
 use crate::id::EntryId;
+use crate::quote::Untrusted;
 use crate::wording::{counted, kind_name, with_and, with_commas};
 
 pub fn section(view: &Audited) -> Option<Section> {
@@ -77,7 +78,7 @@ fn row(
         let by = decisions.get(&period.charter).copied().map(adoption);
         notes.push(format!(
             "new rules {}{}",
-            in_quotes(title),
+            Untrusted(title).quoted(),
             by.unwrap_or_default()
         ));
     }

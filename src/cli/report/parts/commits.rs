@@ -8,6 +8,7 @@ use crate::client::evidence::findings::index::FindingIndex;
 use crate::client::evidence::wording::labels::label;
 use crate::client::evidence::wording::phrases::{OPEN, day};
 use crate::client::evidence::wording::rows;
+use crate::quote::Untrusted;
 use crate::wording::{counted, with_commas};
 
 /// Returns `None` for an account without counts or without commits.
@@ -113,7 +114,7 @@ fn row(commit: &ListedCommit, index: &FindingIndex<'_>) -> Row {
         commit.proposer.clone().unwrap_or_default(),
         with_commas(&commit.approved_by),
         author.to_owned(),
-        commit.head.title.clone(),
+        Untrusted(&commit.head.title).last_field(),
     ])
     .with_notes(notes)
 }

@@ -10,6 +10,7 @@ use crate::client::evidence::register::model::{Counts, Delays, Register, Subject
 use crate::client::evidence::register::table::MergeTable;
 use crate::client::evidence::wording::phrases;
 use crate::consensus::Subject;
+use crate::quote::Untrusted;
 use crate::wording::{counted, with_commas};
 
 /// Returns the details before the list of decisions. They begin with `values`.
@@ -122,7 +123,7 @@ fn undecided(register: &Register, table: &MergeTable) -> Option<Section> {
         Row::new([
             phrases::day(&it.proposed).to_owned(),
             it.proposal.short(),
-            it.title.clone(),
+            Untrusted(&it.title).last_field(),
             table.author_of(it).to_owned(),
             format!("{:#}", it.subject),
             it.state.to_string(),

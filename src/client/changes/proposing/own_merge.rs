@@ -6,7 +6,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
 use crate::id::Oid;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::repo::{Ident, MergeOutcome, ObjectKind};
 
 /// Makes the merge for one proposal.
@@ -76,7 +76,7 @@ impl Merger<'_> {
         };
         let (listed, name) = (quote::paths(paths), RefName::shorten(self.name.as_str()));
         let subjects = repo.subjects_of_conflict(commit, onto, paths)?;
-        let quoted = |subject: &String| format!("\"{}\"", quote::line(subject));
+        let quoted = |subject: &String| Untrusted(subject).quoted();
         let other = match subjects.as_slice() {
             [] => name.to_owned(),
             [only] => format!("{} on {name}", quoted(only)),

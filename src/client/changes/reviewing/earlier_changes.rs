@@ -18,6 +18,7 @@ use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Entry, Verdict};
+use crate::quote::Untrusted;
 use crate::time::rfc3339;
 
 /// Another proposal whose discussion a reviewer should know.
@@ -212,6 +213,6 @@ pub(crate) fn note_on_unseen_rejection(
         unseen.signed.entry.member,
         unseen.change_id.short(),
         session.change_id(id).short(),
-        start_of(&unseen.signed.review.text, REASON)
+        Untrusted(&start_of(&unseen.signed.review.text, REASON)).last_field()
     )))
 }

@@ -14,7 +14,7 @@ use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::repo::objects::changed_lines::LineCounts;
 use crate::repo::objects::patch::{FileChange, LineKind, NumberedFile, Pathspecs, Span};
 use crate::repo::{Objects, Repo};
@@ -240,7 +240,11 @@ fn undone_commits(repo: &Repo, from: Oid, to: Oid) -> Result<Vec<String>> {
         if !paths.is_empty() {
             let title = start_of(&objects.commit_head(commit)?.title, REASON);
             let paths = quote::first_few(paths.into_iter(), NAMED_FILES);
-            lines.push(format!("{:.7} \"{title}\": {paths}", commit.to_string()));
+            lines.push(format!(
+                "{:.7} {}: {paths}",
+                commit.to_string(),
+                Untrusted(&title).quoted()
+            ));
         }
     }
     Ok(lines)

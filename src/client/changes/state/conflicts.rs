@@ -8,7 +8,7 @@ use crate::client::{Result, Session};
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
 use crate::lines::Merging;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::store::{ChangedPaths, FileConflict, overlap};
 use crate::wording::how_to_merge_lines;
 
@@ -172,8 +172,8 @@ impl Session {
         let Some(proposal) = tally.proposal(id) else {
             return short;
         };
-        let title = quote::line(tally.content(proposal).title());
-        format!("{short} \"{title}\" by {}", proposal.author)
+        let title = Untrusted(tally.content(proposal).title()).quoted();
+        format!("{short} {title} by {}", proposal.author)
     }
 }
 

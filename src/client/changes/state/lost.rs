@@ -20,7 +20,7 @@ use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::consensus::Subject;
 use crate::id::EntryId;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::store::holds_first_versions;
 
 /// For how many lost proposals a response tries the merge. Each costs some milliseconds.
@@ -133,8 +133,8 @@ impl LostProposal {
                 ..
             }) if self.state != ProposalState::Stale => {
                 let id = change_id.short();
-                let title = quote::line(title);
-                format!("must be proposed again, because {id} \"{title}\" by {proposer} went first")
+                let title = Untrusted(title).quoted();
+                format!("must be proposed again, because {id} {title} by {proposer} went first")
             }
             _ => format!(
                 "must be proposed again, because {:#} has moved on",

@@ -30,6 +30,7 @@ use crate::client::session::service::step_to_a_member;
 use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
 use crate::id::EntryId;
+use crate::quote::Untrusted;
 use crate::store::holds_first_versions;
 use crate::wording::with_and;
 
@@ -420,7 +421,7 @@ impl Session {
             // An objection comes before a conflict: members would object to the same commit again.
             return self.revise_task(proposal, step);
         } else {
-            lost.reason
+            Untrusted(&lost.reason).quoted()
         };
         Task::of(TaskKind::ProposeAgain, proposal, reason, step)
     }

@@ -9,7 +9,7 @@ use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
 use crate::client::excerpt::{REASON, start_of};
 use crate::id::Oid;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::wording::{and_more, counted, with_and, with_commas};
 
 /// How many commits and files a text names.
@@ -29,7 +29,11 @@ pub fn commit(record: &ChangeRecord) -> String {
 
 /// Returns the title, after the number of the request if there is one.
 pub fn title(record: &ChangeRecord) -> String {
-    format!("{}{}", number(record), record.title)
+    format!(
+        "{}{}",
+        number(record),
+        Untrusted(&record.title).last_field()
+    )
 }
 
 /// The same, for a sentence.
@@ -39,7 +43,7 @@ pub fn quoted_title(record: &ChangeRecord) -> String {
 
 /// Quotes a member's text. It cannot end the quotation, and so pass for words of the report.
 pub fn in_quotes(text: &str) -> String {
-    format!("\"{}\"", text.replace('"', "'"))
+    Untrusted(text).quoted()
 }
 
 fn number(record: &ChangeRecord) -> String {
@@ -87,7 +91,10 @@ pub fn earlier_verdict(rejection: &EarlierVerdict) -> String {
         Fate::Unanswered => format!("rejected by {member} as change {id}"),
         Fate::Similar => format!("{member} rejected the similar change {id}"),
     };
-    format!("{what}: {}", start_of(&rejection.reason, REASON))
+    format!(
+        "{what}: {}",
+        Untrusted(&start_of(&rejection.reason, REASON)).last_field()
+    )
 }
 
 /// Says which decision followed a move, and what it did about it.
@@ -113,7 +120,7 @@ fn commit_lines(content: &MoveContent) -> Vec<String> {
             commit.commit.short(),
             quote::line(&commit.author),
             day(&commit.time),
-            quote::line(&commit.title)
+            Untrusted(&commit.title).last_field()
         ));
     }
     let more_commits = commits.shown.len().saturating_sub(NAMED) + commits.more;
@@ -159,7 +166,7 @@ pub fn acknowledgement(found: &AcknowledgementView) -> String {
         "{} acknowledged {}: {}",
         found.member,
         range(&found.range),
-        quote::line(&found.text)
+        Untrusted(&found.text).last_field()
     )
 }
 
