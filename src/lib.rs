@@ -106,6 +106,7 @@ pub mod fault;
 mod file_lock;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod gate;
+mod hint;
 mod http;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod install;

@@ -180,7 +180,7 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
         .map_err(repository_advice::explain_broken_hooks)
         .map_err(repository_advice::explain_damage)
         .map_err(sandbox::with_advice);
-    repository_advice::name_repository(&mut answer, args);
+    repository_advice::complete_next_step(&mut answer, args);
     match news {
         Some(scope) => design_news::add(answer, scope),
         None => answer,

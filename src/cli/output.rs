@@ -11,11 +11,12 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::clean::clean_json;
-use super::hints::{self, Hint};
+use super::hints;
 use super::pager::Pager;
 use super::progress;
 use super::style::{Role, Text};
 use crate::client::{Code, Error, Exit, Retry};
+use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::repo::FileObstacle;
 
@@ -28,7 +29,19 @@ pub struct Reply {
     document: Option<Vec<u8>>,
     notes: Vec<String>,
     next: Option<Hint>,
+    next_line: NextLine,
     pager: Option<Pager>,
+}
+
+/// How the text of a reply shows the next step. JSON names the same step in every case.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum NextLine {
+    /// A last line has the command, or the words if there is no command.
+    Command,
+    /// A last line has the words, which contain the command.
+    Words,
+    /// The text itself has the command.
+    InText,
 }
 
 impl Reply {
@@ -50,6 +63,7 @@ impl Reply {
             document: None,
             notes: Vec::new(),
             next: None,
+            next_line: NextLine::Command,
             pager: None,
         }
     }
@@ -68,13 +82,40 @@ impl Reply {
         Self { pager, ..self }
     }
 
-    /// The same reply with the next step. Only its command is printed, so a note has its warning.
-    pub fn with_next(mut self, next: Option<Hint>) -> Self {
-        if let Some(warning) = next.as_ref().and_then(|hint| hint.warning.as_ref()) {
-            self.notes
-                .push(format!("Check the next step first. {warning}"));
-        }
+    /// Offers a next step. `None` keeps the one that the reply has.
+    pub fn with_next(self, next: Option<Hint>) -> Self {
+        let next = match self.next {
+            Some(earlier) => Some(earlier.or(next)),
+            None => next,
+        };
         Self { next, ..self }
+    }
+
+    /// The same reply, whose text shows its next step in another way.
+    pub(super) fn showing_next(self, next_line: NextLine) -> Self {
+        Self { next_line, ..self }
+    }
+
+    /// Returns the notes. The words of the next step are left out, so a note has its warning.
+    fn all_notes(&self, as_json: bool) -> Vec<String> {
+        let mut notes = self.notes.clone();
+        if let Some(warning) = self.next.as_ref().and_then(|hint| hint.warning.as_ref())
+            && (self.next_line == NextLine::Command || as_json)
+        {
+            notes.push(format!("Check the next step first. {warning}"));
+        }
+        notes
+    }
+
+    /// Returns the last line of the text. `None` if there is no next step, or the text names it.
+    fn next_line(&self) -> Option<Text> {
+        let hint = self.next.as_ref()?;
+        let next = match self.next_line {
+            NextLine::Command => hint.command.as_ref().unwrap_or(&hint.text),
+            NextLine::Words => &hint.text,
+            NextLine::InText => return None,
+        };
+        Some(Text::of(Role::Hint, "next:").with(Role::Plain, format!(" {}", quote::line(next))))
     }
 
     /// The same reply with more notes, which are printed to standard error.
@@ -178,15 +219,17 @@ impl Failure {
         self
     }
 
-    /// The same failure with another next step. `None` keeps the usual one.
+    /// Offers a next step. `None` keeps the one that the failure has.
     pub fn with_next(self, next: Option<Hint>) -> Self {
-        match next {
-            Some(hint) => Self {
-                hint: Box::new(hint),
-                ..self
-            },
-            None => self,
+        Self {
+            hint: Box::new(self.hint.or(next)),
+            ..self
         }
+    }
+
+    /// Offers a step in words, without which no other step helps.
+    pub(super) fn blocked(self, words: impl Into<String>) -> Self {
+        self.with_next(Some(Hint::words(words).ranked(Rank::Obstacle)))
     }
 
     /// The same failure with what was found, for programs.
@@ -212,15 +255,11 @@ impl Failure {
 /// The result of a command, ready to print.
 pub type CommandResult = Result<Reply, Failure>;
 
-/// Changes the words and the command of a result's next step.
-pub(super) fn reword_next(answer: &mut CommandResult, reword: impl Fn(&str) -> String) {
-    let next = match answer {
+/// Returns the chosen next step of a result, to fit it to the command line and the repository.
+pub(super) fn chosen_hint(answer: &mut CommandResult) -> Option<&mut Hint> {
+    match answer {
         Ok(reply) => reply.next.as_mut(),
         Err(failure) => Some(&mut *failure.hint),
-    };
-    if let Some(hint) = next {
-        hint.text = reword(&hint.text);
-        hint.command = hint.command.as_deref().map(reword);
     }
 }
 
@@ -249,7 +288,7 @@ pub fn render(command: &str, answer: CommandResult, as_json: bool) -> ExitCode {
 pub fn print_one(command: &str, reply: &Reply, as_json: bool) -> std::io::Result<()> {
     progress::clear();
     if as_json {
-        print_json(&reply.notes, &reply_envelope(command, reply))
+        print_json(&reply.all_notes(true), &reply_envelope(command, reply))
     } else {
         print_reply(reply)
     }
@@ -276,11 +315,13 @@ pub fn print_line(text: impl Into<Text>) -> std::io::Result<()> {
 
 fn reply_envelope(command: &str, reply: &Reply) -> Value {
     let mut envelope = json!({
-        "ok": true, "command": command, "data": reply.data, "notes": reply.notes,
+        "ok": true, "command": command, "data": reply.data, "notes": reply.all_notes(true),
     });
-    let next = reply.next.as_ref().and_then(|hint| hint.command.as_ref());
-    if let (Some(next), Value::Object(fields)) = (next, &mut envelope) {
-        fields.insert("next".to_owned(), json!(next));
+    if let (Some(hint), Value::Object(fields)) = (&reply.next, &mut envelope) {
+        match &hint.command {
+            Some(command) => fields.insert("next".to_owned(), json!(command)),
+            None => fields.insert("hint".to_owned(), json!(hint.text)),
+        };
     }
     envelope
 }
@@ -312,32 +353,28 @@ fn print_json(notes: &[String], envelope: &Value) -> std::io::Result<()> {
 
 /// Prints the answer first, then the notes, and then the next step.
 fn print_reply(reply: &Reply) -> std::io::Result<()> {
+    let notes = reply.all_notes(false);
     if let Some(document) = &reply.document {
-        print_notes(&reply.notes)?;
+        print_notes(&notes)?;
         return std::io::stdout().lock().write_all(document);
     }
     if let Some(pager) = &reply.pager {
         // The pager owns the terminal, so the notes go through it too.
         let mut lines = vec![reply.text.clone().trimmed()];
-        lines.extend(reply.notes.iter().map(|note| note_line(note)));
-        lines.extend(reply.next.as_ref().map(next_line));
+        lines.extend(notes.iter().map(|note| note_line(note)));
+        lines.extend(reply.next_line());
         if pager.show(&Text::lines(lines))? {
             return Ok(());
         }
     }
     let answered = print_text(&reply.text);
     // The notes go to standard error, so they matter even if nobody reads the answer to its end.
-    print_notes(&reply.notes)?;
+    print_notes(&notes)?;
     answered?;
-    match &reply.next {
-        Some(hint) => print_text(&next_line(hint)),
+    match reply.next_line() {
+        Some(line) => print_text(&line),
         None => Ok(()),
     }
-}
-
-fn next_line(hint: &Hint) -> Text {
-    let next = quote::line(hint.command.as_ref().unwrap_or(&hint.text));
-    Text::of(Role::Hint, "next:").with(Role::Plain, format!(" {next}"))
 }
 
 fn note_line(note: &str) -> Text {

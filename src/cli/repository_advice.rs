@@ -3,29 +3,45 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use super::output::reword_next;
+use super::output::chosen_hint;
 use super::{CommandResult, Exit, Failure, shell};
 use crate::client::Code;
+use crate::client::masking::has_known_credential;
+use crate::hint::{Hint, Rank};
 use crate::install::why_not_run;
 use crate::quote::shell_word;
 use crate::repo::Damage;
 
-/// Makes the next step name a bare repository. `args` is the command line, with the program.
-pub(super) fn name_repository(answer: &mut CommandResult, args: &[OsString]) {
-    reword_next(answer, |advice| {
-        if let Some(repo) = shell::opened_repo() {
-            return repo.as_user_names_it(advice);
+/// Completes the chosen next step. `args` is the command line, with the program.
+pub(super) fn complete_next_step(answer: &mut CommandResult, args: &[OsString]) {
+    let Some(hint) = chosen_hint(answer) else {
+        return;
+    };
+    if let Some(git) = hint.repeats_with.take() {
+        hint.command = repetition(&git, args);
+    }
+    if let Some(repo) = shell::opened_repo() {
+        hint.text = repo.as_user_names_it(&hint.text);
+        hint.command = hint.command.as_ref().map(|it| repo.as_user_names_it(it));
+    }
+}
+
+/// Returns the user's command without `--json`, so that text and JSON name the same one. `None` if
+/// it read standard input, or if printing it could show a secret.
+fn repetition(git: &str, args: &[OsString]) -> Option<String> {
+    let mut line = format!("{git} quorum");
+    let mut has_options = true;
+    for argument in args.iter().skip(1) {
+        let word = argument.to_str()?;
+        if word == "-" || word.starts_with("--env") || has_known_credential(word) {
+            return None;
         }
-        // The advice about a repository that Git refuses to discover leaves the command open.
-        let Some(git) = advice.strip_suffix(" quorum ...") else {
-            return advice.to_owned();
-        };
-        let words = args
-            .iter()
-            .skip(1)
-            .map(|it| shell_word(&it.to_string_lossy()));
-        format!("{git} quorum {}", Vec::from_iter(words).join(" "))
-    });
+        has_options &= word != "--";
+        if !has_options || word != "--json" {
+            line += &format!(" {}", shell_word(word));
+        }
+    }
+    Some(line)
 }
 
 /// Names a damaged file and its cure after a failure. Damage can show as almost any error, such as a
@@ -40,9 +56,11 @@ pub(super) fn explain_damage(failure: Failure) -> Failure {
         return failure;
     };
     if failure.mentions(&damage.file.to_string_lossy()) {
-        return failure.hint(damage.cure);
+        return failure.blocked(damage.cure);
     }
-    failure.with_notes([format!("{damage}.")]).hint(damage.cure)
+    failure
+        .with_notes([format!("{damage}.")])
+        .blocked(damage.cure)
 }
 
 /// Returns the git directories of the command, also if Git no longer recognises them.
@@ -79,9 +97,32 @@ pub(super) fn explain_broken_hooks(failure: Failure) -> Failure {
     if failure.code == Code::RefRefused.as_str()
         && let Some(Ok(Some(why))) = shell::opened_repo().map(why_not_run)
     {
-        return failure.hint(format!(
-            "{why}; install the hooks again: git quorum install"
-        ));
+        let hint = Hint::after(
+            &format!("{why}; install the hooks again"),
+            "git quorum install",
+        );
+        return failure.with_next(Some(hint.ranked(Rank::Obstacle)));
     }
     failure
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn repeated(words: &[&str]) -> Option<String> {
+        let args = ["git-quorum"].iter().chain(words).map(OsString::from);
+        repetition("git", &Vec::from_iter(args))
+    }
+
+    #[test]
+    fn a_command_is_repeated_as_it_was_typed_unless_that_shows_a_secret_or_needs_its_input() {
+        assert_eq!(
+            repeated(&["try", "--json", "a b", "--", "jq", "--json"]).unwrap(),
+            "git quorum try 'a b' -- jq --json"
+        );
+        assert_eq!(repeated(&["comment", "1", "-F", "-"]), None);
+        assert_eq!(repeated(&["check", "--env=TOKEN=sesame"]), None);
+        assert_eq!(repeated(&["sync", "--remote", "https://a:sesame@h"]), None);
+    }
 }

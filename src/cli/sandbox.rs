@@ -33,17 +33,17 @@ pub fn with_advice(failure: Failure) -> Failure {
     }
     if is_offline && has_code(&Code::ServiceDown) {
         // The service may well run. Another one, started in here, would not help.
-        return failure.hint(CODEX_NETWORK);
+        return failure.blocked(CODEX_NETWORK);
     }
     if environment::proxy_of_sandbox().is_some() {
         if has_code(&Code::ServiceDown) {
-            return failure.hint("ask your user to run `git quorum start` outside the sandbox");
+            return failure.blocked("ask your user to run `git quorum start` outside the sandbox");
         }
         if has_code(&Code::AccessDenied)
             && failure.is_http_forbidden
             && let Some(address) = service_address()
         {
-            return failure.hint(format!(
+            return failure.blocked(format!(
                 "Claude Code's sandbox does not allow the service: add \"{address}\" to \
                  sandbox.network.allowedDomains in its settings"
             ));

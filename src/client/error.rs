@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::code::{Code, Exit, Retry};
 use super::next_step::NextStep;
+use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::reader::ReadError;
 use crate::repo::{FileObstacle, GitError, RefError, RepoError, TransportError, obstacle_behind};
@@ -26,6 +27,10 @@ pub struct Error {
     pub remedy: Option<String>,
     /// What was found, where a program needs more than the message.
     pub details: Option<Box<Value>>,
+    /// The chosen hint of the layers so far. `next` and `remedy` repeat its words for callers.
+    hint: Option<Box<Hint>>,
+    /// Whether the member's statement is signed, and waits in her lane for the next sync.
+    is_kept: bool,
     source: Option<Box<dyn std::error::Error + Send + Sync>>,
     /// The cause of an error that has no source to tell it.
     obstacle: Option<FileObstacle>,
@@ -43,6 +48,8 @@ impl Error {
             next: None,
             remedy: None,
             details: None,
+            hint: None,
+            is_kept: false,
             source: None,
             obstacle: None,
         }
@@ -57,8 +64,49 @@ impl Error {
     pub fn next(self, next: NextStep) -> Self {
         Self {
             next: Some(Box::new(next)),
+            hint: None,
             ..self
         }
+    }
+
+    /// Offers a hint. It becomes the next step, unless an earlier one knows more.
+    pub(crate) fn hint(self, hint: impl Into<Hint>) -> Self {
+        let offered = hint.into();
+        let hint = match self.hint {
+            Some(earlier) => earlier.or(offered),
+            None => offered,
+        };
+        let next = if hint.rank >= Rank::Action {
+            Some(Box::new(NextStep::Do(hint.text.clone())))
+        } else {
+            self.next
+        };
+        Self {
+            next,
+            remedy: Some(hint.text.clone()),
+            hint: Some(Box::new(hint)),
+            ..self
+        }
+    }
+
+    /// Returns the best hint that was offered. `None` if a typed step was named after it.
+    pub(crate) fn offered_hint(&self) -> Option<&Hint> {
+        self.hint.as_deref()
+    }
+
+    /// The same error with its typed step fitted to the user's situation.
+    pub(crate) fn map_next(self, fit: impl FnOnce(NextStep) -> NextStep) -> Self {
+        let next = self.next.map(|step| Box::new(fit(*step)));
+        Self { next, ..self }
+    }
+
+    /// The same error, after which the next sync sends what the member has asked to sign.
+    pub(crate) fn kept_if(self, is_kept: bool) -> Self {
+        Self { is_kept, ..self }
+    }
+
+    pub(crate) fn is_kept(&self) -> bool {
+        self.is_kept
     }
 
     /// The same error with details for programs.
@@ -78,10 +126,10 @@ impl Error {
     /// content cannot be used.
     pub fn input(error: ReadError, unusable: Code) -> Self {
         let code = if error.is_io() { Code::Io } else { unusable };
-        let remedy = error.remedy();
+        let hint = error.remedy().map(Hint::words);
         Self::new(code, format!("{error}."))
             .caused_by(error)
-            .remedied(remedy)
+            .hint_of_cause(hint)
     }
 
     /// The exit status of a command that ends with this error.
@@ -120,8 +168,12 @@ impl Error {
         }
     }
 
-    pub(crate) fn remedied(self, remedy: Option<String>) -> Self {
-        Self { remedy, ..self }
+    /// Offers the hint that the cause has, if any.
+    pub(crate) fn hint_of_cause(self, hint: Option<Hint>) -> Self {
+        match hint {
+            Some(hint) => self.hint(hint.ranked(Rank::Cause)),
+            None => self,
+        }
     }
 
     pub(super) fn of(code: Code, source: impl std::error::Error + Send + Sync + 'static) -> Self {
@@ -136,13 +188,13 @@ impl From<RepoError> for Error {
             let next = NextStep::RemoveStrayFile(file.clone());
             return Error::of(code, error).next(next);
         }
-        // Prefer the error's own remedy, except where the usual advice for the code is better.
-        let remedy = match &error {
+        // Prefer the error's own hint, except where the usual advice for the code is better.
+        let hint = match &error {
             RepoError::NotARepository { .. } | RepoError::ObjectFormat { .. } => None,
             _ if code == Code::CannotWrite => None,
-            error => error.remedy(),
+            error => error.hint(),
         };
-        Error::of(code, error).remedied(remedy)
+        Error::of(code, error).hint_of_cause(hint)
     }
 }
 
@@ -188,8 +240,8 @@ impl From<RefError> for Error {
             RefError::Blocked { .. } => Code::NameTaken,
             RefError::Refused { .. } => Code::RefRefused,
         };
-        let remedy = error.remedy();
-        Error::of(code, error).remedied(remedy)
+        let hint = error.hint();
+        Error::of(code, error).hint_of_cause(hint)
     }
 }
 
@@ -222,15 +274,15 @@ impl From<TransportError> for Error {
             | TransportError::Rejected { .. }
             | TransportError::Stopped { .. } => Code::Transport,
         };
-        let remedy = match &error {
+        let hint = match &error {
             TransportError::Lacks { .. }
             | TransportError::PushForbidden { .. }
-            | TransportError::RemoteFailed { .. } => error.remedy(),
+            | TransportError::RemoteFailed { .. } => error.hint(),
             _ => None,
         };
         Error {
             next: next.map(Box::new),
-            ..Error::of(code, error).remedied(remedy)
+            ..Error::of(code, error).hint_of_cause(hint)
         }
     }
 }
@@ -261,7 +313,7 @@ impl From<LoadError> for Error {
 
 impl From<SignerError> for Error {
     fn from(error: SignerError) -> Self {
-        let remedy = error.remedy();
+        let hint = error.hint();
         let code = match error {
             SignerError::NoRandomness(_) => Code::NoRandomness,
             SignerError::NoAgent
@@ -275,18 +327,18 @@ impl From<SignerError> for Error {
             | SignerError::EmptyPassphrase => Code::Passphrase,
             _ => Code::Key,
         };
-        Error::of(code, error).remedied(remedy)
+        Error::of(code, error).hint_of_cause(hint)
     }
 }
 
 impl From<StateError> for Error {
     fn from(error: StateError) -> Self {
-        let remedy = error.remedy();
+        let hint = error.hint();
         let code = match error {
             StateError::Busy { .. } => Code::Locked,
             _ => Code::SignState,
         };
-        Error::of(code, error).remedied(remedy)
+        Error::of(code, error).hint_of_cause(hint)
     }
 }
 
@@ -299,7 +351,7 @@ impl From<AppendError> for Error {
             AppendError::State(error) => error.into(),
             AppendError::Entry(_) => {
                 let next = "shorten it or leave some out; `-h` after the command lists the limits";
-                Error::of(Code::BadInput, error).next(NextStep::Do(next.to_owned()))
+                Error::of(Code::BadInput, error).hint(next)
             }
             AppendError::Behind { .. } => {
                 Error::of(Code::SignStateAhead, error).next(NextStep::SyncWithAnother)
@@ -316,7 +368,7 @@ pub(crate) fn path_setting(path: &std::path::Path) -> Result<String> {
     }
     let Some(text) = path.to_str() else {
         let error = Error::new(Code::BadPath, format!("{path:?} is not UTF-8."));
-        return Err(error.remedied(Some("use a path in UTF-8".to_owned())));
+        return Err(error.hint_of_cause(Some("use a path in UTF-8".into())));
     };
     Ok(text.to_owned())
 }

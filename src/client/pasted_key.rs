@@ -72,8 +72,8 @@ fn key_in(text: &str) -> Result<PublicKey> {
 }
 
 fn unusable(message: &str) -> Error {
-    let remedy = "ask the member for the line that `git quorum join --as NAME --request` prints";
-    Error::new(Code::Key, message).remedied(Some(remedy.to_owned()))
+    let hint = "ask the member for the line that `git quorum join --as NAME --request` prints";
+    Error::new(Code::Key, message).hint(hint)
 }
 
 #[cfg(test)]

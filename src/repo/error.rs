@@ -7,6 +7,7 @@ use super::damage::Damage;
 use super::process::cause::reports_failed_write;
 use super::process::git::{self, GitError};
 use super::text::clean_text;
+use crate::hint::Hint;
 use crate::id::Oid;
 use crate::quote::shell_path;
 
@@ -154,42 +155,57 @@ impl RepoError {
     /// Returns what the user can do next. Returns `None` if the error itself says all there is to
     /// say.
     pub fn remedy(&self) -> Option<String> {
-        let remedy = match self {
-            Self::NotARepository { .. } => "run it inside a repository, or name one".to_owned(),
+        self.hint().map(|hint| hint.text)
+    }
+
+    pub(crate) fn hint(&self) -> Option<Hint> {
+        let hint = match self {
+            Self::NotARepository { .. } => Hint::words("run it inside a repository, or name one"),
             Self::NotSafe { dir, message } if message.contains("safe.bareRepository") => {
-                format!("name it: git --git-dir={} quorum ...", shell_path(dir))
+                let git = format!("git --git-dir={}", shell_path(dir));
+                Hint::repeating(format!("name it: {git} quorum ..."), git)
             }
-            Self::NotSafe { dir, .. } => format!(
-                "if you trust it: git config --global --add safe.directory {}",
-                shell_path(dir)
+            Self::NotSafe { dir, .. } => Hint::after(
+                "if you trust it",
+                format!(
+                    "git config --global --add safe.directory {}",
+                    shell_path(dir)
+                ),
             ),
-            Self::Variable { name, .. } => format!("run the command without it: unset {name}"),
+            Self::Variable { name, .. } => {
+                Hint::words(format!("run the command without it: unset {name}"))
+            }
             Self::ObjectFormat { .. } => {
-                "use a repository with the object format sha1 or sha256".to_owned()
+                Hint::words("use a repository with the object format sha1 or sha256")
             }
-            Self::Moved { .. } => {
-                "run this in the repository, where it is now: git worktree repair".to_owned()
-            }
-            Self::Path(_) => "move the repository to a path in UTF-8".to_owned(),
+            Self::Moved { .. } => Hint::after(
+                "run this in the repository, where it is now",
+                "git worktree repair",
+            ),
+            Self::Path(_) => Hint::words("move the repository to a path in UTF-8"),
             Self::LineFeed(_) => {
-                "rename the directory that has the line feed in its name".to_owned()
+                Hint::words("rename the directory that has the line feed in its name")
             }
-            Self::Git(error) => return error.remedy(),
+            Self::Git(error) => return error.hint(),
             Self::Database { .. } | Self::Malformed { .. } => {
-                "check the repository: git fsck".to_owned()
+                Hint::after("check the repository", "git fsck")
             }
-            Self::Missing(_) => "fetch the object, or work in a complete clone".to_owned(),
-            Self::Shallow(_) => "complete the clone: git fetch --unshallow".to_owned(),
-            Self::TooLarge { .. } => "split the change".to_owned(),
-            Self::Name { .. } => "choose another name".to_owned(),
-            Self::Ambiguous { .. } => "write the full name of the ref, or the whole id".to_owned(),
-            Self::Io { source, .. } => source.get_ref()?.downcast_ref::<CutOff>()?.cure.clone(),
-            Self::Settings { path, .. } => format!(
+            Self::Missing(_) => Hint::words("fetch the object, or work in a complete clone"),
+            Self::Shallow(_) => Hint::after("complete the clone", "git fetch --unshallow"),
+            Self::TooLarge { .. } => Hint::words("split the change"),
+            Self::Name { .. } => Hint::words("choose another name"),
+            Self::Ambiguous { .. } => {
+                Hint::words("write the full name of the ref, or the whole id")
+            }
+            Self::Io { source, .. } => {
+                Hint::words(&source.get_ref()?.downcast_ref::<CutOff>()?.cure)
+            }
+            Self::Settings { path, .. } => Hint::words(format!(
                 "if no other git command is running, remove {}.lock",
                 path.display()
-            ),
+            )),
         };
-        Some(remedy)
+        Some(hint)
     }
 
     /// Returns whether the system refused to write: the disk is full, or permissions forbid it.

@@ -165,8 +165,8 @@ fn is_script_name(arg: &str) -> bool {
 }
 
 fn not_found(message: String) -> Error {
-    let remedy = "install the program, make it executable, or correct the command";
-    Error::new(Code::BadConfig, message).remedied(Some(remedy.to_owned()))
+    let hint = "install the program, make it executable, or correct the command";
+    Error::new(Code::BadConfig, message).hint(hint)
 }
 
 #[cfg(test)]

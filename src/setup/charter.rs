@@ -56,7 +56,7 @@ pub(super) fn key_in(file: &std::path::Path) -> Result<PublicKey> {
         // The usual advice for a damaged key is to name another file, but the user has named none.
         Err(error) if std::fs::File::open(file).is_ok() => {
             let advice = "restore that file from a backup, or move it away and repeat the command";
-            Err(error.remedied(Some(advice.to_owned())))
+            Err(error.hint_of_cause(Some(advice.into())))
         }
         result => result,
     }

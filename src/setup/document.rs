@@ -70,9 +70,8 @@ impl Document {
             let start = error.span().map_or(0, |span| span.start);
             let before = text.and_then(|text| text.get(..start)).unwrap_or_default();
             let line = before.split('\n').count();
-            Error::new(Code::BadConfig, format!("{file}: line {line}: {why}.")).remedied(Some(
-                "correct the file, and run the command again".to_owned(),
-            ))
+            Error::new(Code::BadConfig, format!("{file}: line {line}: {why}."))
+                .hint("correct the file, and run the command again")
         })
     }
 

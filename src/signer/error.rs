@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use ssh_key::Fingerprint;
 
+use crate::hint::Hint;
 use crate::quote::shell_path;
 
 /// The action of a [`SignerError::File`] for which another key would not help.
@@ -222,19 +223,18 @@ impl std::fmt::Display for ForeignContent {
 }
 
 impl ForeignContent {
-    fn remedy(self, path: &Path) -> String {
+    fn hint(self, path: &Path) -> Hint {
         match self {
-            Self::Nothing | Self::NoKey => "name the file that holds the key".into(),
-            Self::List => {
-                "write the one key (ssh-ed25519 AAAA...) into a file of its own, and name that"
-                    .into()
-            }
-            Self::Ssh2Public => format!(
-                "convert it, and name the new file: ssh-keygen -i -f {} > key.pub",
-                shell_path(path)
+            Self::Nothing | Self::NoKey => Hint::words("name the file that holds the key"),
+            Self::List => Hint::words(
+                "write the one key (ssh-ed25519 AAAA...) into a file of its own, and name that",
+            ),
+            Self::Ssh2Public => Hint::after(
+                "convert it, and name the new file",
+                format!("ssh-keygen -i -f {} > key.pub", shell_path(path)),
             ),
             // OpenSSH cannot convert ed25519 keys from other formats.
-            Self::OtherFormat => "make an OpenSSH key: ssh-keygen -t ed25519".into(),
+            Self::OtherFormat => Hint::after("make an OpenSSH key", "ssh-keygen -t ed25519"),
         }
     }
 }
@@ -252,68 +252,78 @@ pub(super) fn plain_name(path: &Path) -> PathBuf {
 impl SignerError {
     /// Returns what the user can do next. `None` if the error itself says all there is to say.
     pub fn remedy(&self) -> Option<String> {
-        let remedy = match self {
-            Self::File { path, .. } if path.iter().any(|part| part == "~") => {
-                "your shell has not expanded the ~ in this path, so write $HOME in its place".into()
-            }
-            Self::File { what, .. } if *what == READ_PASSPHRASE_FILE => {
-                "let GIT_QUORUM_PASSPHRASE_FILE name a readable file with the passphrase".into()
-            }
+        self.hint().map(|hint| hint.text)
+    }
+
+    pub(crate) fn hint(&self) -> Option<Hint> {
+        let hint = match self {
+            Self::File { path, .. } if path.iter().any(|part| part == "~") => Hint::words(
+                "your shell has not expanded the ~ in this path, so write $HOME in its place",
+            ),
+            Self::File { what, .. } if *what == READ_PASSPHRASE_FILE => Hint::words(
+                "let GIT_QUORUM_PASSPHRASE_FILE name a readable file with the passphrase",
+            ),
             Self::File { .. } | Self::Keygen(_) | Self::Encoding(_) | Self::NotPae => return None,
-            Self::NoRandomness(_) => "try again".into(),
-            Self::NotAFile(_) | Self::TooLarge { .. } => "name the file that holds the key".into(),
+            Self::NoRandomness(_) => Hint::words("try again"),
+            Self::NotAFile(_) | Self::TooLarge { .. } => {
+                Hint::words("name the file that holds the key")
+            }
             Self::PublicKey { private, path } => match private {
-                Some(path) => format!("name the private key: {}", shell_path(path)),
-                None => format!(
+                Some(path) => Hint::words(format!("name the private key: {}", shell_path(path))),
+                None => Hint::after(
                     "name the private key file that belongs to it; if only an ssh-agent has that \
-                     key: git quorum join --key {} --agent",
-                    shell_path(path)
+                     key",
+                    format!("git quorum join --key {} --agent", shell_path(path)),
                 ),
             },
-            Self::Exposed { path, .. } => format!("run: chmod 600 {}", shell_path(path)),
+            Self::Exposed { path, .. } => {
+                Hint::after("run", format!("chmod 600 {}", shell_path(path)))
+            }
             Self::Certificate { path } => {
                 let mut key = plain_name(path).into_os_string();
                 key.push(".pub");
-                format!("name the public key file: {}", shell_path(Path::new(&key)))
+                Hint::words(format!(
+                    "name the public key file: {}",
+                    shell_path(Path::new(&key))
+                ))
             }
-            Self::NotOpenSsh { path, content } => content.remedy(path),
-            Self::Damaged { .. } => {
-                "restore the file, or make a new key: ssh-keygen -t ed25519".into()
-            }
-            Self::NotEd25519 { .. } => "make an ed25519 key: ssh-keygen -t ed25519".into(),
-            Self::NoPassphrase { path } => format!(
-                "set GIT_QUORUM_PASSPHRASE to the passphrase, or GIT_QUORUM_PASSPHRASE_FILE to a \
-                 file that holds it, or load the key into an ssh-agent: ssh-add {}",
-                shell_path(path)
+            Self::NotOpenSsh { path, content } => content.hint(path),
+            Self::Damaged { .. } => Hint::after(
+                "restore the file, or make a new key",
+                "ssh-keygen -t ed25519",
             ),
-            Self::WrongPassphrase { .. } => "correct the passphrase and try again".into(),
+            Self::NotEd25519 { .. } => Hint::after("make an ed25519 key", "ssh-keygen -t ed25519"),
+            Self::NoPassphrase { path } => Hint::after(
+                "set GIT_QUORUM_PASSPHRASE to the passphrase, or GIT_QUORUM_PASSPHRASE_FILE to a \
+                 file that holds it, or load the key into an ssh-agent",
+                format!("ssh-add {}", shell_path(path)),
+            ),
+            Self::WrongPassphrase { .. } => Hint::words("correct the passphrase and try again"),
             Self::EmptyPassphrase => {
-                "give a passphrase, or ask for a key without a passphrase".into()
+                Hint::words("give a passphrase, or ask for a key without a passphrase")
             }
-            Self::BadName(_) => {
-                "use up to 64 letters, digits, '-', '_' and '.', beginning with a letter or digit"
-                    .into()
-            }
-            Self::Exists(_) => "choose another name, or use the key that is there".into(),
-            Self::BadSignature { .. } => {
-                "try again; if it happens again, check the ssh-agent and this machine's memory"
-                    .into()
-            }
-            Self::NoAgent | Self::AgentUnreachable { .. } => {
-                "start an ssh-agent (eval \"$(ssh-agent)\") and load the key: ssh-add FILE".into()
-            }
-            Self::AgentSilent { .. } => {
+            Self::BadName(_) => Hint::words(
+                "use up to 64 letters, digits, '-', '_' and '.', beginning with a letter or digit",
+            ),
+            Self::Exists(_) => Hint::words("choose another name, or use the key that is there"),
+            Self::BadSignature { .. } => Hint::words(
+                "try again; if it happens again, check the ssh-agent and this machine's memory",
+            ),
+            Self::NoAgent | Self::AgentUnreachable { .. } => Hint::after(
+                "start an ssh-agent (eval \"$(ssh-agent)\") and load the key",
+                "ssh-add FILE",
+            ),
+            Self::AgentSilent { .. } => Hint::words(
                 "see whether the agent answers (ssh-add -l), and confirm what it asks; or sign with \
-                 the key file: --key FILE"
-                    .into()
-            }
-            Self::NotHeld { .. } => "load the key: ssh-add FILE".into(),
+                 the key file: --key FILE",
+            ),
+            Self::NotHeld { .. } => Hint::after("load the key", "ssh-add FILE"),
             Self::AgentRefused { .. } => {
-                "load the key again (ssh-add FILE), or unlock the agent (ssh-add -X)".into()
+                Hint::words("load the key again (ssh-add FILE), or unlock the agent (ssh-add -X)")
             }
-            Self::AgentAnswer { .. } => "use another ssh-agent, or the key file".into(),
+            Self::AgentAnswer { .. } => Hint::words("use another ssh-agent, or the key file"),
         };
-        Some(remedy)
+        Some(hint)
     }
 
     /// Returns a function that wraps the system's error about the operation `what` on `path`.

@@ -1,6 +1,6 @@
 //! `git quorum join`: takes part in a ledger from this clone, or follows it as an observer.
 
-use crate::cli::hints::{self, Hint};
+use crate::cli::hints;
 use crate::cli::reply::{incomplete, never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
@@ -10,6 +10,7 @@ use crate::client::session::own_key::OwnKey;
 use crate::client::setup::join::{Join, Joined, join};
 use crate::client::setup::join_request::{JoinRequest, RequestNeeds, request_to_join};
 use crate::client::{Answer, Code, Session, WriteOptions, has_service, parse_name};
+use crate::hint::Hint;
 use crate::quote;
 use crate::wording::describe_threshold;
 

@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use crate::cli::CommandResult;
-use crate::cli::hints::Hint;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::client::parse_name;
 use crate::client::setup::keygen::{NewKey, keygen};
+use crate::hint::Hint;
 use crate::quote;
 use crate::repo::Repo;
 

@@ -94,6 +94,7 @@ fn envelope(data: Value) -> Value {
                     "command": {"type": "string"},
                     "data": data,
                     "notes": notes,
+                    "hint": {"type": "string", "description": "What to do next, if no single command is due."},
                     "next": next,
                 },
                 "required": ["ok", "command", "data", "notes"],

@@ -4,9 +4,9 @@ use maud::{Markup, html};
 
 use crate::charter::{MemberName, RefName};
 use crate::cli::clean;
-use crate::cli::hints::Hint;
 use crate::client::changes::forge::request::RequestView;
 use crate::client::{parse_date, rfc3339};
+use crate::hint::Hint;
 use crate::quote;
 use crate::wording::duration;
 

@@ -1,38 +1,46 @@
 //! The hint after an error.
 
-use super::hint::Hint;
 use super::steps::step;
-use crate::client::{Code, Error};
-use crate::repo::FileObstacle;
+use crate::client::{Code, Error, NextStep, Retry};
+use crate::hint::{Hint, Rank};
 
 /// What to do after an error.
 pub fn after(error: &Error) -> Hint {
-    if let Some(next) = &error.next {
-        return step(next);
+    let mut hint = usual(error.code);
+    // A statement that is signed needs only to be sent. Any other wish is lost with its command.
+    if error.is_kept() && error.retry() == Retry::Later && hint.repeats_with.take().is_some() {
+        hint.command = Some("git quorum sync".to_owned());
     }
+    let offered = match (error.offered_hint(), error.next.as_deref()) {
+        (Some(offered), Some(NextStep::Do(words))) if offered.text == *words => offered.clone(),
+        (_, Some(next)) => step(next),
+        // Only after the cause is gone can the command run again.
+        (Some(cause), None) if error.code == Code::Locked => Hint {
+            text: format!("{}\n{}", cause.text, hint.text),
+            ..hint.clone()
+        },
+        (Some(offered), None) => offered.clone(),
+        (None, None) => hint.clone(),
+    };
+    hint.or(offered).or(about_files(error))
+}
+
+/// A full disk and a missing permission need different advice, whatever the command did.
+fn about_files(error: &Error) -> Option<Hint> {
     let is_about_files = matches!(
         error.code,
         Code::CannotWrite | Code::Io | Code::SignState | Code::WriteFailed
     );
-    // A full disk and a missing permission need different advice, whatever the command did.
-    if is_about_files && let Some(remedy) = error.file_obstacle().and_then(FileObstacle::remedy) {
-        return Hint::words(remedy);
+    if !is_about_files {
+        return None;
     }
-    let usual = usual(error.code);
-    match &error.remedy {
-        // Only after the remedy can the command run again.
-        Some(remedy) if error.code == Code::Locked => Hint {
-            text: format!("{remedy}\n{}", usual.text),
-            ..usual
-        },
-        Some(remedy) => Hint::remedy(remedy),
-        None => usual,
-    }
+    let words = error.file_obstacle()?.remedy()?;
+    Some(Hint::words(words).ranked(Rank::Cause))
 }
 
 /// What to do next where the place that fails knows nothing better.
 pub fn usual(code: Code) -> Hint {
-    match code {
+    let hint = match code {
         Code::AccessDenied => Hint::both(
             "give git a key or a password that the remote accepts, until this works: git fetch",
             "git fetch",
@@ -54,9 +62,9 @@ pub fn usual(code: Code) -> Hint {
         ),
         Code::BadLedger => Hint::after("repair the ledger first", "git quorum verify"),
         Code::BadMember => Hint::words("--member alice=alice.pub,role=security,domain=team-a"),
-        Code::RateLimited => Hint::both(
+        Code::RateLimited => Hint::repeating(
             "wait some minutes, then run `git quorum sync`; what was signed is kept here. If this recurs, poll less often: git quorum watch --interval 60",
-            "git quorum sync",
+            "git",
         ),
         Code::Refused => Hint::both(
             "do what the remote asks for; what was signed is kept here, and `git quorum sync` pushes it",
@@ -92,9 +100,10 @@ pub fn usual(code: Code) -> Hint {
         Code::Key => Hint::words(
             "--key FILE names another key, --agent signs with an ssh-agent; `git quorum join --as NAME --request` makes a key",
         ),
-        Code::Locked => {
-            Hint::words("run the command again; what was signed is kept and published then")
-        }
+        Code::Locked => Hint::repeating(
+            "run the command again; what was signed is kept and published then",
+            "git",
+        ),
         Code::NoDecision => Hint::both(
             "`git quorum status` lists open proposals, `git quorum verify` checks the refs",
             "git quorum verify",
@@ -127,7 +136,9 @@ pub fn usual(code: Code) -> Hint {
             "compare the key or the certificate with what the remote's operator says, and accept it: git fetch",
             "git fetch",
         ),
-        Code::RefMoved => Hint::words("something else moved the ref: run the command again"),
+        Code::RefMoved => {
+            Hint::repeating("something else moved the ref: run the command again", "git")
+        }
         Code::RefRefused => Hint::words(
             "a hook in this clone refused it: do what it asks for, then run the command again",
         ),
@@ -141,13 +152,13 @@ pub fn usual(code: Code) -> Hint {
         Code::Stale => Hint::words(
             "`git quorum verify` lists the decisions on the chain; propose again if it is still wanted",
         ),
-        Code::Transport => Hint::both(
+        Code::Transport => Hint::repeating(
             "do what git or the hook asks for; what was signed is kept here, and `git quorum sync` pushes it",
-            "git quorum sync",
+            "git",
         ),
-        Code::Unreachable => Hint::both(
+        Code::Unreachable => Hint::repeating(
             "`git remote -v` shows its address; try again when it can be reached, or work with --local and run `git quorum sync` later",
-            "git quorum sync",
+            "git",
         ),
         Code::UpgradeNeeded => Hint::words("install a newer git-quorum"),
         Code::UnknownHook => Hint::words("this command is for hooks only"),
@@ -159,5 +170,6 @@ pub fn usual(code: Code) -> Hint {
         _ => Hint::words(
             "`git quorum help` lists the commands, `git quorum status` shows what is known here",
         ),
-    }
+    };
+    hint.ranked(Rank::Usual)
 }

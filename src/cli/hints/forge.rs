@@ -1,7 +1,7 @@
 //! The hints for a forge that a panel cannot bring up to date.
 
-use super::hint::Hint;
 use crate::client::{ForgeAction, ForgeStep};
+use crate::hint::Hint;
 use crate::quote::shell_word;
 
 /// Returns the words and the command for a step. Ids are whole, because Git would take a short one

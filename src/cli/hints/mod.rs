@@ -2,11 +2,9 @@
 
 mod errors;
 mod forge;
-mod hint;
 mod steps;
 #[cfg(test)]
 mod tests;
 
 pub use errors::{after, usual};
-pub use hint::Hint;
 pub use steps::{repeat_advice, step, withdraw_command};

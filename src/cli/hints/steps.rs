@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use super::forge::forge;
-use super::hint::Hint;
 use crate::charter::MemberName;
 use crate::client::session::project::{CREATE_IN_A_CLONE, WAYS_TO_BEGIN};
 use crate::client::{NextStep, Repeat, Replacement, Ruling};
+use crate::hint::Hint;
 use crate::id::{EntryId, Oid};
 use crate::quote::{shell_path, shell_word};
 use crate::wording::with_commas;

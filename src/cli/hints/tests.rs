@@ -1,6 +1,6 @@
 //! Tests that the program accepts the commands in hints.
 
-use super::{Hint, step, usual};
+use super::{step, usual};
 use crate::cli::command_lines;
 use crate::client::{Code, ForgeAction, ForgeStep, NextStep, Repeat, Replacement};
 use crate::id::{Digest, EntryId, Oid};
@@ -277,16 +277,6 @@ fn the_program_accepts_every_command_in_a_hint() {
         }
     }
     assert!(count > 60, "{count}");
-}
-
-#[test]
-fn a_command_at_the_end_of_an_advice_is_the_next_step() {
-    let hint = Hint::remedy("load the key: ssh-add FILE");
-    assert_eq!(hint.command.as_deref(), Some("ssh-add FILE"));
-    let hint = Hint::remedy("trust it: git config a '/x: git push --force'");
-    let whole = "git config a '/x: git push --force'";
-    assert_eq!(hint.command.as_deref(), Some(whole));
-    assert_eq!(Hint::remedy("choose another name: shorter").command, None);
 }
 
 #[test]

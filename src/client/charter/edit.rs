@@ -12,6 +12,7 @@ use crate::charter::{
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::next_step::NextStep;
+use crate::hint::Hint;
 
 /// One change of the charter.
 #[derive(Debug, Clone)]
@@ -140,21 +141,21 @@ impl CharterEdit {
             (draft.rules, draft.workflow, draft.policy),
         );
         let next = changed.map_err(|error| {
-            let remedy = match &error {
+            let hint = match &error {
                 CharterError::Workflow(WorkflowError::NoMergeCheck(count)) => {
-                    remedy_for_lines(carries_over, *count)
+                    hint_for_lines(carries_over, *count)
                 }
-                CharterError::Policy(PolicyError::NoOverrider) if !moves_override => {
-                    "first give it to another member, or end it: git quorum charter set --no-override"
-                        .to_owned()
-                }
-                CharterError::Unsatisfiable { name, .. } if moves_override => format!(
-                    "so few holders suffice only while they hold `override`; first: \
-                     git quorum charter unrequire {name}"
+                CharterError::Policy(PolicyError::NoOverrider) if !moves_override => Hint::after(
+                    "first give it to another member, or end it",
+                    "git quorum charter set --no-override",
+                ),
+                CharterError::Unsatisfiable { name, .. } if moves_override => Hint::after(
+                    "so few holders suffice only while they hold `override`; first",
+                    format!("git quorum charter unrequire {name}"),
                 ),
                 _ => return broken_rule(&error),
             };
-            broken_rule(&error).remedied(Some(remedy))
+            broken_rule(&error).hint(hint)
         })?;
         // Only a protected branch has a mode.
         draft.forge.branches.retain(|it| next.protects(&it.name));
@@ -175,13 +176,15 @@ impl CharterEdit {
 }
 
 /// What helps if `lines` lacks `carry_over`, or its check.
-fn remedy_for_lines(carries_over: bool, count: usize) -> String {
+fn hint_for_lines(carries_over: bool, count: usize) -> Hint {
     if !carries_over {
-        return "merge lines only together with --carry-over true".to_owned();
+        return Hint::words("merge lines only together with --carry-over true");
     }
-    format!(
-        "ask for such a check first: git quorum charter require-check tests --kind KIND \
-         --not-author --count {count} --run COMMAND"
+    Hint::after(
+        "ask for such a check first",
+        format!(
+            "git quorum charter require-check tests --kind KIND --not-author --count {count} --run COMMAND"
+        ),
     )
 }
 

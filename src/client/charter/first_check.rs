@@ -44,9 +44,9 @@ pub fn with_tests(charter: &Charter, command: &str, lines: Vec<PathPattern>) -> 
             count + 1,
             domains.len()
         );
-        let remedy = "leave out --lines, or add a member that runs the tests: \
+        let hint = "leave out --lines, or add a member that runs the tests: \
                       --member ci=ci.pub,kind=ci,vote=no";
-        return Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())));
+        return Err(Error::new(Code::BadCharter, message).hint(hint));
     }
     let check = Condition {
         by: Holders::Role(role),
@@ -82,14 +82,14 @@ pub(crate) fn with_policy_edits(charter: Charter, edits: &[CharterEdit]) -> Resu
     if has_lists && !may_merge_lines(&charter) {
         let message =
             "--lists merges lines, and somebody other than the author must test merged lines.";
-        let remedy = if !charter.rules().carry_over {
+        let hint = if !charter.rules().carry_over {
             "leave out --no-carry-over or --lists"
         } else if charter.rules().checks.is_empty() {
             "name the tests with --check COMMAND, or leave out --lists"
         } else {
             "add a member that runs the tests, or leave out --lists"
         };
-        return Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())));
+        return Err(Error::new(Code::BadCharter, message).hint(hint));
     }
     let base = in_version(charter.clone(), charter.version().max(Version::THREE))?;
     let edited = edit.apply(&base, None, |_| Vec::new())?;

@@ -125,5 +125,5 @@ pub(crate) fn refuse_dead_steps(charter: &Charter) -> Result<()> {
         "Nothing could be decided under this charter: {}.",
         dead.text
     );
-    Err(Error::new(Code::BadCharter, message).remedied(Some(REMEDY.to_owned())))
+    Err(Error::new(Code::BadCharter, message).hint(REMEDY))
 }

@@ -87,8 +87,8 @@ fn add_account(forge: &mut Forge, member: &MemberName, account: &AccountId) -> R
             let message = format!(
                 "The account {account} belongs to {other}, so it cannot belong to {member} too."
             );
-            let remedy = "list the account for one member only".to_owned();
-            return Err(Error::new(Code::BadCharter, message).remedied(Some(remedy)));
+            let hint = "list the account for one member only";
+            return Err(Error::new(Code::BadCharter, message).hint(hint));
         }
     }
     Ok(())

@@ -168,8 +168,8 @@ fn check_size(ownership: &Ownership) -> Result<()> {
                 "{} has {} {}, and a charter has at most {}.",
                 list.place, list.count, list.what, list.limit
             );
-            let remedy = "leave some out, and import the file again".to_owned();
-            return Err(Error::new(Code::BadOwners, message).remedied(Some(remedy)));
+            let hint = "leave some out, and import the file again";
+            return Err(Error::new(Code::BadOwners, message).hint(hint));
         }
     }
     Ok(())
@@ -183,8 +183,8 @@ fn check_lines(lines: usize, bytes: usize) -> Result<()> {
         "There are {lines} lines, and their patterns have {bytes} bytes. At most {LINES} lines \
          and {PATTERN_BYTES} bytes can be imported."
     );
-    let remedy = "leave out lines, and import the file again".to_owned();
-    Err(Error::new(Code::BadOwners, message).remedied(Some(remedy)))
+    let hint = "leave out lines, and import the file again";
+    Err(Error::new(Code::BadOwners, message).hint(hint))
 }
 
 /// Whether the draft is a charter that differs from the one in force.
@@ -256,9 +256,9 @@ fn read(source: &Source, repo: Option<&Repo>, branch: Option<&RefPattern>) -> Re
     let name = path.display().to_string();
     let text = read_source(path, &name, FILE_BYTES)?;
     if text.trim().is_empty() {
-        let remedy = "export or copy the file again".to_owned();
+        let hint = "export or copy the file again";
         let message = format!("{name} is empty, so there is nothing to import.");
-        return Err(Error::new(Code::BadOwners, message).remedied(Some(remedy)));
+        return Err(Error::new(Code::BadOwners, message).hint(hint));
     }
     if !matches!(source, Source::Ruleset(_)) {
         let (lines, bytes) = count_patterns(&text);
@@ -341,8 +341,8 @@ fn check_top(directory: &Path, repo: Option<&Repo>) -> Result<()> {
         "{} is not the top directory of its working tree, where the patterns of a charter begin.",
         directory.display()
     );
-    let remedy = format!("name the top directory: {}", top.display());
-    Err(Error::new(Code::BadOwners, message).remedied(Some(remedy)))
+    let hint = format!("name the top directory: {}", top.display());
+    Err(Error::new(Code::BadOwners, message).hint(hint))
 }
 
 fn canonical(path: &Path) -> Result<PathBuf> {
@@ -352,8 +352,8 @@ fn canonical(path: &Path) -> Result<PathBuf> {
 
 impl From<SourceError> for Error {
     fn from(error: SourceError) -> Self {
-        let remedy = "correct that line, or leave it out, and import the file again".to_owned();
-        Error::of(Code::BadOwners, error).remedied(Some(remedy))
+        let hint = "correct that line, or leave it out, and import the file again";
+        Error::of(Code::BadOwners, error).hint(hint)
     }
 }
 

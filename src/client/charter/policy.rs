@@ -12,8 +12,8 @@ use crate::wording::kind_name;
 pub(crate) fn parse_holders(text: &str) -> Result<Holders> {
     let unknown = || {
         let message = format!("{text:?} names no member, role or kind.");
-        let remedy = "write a member's name, role=ROLE, or kind=human, kind=agent or kind=ci";
-        Error::new(Code::Usage, message).remedied(Some(remedy.to_owned()))
+        let hint = "write a member's name, role=ROLE, or kind=human, kind=agent or kind=ci";
+        Error::new(Code::Usage, message).hint(hint)
     };
     match text.split_once('=').unwrap_or(("member", text)) {
         ("member", name) => Ok(Holders::Member(parse_name(name)?)),

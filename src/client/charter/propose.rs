@@ -170,9 +170,9 @@ fn next_charter(session: &Session, next: &NextCharter, forge: &[ForgeEdit]) -> R
              would undo what that one changed.",
             old.short()
         );
-        let remedy = "start again from `git quorum charter show --toml`; to propose the file all \
+        let hint = "start again from `git quorum charter show --toml`; to propose the file all \
                       the same, delete its line `follows`";
-        return Err(Error::new(Code::Superseded, message).remedied(Some(remedy.to_owned())));
+        return Err(Error::new(Code::Superseded, message).hint(hint));
     }
     let removed = |members: &[Member]| removals(session, in_force, members);
     let edited = match next {

@@ -10,6 +10,7 @@ use toml::{Spanned, Value};
 
 use crate::client::code::Code;
 use crate::client::error::Error;
+use crate::hint::Hint;
 
 /// The most characters of a message. A key or value in it can be as long as the file.
 const MESSAGE_CHARS: usize = 600;
@@ -163,7 +164,8 @@ pub fn parse_error(name: &str, text: &str, error: &toml::de::Error) -> Error {
     let typography_remedy = rest
         .and_then(|rest| rest.chars().next())
         .and_then(typography_remedy);
-    Error::new(Code::BadCharter, message).remedied(typography_remedy.or_else(|| remedy(&what)))
+    let hint = typography_remedy.or_else(|| remedy(&what));
+    Error::new(Code::BadCharter, message).hint_of_cause(hint.map(Hint::words))
 }
 
 /// What to write instead of a character that word processors put in place of a plain one.

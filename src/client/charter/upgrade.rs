@@ -10,6 +10,7 @@ use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::remote::Remote as _;
 use crate::client::session::writer::Writer;
+use crate::hint::Hint;
 use crate::ledger::CharterProposal;
 use crate::quote;
 use crate::store::{GateProbe, probe_gate};
@@ -92,16 +93,15 @@ fn next_step(in_force: &Charter, goal: Version) -> Result<Charter> {
     } else {
         format!("{has}, the latest that this program knows.")
     };
-    let remedy = if version < SUGGESTED {
-        format!(
-            "for version {}, run: {}",
-            SUGGESTED.number,
-            command(SUGGESTED)
+    let hint = if version < SUGGESTED {
+        Hint::after(
+            &format!("for version {}, run", SUGGESTED.number),
+            command(SUGGESTED),
         )
     } else {
-        "`git quorum charter show` shows its rules".to_owned()
+        Hint::words("`git quorum charter show` shows its rules")
     };
-    Err(Error::new(Code::NothingToPropose, message).remedied(Some(remedy)))
+    Err(Error::new(Code::NothingToPropose, message).hint(hint))
 }
 
 fn what_follows(proposed: Version, goal: Version) -> Option<Note> {
@@ -131,11 +131,11 @@ fn check_gate(writer: &Writer, goal: Version, confirmed: bool) -> Result<()> {
     }
     let message = "No gate has confirmed that it knows the new format, so nothing was signed. An \
                    upgrade cannot be undone, and older programs stop working with the ledger.";
-    let remedy = format!(
-        "update git-quorum for all members, servers and CI jobs, then run: {} --yes",
-        command(goal)
+    let hint = Hint::after(
+        "update git-quorum for all members, servers and CI jobs, then run",
+        format!("{} --yes", command(goal)),
     );
-    Err(Error::new(Code::NotConfirmed, message).remedied(Some(remedy)))
+    Err(Error::new(Code::NotConfirmed, message).hint(hint))
 }
 
 fn gate_too_old(remote: &str, goal: Version) -> Error {
@@ -144,9 +144,6 @@ fn gate_too_old(remote: &str, goal: Version) -> Error {
          upgrade, so nothing was signed.",
         quote::line(remote)
     );
-    let remedy = format!(
-        "update git-quorum on the server, then run: {}",
-        command(goal)
-    );
-    Error::new(Code::UpgradeNeeded, message).remedied(Some(remedy))
+    let hint = Hint::after("update git-quorum on the server, then run", command(goal));
+    Error::new(Code::UpgradeNeeded, message).hint(hint)
 }

@@ -21,6 +21,10 @@ pub(super) fn mask_known(text: &str) -> String {
     masked
 }
 
+pub(crate) fn has_known_credential(text: &str) -> bool {
+    mask_known(text) != text
+}
+
 /// Replaces each line of these parts of a text. The parts are ordered by their starts.
 fn hide(text: &str, parts: Vec<Range<usize>>) -> String {
     let mut masked = String::new();

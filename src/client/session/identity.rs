@@ -11,6 +11,7 @@ use crate::client::input::parse_name;
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
 use crate::client::{Code, NextStep, Note};
 use crate::consensus::Tally;
+use crate::hint::Hint;
 use crate::quote;
 use crate::repo::Repo;
 use crate::signer::{Signer, SignerError, read_public};
@@ -216,10 +217,13 @@ pub(crate) fn check_may_judge(session: &Session, member: &MemberName) -> Result<
     let message = format!(
         "This clone signs as {member}, whose judgement counts for nothing. Nothing was signed."
     );
-    let next = format!(
-        "if you are the owner, repeat the command with --as {owner}; to see what needs her: git quorum next"
+    let next = Hint::after(
+        &format!(
+            "if you are the owner, repeat the command with --as {owner}; to see what needs her"
+        ),
+        "git quorum next",
     );
-    Err(Error::new(Code::WouldNotCount, message).remedied(Some(next)))
+    Err(Error::new(Code::WouldNotCount, message).hint(next))
 }
 
 /// Opens the owner's key. Its passphrase comes only from a terminal, because agents can read
@@ -243,16 +247,22 @@ pub(crate) fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
 }
 
 fn no_owner_key(message: &str) -> Error {
-    let next = format!("say where it is: git config {OWNER_KEY_SETTING} FILE");
-    Error::new(Code::NoKey, message).remedied(Some(next))
+    let next = Hint::after(
+        "say where it is",
+        format!("git config {OWNER_KEY_SETTING} FILE"),
+    );
+    Error::new(Code::NoKey, message).hint(next)
 }
 
 fn is_a_reviewer(reviewer: &MemberName, owner: &MemberName) -> Error {
     let message = format!(
         "{reviewer} is a reviewer of the panel, and only the panel signs for it. Nothing was signed."
     );
-    let next = format!("only {owner} can act in its place; to see what needs her: git quorum next");
-    Error::new(Code::WrongKey, message).remedied(Some(next))
+    let next = Hint::after(
+        &format!("only {owner} can act in its place; to see what needs her"),
+        "git quorum next",
+    );
+    Error::new(Code::WrongKey, message).hint(next)
 }
 
 /// Refuses a key file that does not hold this key of a member. The ssh-agent signs with the key
@@ -323,8 +333,7 @@ pub(crate) fn not_a_member(tally: &Tally, member: &MemberName, file: Option<Path
             "The charter in force has removed {member}, so {member} signs no more entries."
         );
         if let Some(new) = replacement(tally, member) {
-            return Error::new(Code::MemberRemoved, message)
-                .remedied(Some(how_to_go_on(member, new)));
+            return Error::new(Code::MemberRemoved, message).hint(how_to_go_on(member, new));
         }
         let next = file.map_or(NextStep::Observe, NextStep::ObserveHere);
         return Error::new(Code::MemberRemoved, message).next(next);
@@ -357,8 +366,9 @@ pub(crate) fn replacement<'a>(tally: &'a Tally, old: &MemberName) -> Option<&'a 
 }
 
 /// Tells a member whose key was replaced how to use the new one.
-pub(crate) fn how_to_go_on(old: &MemberName, new: &MemberName) -> String {
-    format!(
-        "{new} has replaced {old}; if the new key is yours, go on with: git quorum team watch --as {new}"
+pub(crate) fn how_to_go_on(old: &MemberName, new: &MemberName) -> Hint {
+    Hint::after(
+        &format!("{new} has replaced {old}; if the new key is yours, go on with"),
+        format!("git quorum team watch --as {new}"),
     )
 }

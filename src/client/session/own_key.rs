@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use crate::charter::PublicKey;
 use crate::client::error::{Result, path_setting};
 use crate::client::{Context, NextStep, public_key};
+use crate::hint::Hint;
 use crate::id::LedgerNonce;
 use crate::repo::Repo;
 
@@ -98,11 +99,15 @@ pub(crate) fn step_after_request(repo: &Repo) -> Option<NextStep> {
     let advice = if is_pinned {
         "to take part with your key: git quorum team watch"
     } else {
-        JOIN_WITH_ID
+        &join_with_id().text
     };
     Some(NextStep::Do(advice.to_owned()))
 }
 
 /// What a new member does last.
-pub(crate) const JOIN_WITH_ID: &str =
-    "when a member has sent you the ledger id: git quorum team watch --genesis ID";
+pub(crate) fn join_with_id() -> Hint {
+    Hint::after(
+        "when a member has sent you the ledger id",
+        "git quorum team watch --genesis ID",
+    )
+}

@@ -8,6 +8,7 @@ use crate::client::error::{Error, Result};
 use crate::client::note::{Note, describe_refused_proposal, replace_refused};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
+use crate::hint::Hint;
 use crate::id::{EntryId, Oid};
 use crate::quote;
 use crate::repo::Repo;
@@ -209,13 +210,26 @@ pub(crate) fn refuse_old_gate(
     if !is_too_old {
         return Ok(());
     }
-    let message = format!(
-        "The gate of {} does not know format version {}, so it cannot read the genesis.",
-        quote::line(remote),
-        version.number
+    let cause = GateTooOld {
+        remote: remote.to_owned(),
+        version: version.number,
+    };
+    let hint = Hint::after(
+        "update git-quorum on the server, then run",
+        "git quorum sync",
     );
-    let remedy = "update git-quorum on the server, then run: git quorum sync";
-    Err(Error::new(Code::UpgradeNeeded, message).remedied(Some(remedy.to_owned())))
+    Err(Error::of(Code::UpgradeNeeded, cause).hint(hint))
+}
+
+/// A server refuses the genesis, because its gate is older than the ledger's format.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "The gate of {} does not know format version {version}, so it cannot read the genesis.",
+    quote::line(.remote)
+)]
+pub(crate) struct GateTooOld {
+    remote: String,
+    version: u64,
 }
 
 /// The push went to a repository that other members do not read.

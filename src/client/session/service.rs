@@ -183,7 +183,7 @@ impl Session {
                  Another program may have its port."
             }
             // The code stays, because the proxy of a sandbox answers in this way too.
-            Code::AccessDenied => return error.remedied(None).next(NextStep::StartService),
+            Code::AccessDenied => return error.next(NextStep::StartService),
             _ => return error,
         };
         Error::new(Code::ServiceDown, message).next(NextStep::StartService)

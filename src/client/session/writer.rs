@@ -52,6 +52,8 @@ pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
     timers: Timers,
     waiting: Vec<Waiting>,
     appended: Vec<EntryId>,
+    /// Whether one of those entries has more than the votes that were due.
+    has_signed_statement: bool,
     /// The judgements of this run, with the entries that make them.
     judged: Vec<(EntryId, Statement)>,
     /// The proposals that this writer has withdrawn for their refused commits, since it last
@@ -139,6 +141,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             timers,
             waiting: Vec::new(),
             appended: Vec::new(),
+            has_signed_statement: false,
             judged: Vec::new(),
             given_up: Vec::new(),
             confirmed: BTreeSet::new(),
@@ -316,6 +319,11 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     /// Also if the remote refuses the commit of a proposal that this writer has made. The proposal
     /// is withdrawn then, and everything else is pushed.
     pub fn finish(&mut self, updates: &[RefUpdate]) -> Result<()> {
+        self.vote_and_push(updates)
+            .map_err(|error| error.kept_if(self.has_signed_statement))
+    }
+
+    fn vote_and_push(&mut self, updates: &[RefUpdate]) -> Result<()> {
         let mut last = PushReply::default();
         for _ in 0..PUSH_TRIES {
             self.cast_due_votes()?;
@@ -520,6 +528,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let charter = tally.charter_in_force();
         let parents = parents_for(tally, self.member());
         let mut draft = Draft::new(tally, self.member(), charter, &parents);
+        let has_statement = !statements.is_empty();
         for statement in statements {
             draft.add(statement).map_err(|why| would_not_count(&why))?;
         }
@@ -558,6 +567,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             keep,
         })?;
         self.appended.push(id);
+        self.has_signed_statement |= has_statement;
         let judged = judgements.into_iter().map(|judgement| (id, judgement));
         self.judged.extend(judged);
         Ok(Some(id))

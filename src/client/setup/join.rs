@@ -12,6 +12,7 @@ use crate::client::session::own_key::{OwnKey, needs_agent};
 use crate::client::session::project::named_ledger;
 use crate::client::session::{Session, choose_remote, find_id, pinned_ledger};
 use crate::client::{Code, Context, NextStep, Note, WriteOptions, public_key};
+use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::quote;
 use crate::repo::Repo;
@@ -263,11 +264,11 @@ fn check_member(
     let identity = Identity::resolve(&session.repo, options)?;
     let (key, signer) = match identity.signer(session, context) {
         Err(error) if error.code == Code::NotAMember => {
-            let advice = format!(
-                "`git quorum charter show` lists the members; to become one: git quorum join --as {} --request",
-                identity.member
+            let advice = Hint::after(
+                "`git quorum charter show` lists the members; to become one",
+                format!("git quorum join --as {} --request", identity.member),
             );
-            return Err(Error::new(error.code, error.message).remedied(Some(advice)));
+            return Err(Error::new(error.code, error.message).hint(advice));
         }
         opened => opened?,
     };

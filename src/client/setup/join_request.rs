@@ -14,6 +14,7 @@ use crate::client::session::own_key::{
 use crate::client::{
     Answer, Code, Context, Error, Note, Result, Session, WriteOptions, choose_remote,
 };
+use crate::hint::Hint;
 use crate::repo::Repo;
 use crate::signer::new_nonce;
 use crate::store::fetch_genesis;
@@ -87,8 +88,8 @@ pub(crate) fn request_to_join(
     }
     if charter.is_some_and(|it| it.removed().iter().any(|gone| gone.name == *name)) {
         let message = format!("{name} was removed, and a name is never used again.");
-        let remedy = "choose another one: git quorum join --as NAME --request";
-        return Err(Error::new(Code::MemberRemoved, message).remedied(Some(remedy.to_owned())));
+        let hint = Hint::after("choose another one", "git quorum join --as NAME --request");
+        return Err(Error::new(Code::MemberRemoved, message).hint(hint));
     }
     let key = if let Some(file) = &options.key {
         let private = file.with_extension("");

@@ -13,6 +13,7 @@ use super::cause::{BadSetting, Cause, lock_file, reports_failed_write};
 use super::environment::Environment;
 use super::time_limit::{TimeLimit, Timeout};
 use super::watch::Watcher;
+use crate::hint::Hint;
 use crate::id::{ObjectFormat, Oid};
 use crate::interrupt::{self, PromptDetector};
 use crate::quote::{shell_path, shell_word};
@@ -94,38 +95,46 @@ impl GitError {
     /// Returns what the user can do next. Returns `None` if the error itself says all there is to
     /// say.
     pub fn remedy(&self) -> Option<String> {
+        self.hint().map(|hint| hint.text)
+    }
+
+    pub(crate) fn hint(&self) -> Option<Hint> {
         match self {
-            Self::Start { .. } => Some("check that git is installed and on PATH".to_owned()),
+            Self::Start { .. } => Some(Hint::words("check that git is installed and on PATH")),
             Self::Failed { .. } => None,
-            Self::Locked { file } => Some(format!(
+            Self::Locked { file } => Some(Hint::words(format!(
                 "wait for the other git process; if there is none, remove {file}"
-            )),
+            ))),
             Self::Setting { setting, .. } => Some(match setting {
-                BadSetting::Key(key) => {
-                    format!(
-                        "see where it is set, and correct it: git config --show-origin --get-all {}",
-                        shell_word(key)
-                    )
-                }
-                BadSetting::File(file) => format!("correct that line of {file}"),
+                BadSetting::Key(key) => Hint::after(
+                    "see where it is set, and correct it",
+                    format!("git config --show-origin --get-all {}", shell_word(key)),
+                ),
+                BadSetting::File(file) => Hint::words(format!("correct that line of {file}")),
             }),
-            Self::StrayFile { file } => Some(format!(
+            Self::StrayFile { file } => Some(Hint::words(format!(
                 "another program put the file there; remove it: rm {}",
                 shell_path(file)
+            ))),
+            Self::Owner { folder } => Some(Hint::after(
+                "if you trust that user",
+                format!(
+                    "git config --global --add safe.directory {}",
+                    shell_word(folder)
+                ),
             )),
-            Self::Owner { folder } => Some(format!(
-                "if you trust that user: git config --global --add safe.directory {}",
-                shell_word(folder)
+            Self::Answer { .. } => Some(Hint::after(
+                "check that git is version 2.38 or newer",
+                "git --version",
             )),
-            Self::Answer { .. } => {
-                Some("check that git is version 2.38 or newer: git --version".to_owned())
-            }
             Self::TimedOut { timeout, .. } => match timeout {
                 Timeout::Deadline => None,
-                Timeout::Silence(limit) => Some(format!(
-                    "try again later; if the remote is only slow, allow more seconds: git config \
-                     quorum.syncTimeout {}",
-                    (limit.as_secs() * 5).max(60)
+                Timeout::Silence(limit) => Some(Hint::after(
+                    "try again later; if the remote is only slow, allow more seconds",
+                    format!(
+                        "git config quorum.syncTimeout {}",
+                        (limit.as_secs() * 5).max(60)
+                    ),
                 )),
             },
         }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::list::check_ref_name;
 use crate::fault;
+use crate::hint::Hint;
 use crate::id::{ObjectFormat, Oid};
 use crate::quote::shell_word;
 use crate::repo::left_locks::is_overdue;
@@ -113,21 +114,25 @@ pub enum RefError {
 impl RefError {
     /// Returns what the user can do next. Returns `None` if the message already says it.
     pub fn remedy(&self) -> Option<String> {
+        self.hint().map(|hint| hint.text)
+    }
+
+    pub(crate) fn hint(&self) -> Option<Hint> {
         match self {
-            Self::Conflict { .. } => Some("read the ref again and retry".to_owned()),
-            Self::Locked { .. } => Some(
-                "wait for the other git process; if there is none, remove that file".to_owned(),
-            ),
-            Self::Blocked { by, .. } => Some(format!(
-                "if nobody needs it, delete it: git update-ref -d {}",
-                shell_word(by)
+            Self::Conflict { .. } => Some(Hint::words("read the ref again and retry")),
+            Self::Locked { .. } => Some(Hint::words(
+                "wait for the other git process; if there is none, remove that file",
+            )),
+            Self::Blocked { by, .. } => Some(Hint::after(
+                "if nobody needs it, delete it",
+                format!("git update-ref -d {}", shell_word(by)),
             )),
             // Git lets a hook move refs only after the push is accepted.
-            Self::Refused { message } if message.contains("quarantine") => {
-                Some("run it in a hook that follows the push, as post-receive".to_owned())
-            }
+            Self::Refused { message } if message.contains("quarantine") => Some(Hint::words(
+                "run it in a hook that follows the push, as post-receive",
+            )),
             Self::Refused { .. } => None,
-            Self::Other(error) => error.remedy(),
+            Self::Other(error) => error.hint(),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Errors of fetches and pushes. Each error says what happened and why, and what to do next.
 
+use crate::hint::Hint;
 use crate::id::ObjectFormat;
 use crate::repo::process::cause::{RemoteFeature, reports_failed_write};
 use crate::repo::{GitError, RefError, RepoError};
@@ -127,23 +128,29 @@ pub enum TransportError {
 impl TransportError {
     /// Returns what the user can do next. Returns `None` if the message already says it.
     pub fn remedy(&self) -> Option<String> {
+        self.hint().map(|hint| hint.text)
+    }
+
+    pub(crate) fn hint(&self) -> Option<Hint> {
         match self {
             Self::Unreachable { .. } => {
-                Some("check the address and the network, then retry".to_owned())
+                Some(Hint::words("check the address and the network, then retry"))
             }
-            Self::RateLimited { .. } => Some("wait some minutes, then retry".to_owned()),
-            Self::PushForbidden { .. } => Some(
+            Self::RateLimited { .. } => Some(Hint::words("wait some minutes, then retry")),
+            Self::PushForbidden { .. } => Some(Hint::after(
                 "a cloud agent may push only its own branch: let a member propose that branch\n\
                  otherwise give this account or token write access, also to refs/quorum/; what was \
-                 signed is kept, and this pushes it: git quorum sync"
-                    .to_owned(),
-            ),
-            Self::Misled { found, .. } => Some(format!("delete {found} on the remote")),
-            Self::Ref(error) => error.remedy(),
-            Self::Lacks { feature, .. } => Some(feature.remedy().to_owned()),
-            Self::RemoteFailed { remote, .. } => {
-                Some(format!("whoever runs {remote} must correct that"))
+                 signed is kept, and this pushes it",
+                "git quorum sync",
+            )),
+            Self::Misled { found, .. } => {
+                Some(Hint::words(format!("delete {found} on the remote")))
             }
+            Self::Ref(error) => error.hint(),
+            Self::Lacks { feature, .. } => Some(feature.hint()),
+            Self::RemoteFailed { remote, .. } => Some(Hint::words(format!(
+                "whoever runs {remote} must correct that"
+            ))),
             Self::NoRepository { .. }
             | Self::NoRemote { .. }
             | Self::Denied { .. }
@@ -151,7 +158,7 @@ impl TransportError {
             | Self::OtherFormat { .. }
             | Self::Rejected { .. }
             | Self::Stopped { .. } => None,
-            Self::Other(error) => error.remedy(),
+            Self::Other(error) => error.hint(),
         }
     }
 
@@ -213,18 +220,21 @@ impl TransportError {
 
 impl RemoteFeature {
     /// Returns what the user can do if a remote lacks the feature.
-    fn remedy(self) -> &'static str {
+    fn hint(self) -> Hint {
         match self {
             // An empty value also overrides the options of the user's own settings.
-            Self::PushOptions => {
-                "send none from this clone: git config --replace-all push.pushOption ''"
-            }
-            Self::SignedPush => {
-                "sign only where that is supported: git config push.gpgSign if-asked"
-            }
-            Self::AtomicPush => {
-                "the server's operator must allow them: git config receive.advertiseAtomic true"
-            }
+            Self::PushOptions => Hint::after(
+                "send none from this clone",
+                "git config --replace-all push.pushOption ''",
+            ),
+            Self::SignedPush => Hint::after(
+                "sign only where that is supported",
+                "git config push.gpgSign if-asked",
+            ),
+            Self::AtomicPush => Hint::after(
+                "the server's operator must allow them",
+                "git config receive.advertiseAtomic true",
+            ),
         }
     }
 }

@@ -16,6 +16,7 @@ use crate::client::session::Session;
 use crate::client::{
     Answer, Code, Context, Error, NextStep, Result, WriteOptions, Writer, parse_name,
 };
+use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::quote;
 use crate::reviewer::isolation::{Host, Isolation};
@@ -117,11 +118,14 @@ impl ByHand {
             "{} gave no result, so nothing was signed: {failure}",
             self.name
         );
-        let remedy = match kept.filter(|kept| kept.exists()) {
-            Some(kept) => format!("its prompt and its output are in {}", quote::path(kept)),
-            None => "read the change yourself: git quorum diff ID".to_owned(),
+        let hint = match kept.filter(|kept| kept.exists()) {
+            Some(kept) => Hint::words(format!(
+                "its prompt and its output are in {}",
+                quote::path(kept)
+            )),
+            None => Hint::after("read the change yourself", "git quorum diff ID"),
         };
-        Error::new(Code::NoResult, message).remedied(Some(remedy))
+        Error::new(Code::NoResult, message).hint(hint)
     }
 }
 

@@ -16,6 +16,7 @@ use crate::client::file::directory_of;
 use crate::client::runtime::jobs::ExtraFiles;
 use crate::client::{Code, Error, Result, WriteOptions};
 use crate::consensus::Tally;
+use crate::hint::Hint;
 use crate::quote;
 use crate::reader::read_text;
 use crate::repo::{Environment, Keeping};
@@ -170,8 +171,8 @@ impl Settings {
     pub fn read(file: &Path, host: &Host) -> Result<Self> {
         if SignedSettings::exists(file) {
             let message = format!("Only the service runs the panel of {}.", quote::path(file));
-            let remedy = "start the service: git quorum start".to_owned();
-            return Err(Error::new(Code::BadConfig, message).remedied(Some(remedy)));
+            let hint = Hint::after("start the service", "git quorum start");
+            return Err(Error::new(Code::BadConfig, message).hint(hint));
         }
         let text = read_text(file, FILE_BYTES).map_err(|it| Error::input(it, Code::BadConfig))?;
         Self::parse(&text, file, host)
@@ -371,6 +372,6 @@ fn invalid_for_team(error: Error) -> Error {
 
 fn invalid(file: &Path, why: &str) -> Error {
     let message = format!("{}: {}", quote::path(file), quote::line(why));
-    let remedy = "correct the file; `git quorum serve --help` has an example";
-    Error::new(Code::BadConfig, message).remedied(Some(remedy.to_owned()))
+    let hint = "correct the file; `git quorum serve --help` has an example";
+    Error::new(Code::BadConfig, message).hint(hint)
 }

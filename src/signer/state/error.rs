@@ -2,6 +2,7 @@
 //!
 //! `Display` says what happened and why. [`StateError::remedy`] says what to do next.
 
+use crate::hint::Hint;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -95,25 +96,33 @@ pub enum StateError {
 impl StateError {
     /// Returns what the user can do next. `None` if the error itself says all there is to say.
     pub fn remedy(&self) -> Option<String> {
-        let remedy = match self {
+        self.hint().map(|hint| hint.text)
+    }
+
+    pub(crate) fn hint(&self) -> Option<Hint> {
+        let hint = match self {
             Self::Io { .. } => {
-                "free disk space or correct its permissions, and try again".to_owned()
+                Hint::words("free disk space or correct its permissions, and try again")
             }
-            Self::Busy { .. } => "wait for the other process, or find it and end it; do not \
-                remove the lock file, because the lock ends with its process"
-                .to_owned(),
-            Self::Corrupt { .. } => "restore the file from a backup; without a backup, retire the \
-                key with a charter change that names a new one, and do not edit the file"
-                .to_owned(),
+            Self::Busy { .. } => Hint::words(
+                "wait for the other process, or find it and end it; do not \
+                remove the lock file, because the lock ends with its process",
+            ),
+            Self::Corrupt { .. } => Hint::words(
+                "restore the file from a backup; without a backup, retire the \
+                key with a charter change that names a new one, and do not edit the file",
+            ),
             Self::Inconsistent(_) => return None,
             Self::NotNewer { .. } => {
-                "fetch the member's lane, or restore it from the sign state".to_owned()
+                Hint::words("fetch the member's lane, or restore it from the sign state")
             }
-            Self::Changed { .. } => "run the command again".to_owned(),
-            Self::NoRoot => "set GIT_QUORUM_STATE to a directory that lasts".to_owned(),
-            Self::RelativeRoot { name, .. } => format!("set {name} to an absolute path"),
+            Self::Changed { .. } => Hint::words("run the command again"),
+            Self::NoRoot => Hint::words("set GIT_QUORUM_STATE to a directory that lasts"),
+            Self::RelativeRoot { name, .. } => {
+                Hint::words(format!("set {name} to an absolute path"))
+            }
         };
-        Some(remedy)
+        Some(hint)
     }
 
     /// Returns a function that wraps the system's error about the operation `what` on `path`.

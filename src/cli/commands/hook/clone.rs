@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use crate::cli::hints::Hint;
 use crate::cli::{CommandResult, Failure, Reply};
 use crate::client::{Code, has_service};
 use crate::gate::clone::{
@@ -10,6 +9,7 @@ use crate::gate::clone::{
     pushes, updates,
 };
 use crate::gate::{NextCommand, Refusal};
+use crate::hint::Hint;
 use crate::repo::Repo;
 use crate::store::despite_damage;
 

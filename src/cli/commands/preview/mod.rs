@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use crate::charter::MemberName;
-use crate::cli::hints::Hint;
 use crate::cli::person::ask_at_terminal;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, output, progress, shell};
 use crate::client::{Code, Error, NextStep, Outcome, pinned_ledger};
+use crate::hint::Hint;
 use crate::preview::{
     Observer, Posting, Previewed, PreviewedChange, Selection, choose_reviewers, preview,
 };

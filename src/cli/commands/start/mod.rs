@@ -7,13 +7,13 @@ use std::path::PathBuf;
 
 use super::request_args::{REQUESTS, RequestArgs};
 use crate::charter::{MemberName, PublicKey};
-use crate::cli::hints::Hint;
 use crate::cli::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::charter::workflow::parse_names;
 use crate::client::{Code, Error, Outcome, parse_name, pasted_key};
+use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::project::ci::Coverage;
 use crate::setup::{AppOptions, BranchOptions, Start, Started, show_ci, start};

@@ -3,6 +3,7 @@
 use crate::charter::{MemberName, PublicKey};
 use crate::client::setup::team::Elsewhere;
 use crate::client::{Code, Error, Result, parse_name, pasted_key};
+use crate::hint::{Hint, Rank};
 
 #[derive(Default)]
 pub(super) struct Members {
@@ -31,16 +32,15 @@ impl Members {
                     let message = format!(
                         "{unclear:?} could be a member, or a comment on the key of {name}."
                     );
-                    let remedy = format!("put quotes around the key: {name}='ssh-ed25519 ...'");
-                    return Err(Error::new(Code::Usage, message).remedied(Some(remedy)));
+                    let hint = format!("put quotes around the key: {name}='ssh-ed25519 ...'");
+                    return Err(Error::new(Code::Usage, message).hint(hint));
                 }
             }
             let key = pasted_key(text).map_err(|mut error| {
                 error.message = format!("The key of {name} cannot be used. {}", error.message);
-                error.remedy.get_or_insert_with(|| {
-                    format!("take the line that this prints for {name}: git quorum join --as {name} --request")
-                });
-                error
+                let words = format!("take the line that this prints for {name}");
+                let request = format!("git quorum join --as {name} --request");
+                error.hint(Hint::after(&words, request).ranked(Rank::Usual))
             })?;
             members.elsewhere.push(Elsewhere { name, key });
         }
@@ -59,8 +59,8 @@ impl Members {
             let name = parse_name(word)?;
             if !self.here.contains(&name) && self.elsewhere.iter().all(|it| it.name != name) {
                 let message = format!("{name} is not among the members of the new team.");
-                let remedy = "name every member as an argument, also one that an option names";
-                return Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())));
+                let hint = "name every member as an argument, also one that an option names";
+                return Err(Error::new(Code::Usage, message).hint(hint));
             }
             names.push(name);
         }

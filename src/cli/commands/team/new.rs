@@ -22,6 +22,7 @@ use crate::client::runtime::jobs::describe_exposure;
 use crate::client::session::own_key::OwnKey;
 use crate::client::setup::team::{NewTeam, Team, TeamOptions, new_team_with};
 use crate::client::{Code, Error, Note, Result, Session};
+use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::repo::Repo;
 use crate::wording::{counted, with_and};
@@ -177,11 +178,11 @@ pub fn run(args: NewArgs) -> CommandResult {
 
 /// Replaces the usual advice for a bad charter, because there is no charter to show yet.
 fn blame_arguments(error: Error) -> Error {
-    if error.code != Code::BadCharter || error.remedy.is_some() {
+    if error.code != Code::BadCharter {
         return error;
     }
-    let remedy = "correct that argument; to see what each one takes: git quorum team new -h";
-    error.remedied(Some(remedy.to_owned()))
+    let words = "correct that argument; to see what each one takes";
+    error.hint(Hint::after(words, "git quorum team new -h").ranked(Rank::Usual))
 }
 
 /// Says what the set-up does not protect.

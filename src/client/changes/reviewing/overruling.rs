@@ -7,6 +7,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
 use crate::consensus::Objection;
+use crate::hint::Hint;
 use crate::ledger::{Override, Overrule, Review, Statement};
 use crate::wording::with_commas;
 
@@ -38,8 +39,8 @@ pub(super) fn amendments(
     if (options.overrides || !options.overrules.is_empty()) && review.text.trim().is_empty() {
         let message =
             "An override or overruling is an exception in the audit, so it needs a reason.";
-        let remedy = "repeat the command with -m WHY".to_owned();
-        return Err(Error::new(Code::Usage, message).remedied(Some(remedy)));
+        let hint = "repeat the command with -m WHY";
+        return Err(Error::new(Code::Usage, message).hint(hint));
     }
     let objections = tally.objections(proposal);
     let mut statements = Vec::new();
@@ -144,15 +145,18 @@ fn objected(writer: &Writer, review: &Review, objections: &[Objection]) -> Resul
     } else {
         String::new()
     };
-    let remedy = format!(
-        "{answer}if it is right, run `git quorum reject {id} -m WHY`; --anyway approves and leaves \
-         it standing; check it first: git quorum show {id}"
+    let hint = Hint::after(
+        &format!(
+            "{answer}if it is right, run `git quorum reject {id} -m WHY`; --anyway approves and leaves \
+         it standing; check it first"
+        ),
+        format!("git quorum show {id}"),
     );
     let views: Vec<_> = objections
         .iter()
         .map(|it| ObjectionView::of(&session.loaded.tally, it))
         .collect();
     Ok(Error::new(Code::Objected, message)
-        .remedied(Some(remedy))
+        .hint(hint)
         .details(serde_json::json!({ "objections": views })))
 }

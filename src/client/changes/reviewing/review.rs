@@ -295,8 +295,8 @@ pub(crate) fn check_objects(writer: &Writer, id: EntryId) -> Result<()> {
         Some(ProposedCharter::Known(_)) if loaded.tally.dag().charter(id).is_none() => {
             let message = "The proposed charter changes the format version and more. No program \
                            could go on with the ledger after it, so it was not approved.";
-            let remedy = "reject it; `git quorum charter upgrade` proposes the upgrade alone";
-            Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())))
+            let hint = "reject it; `git quorum charter upgrade` proposes the upgrade alone";
+            Err(Error::new(Code::BadCharter, message).hint(hint))
         }
         Some(ProposedCharter::Known(_)) | None => Ok(()),
     }

@@ -116,7 +116,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     session.describe_reviews(&mut agenda.tasks.shown);
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     let departure = match replacement(&session.loaded.tally, &member) {
-        Some(new) => Some(how_to_go_on(&member, new)),
+        Some(new) => Some(how_to_go_on(&member, new).text),
         None if session.charter()?.1.member(&member).is_none() => {
             Some(format!("{member} is not a member any more."))
         }

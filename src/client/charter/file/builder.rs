@@ -9,6 +9,7 @@ use crate::client::charter::workflow::normalized;
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::next_step::NextStep;
+use crate::hint::Hint;
 
 /// The rules of a charter, before defaults are filled in.
 #[derive(Debug, Clone)]
@@ -108,42 +109,44 @@ pub(crate) fn broken_rule(error: &CharterError) -> Error {
     if matches!(error, CharterError::Concentrated { .. }) {
         failure.next(NextStep::SpreadDomains)
     } else {
-        failure.remedied(remedy(error))
+        failure.hint_of_cause(hint_for(error))
     }
 }
 
 /// What to change in a charter that breaks a rule. `None` if the error says all there is to say.
-fn remedy(error: &CharterError) -> Option<String> {
-    let remedy = match error {
-        CharterError::ListedTwice(name) => {
-            format!("list {name} once, or choose another name for the second member")
-        }
+fn hint_for(error: &CharterError) -> Option<Hint> {
+    let hint = match error {
+        CharterError::ListedTwice(name) => Hint::words(format!(
+            "list {name} once, or choose another name for the second member"
+        )),
         CharterError::SharedKey(..) => {
-            "each member makes its own key, with `git quorum join --as NAME --request`".to_owned()
+            Hint::words("each member makes its own key, with `git quorum join --as NAME --request`")
         }
-        CharterError::NoVoter => "let at least one member vote".to_owned(),
-        CharterError::NothingProtected => "protect a ref, such as main".to_owned(),
-        CharterError::Quorum { least, n, .. } => {
-            format!("name a quorum from {least} to {n}, or none: the smallest one is {least}")
-        }
-        CharterError::Limit { what, .. } => format!("list fewer {what}"),
+        CharterError::NoVoter => Hint::words("let at least one member vote"),
+        CharterError::NothingProtected => Hint::words("protect a ref, such as main"),
+        CharterError::Quorum { least, n, .. } => Hint::words(format!(
+            "name a quorum from {least} to {n}, or none: the smallest one is {least}"
+        )),
+        CharterError::Limit { what, .. } => Hint::words(format!("list fewer {what}")),
         CharterError::Workflow(WorkflowError::NoMergeCheck(_)) => {
-            "leave out `lines`, or keep `carry_over` on and list such a check".to_owned()
+            Hint::words("leave out `lines`, or keep `carry_over` on and list such a check")
         }
-        CharterError::Policy(PolicyError::NeedsUpgrade) => {
-            "upgrade the ledger first: git quorum charter upgrade --format 3".to_owned()
-        }
+        CharterError::Policy(PolicyError::NeedsUpgrade) => Hint::after(
+            "upgrade the ledger first",
+            "git quorum charter upgrade --format 3",
+        ),
         CharterError::Policy(PolicyError::NoOverrider) => {
-            "give `override` to a member, or to a role or kind that a member has".to_owned()
+            Hint::words("give `override` to a member, or to a role or kind that a member has")
         }
         CharterError::Policy(PolicyError::TooManyPatterns(..)) => {
-            "list fewer patterns: one pattern can cover a whole directory".to_owned()
+            Hint::words("list fewer patterns: one pattern can cover a whole directory")
         }
-        CharterError::Policy(PolicyError::Forge(ForgeError::NeedsUpgrade)) => {
-            "upgrade the ledger first: git quorum charter upgrade --format 4".to_owned()
-        }
+        CharterError::Policy(PolicyError::Forge(ForgeError::NeedsUpgrade)) => Hint::after(
+            "upgrade the ledger first",
+            "git quorum charter upgrade --format 4",
+        ),
         CharterError::Policy(PolicyError::Forge(ForgeError::NotProtected(_))) => {
-            "name a branch that `protect` covers".to_owned()
+            Hint::words("name a branch that `protect` covers")
         }
         CharterError::NameReturns(_)
         | CharterError::Version(_)
@@ -156,7 +159,7 @@ fn remedy(error: &CharterError) -> Option<String> {
         | CharterError::Policy(_)
         | CharterError::Patience(_) => return None,
     };
-    Some(remedy)
+    Some(hint)
 }
 
 /// Parses a pattern of protected refs. `main` means `refs/heads/main`.
@@ -168,16 +171,18 @@ pub fn parse_pattern(text: &str) -> Result<RefPattern> {
         text.to_owned()
     } else if text == "@" || text == "HEAD" || text.ends_with("_HEAD") {
         let message = format!("{text} is not a branch: it stands for a commit that changes.");
-        let remedy =
-            "name the branch, such as main; the one that is checked out: git branch --show-current";
-        return Err(Error::new(Code::BadRef, message).remedied(Some(remedy.to_owned())));
+        let hint = Hint::after(
+            "name the branch, such as main; the one that is checked out",
+            "git branch --show-current",
+        );
+        return Err(Error::new(Code::BadRef, message).hint(hint));
     } else if ["heads/", "tags/", "remotes/"]
         .iter()
         .any(|prefix| text.starts_with(prefix))
     {
         let message = format!("{text} can mean refs/{text} and refs/heads/{text}.");
-        let remedy = format!("write the name in full, as refs/{text}");
-        return Err(Error::new(Code::BadRef, message).remedied(Some(remedy)));
+        let hint = format!("write the name in full, as refs/{text}");
+        return Err(Error::new(Code::BadRef, message).hint(hint));
     } else {
         format!("refs/heads/{text}")
     };

@@ -63,6 +63,6 @@ pub(super) fn add_accounts(
 }
 
 fn mistake(key: &'static str, what: impl Display, remedy: &str) -> Mistake {
-    let error = Error::new(Code::BadCharter, format!("{what}.")).remedied(Some(remedy.to_owned()));
+    let error = Error::new(Code::BadCharter, format!("{what}.")).hint(remedy);
     Mistake { key, error }
 }

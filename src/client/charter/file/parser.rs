@@ -180,8 +180,8 @@ impl ConditionTable {
                     "{name} lists {count} {key}, and a requirement or check has at most {}.",
                     limits::PATTERNS
                 );
-                let remedy = "split it into two with different names".to_owned();
-                let error = Error::new(Code::BadCharter, message).remedied(Some(remedy));
+                let hint = "split it into two with different names";
+                let error = Error::new(Code::BadCharter, message).hint(hint);
                 return Err(Mistake { key, error });
             }
         }

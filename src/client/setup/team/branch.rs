@@ -3,6 +3,7 @@
 use crate::charter::{RefName, RefPattern};
 use crate::client::charter::file::parse_pattern;
 use crate::client::{Code, Error, Result};
+use crate::hint::Hint;
 use crate::id::{ObjectFormat, Oid};
 use crate::quote;
 use crate::repo::Repo;
@@ -25,8 +26,8 @@ pub(super) fn default_branch(repo: &Repo, remote: &str) -> Result<RefPattern> {
             "{} has no default branch, so it is not clear which one to protect.",
             quote::line(remote)
         );
-        let remedy = "name the branch with --protect";
-        return Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())));
+        let hint = "name the branch with --protect";
+        return Err(Error::new(Code::Usage, message).hint(hint));
     };
     parse_pattern(&branch)
 }
@@ -47,18 +48,21 @@ pub(super) fn pushed_value(repo: &Repo, remote: &str, branch: &RefPattern) -> Re
     // A remote that does not answer may have the branch, and `git fetch` shows why it fails.
     let listing = repo.ls_remote(remote, &[name]);
     let remote = quote::shell_word(remote);
-    let remedy = if listing.is_ok_and(|refs| !refs.contains_key(name)) {
-        format!(
-            "name another branch with --protect, or commit and push this one: git push {remote} {}",
-            quote::shell_word(name)
+    let hint = if listing.is_ok_and(|refs| !refs.contains_key(name)) {
+        Hint::after(
+            "name another branch with --protect, or commit and push this one",
+            format!("git push {remote} {}", quote::shell_word(name)),
         )
     } else if tracking_refs.is_empty() {
         let short = quote::shell_word(RefName::shorten(name));
-        format!("fetch it: git remote set-branches --add {remote} {short} && git fetch {remote}")
+        Hint::after(
+            "fetch it",
+            format!("git remote set-branches --add {remote} {short} && git fetch {remote}"),
+        )
     } else {
-        format!("fetch it: git fetch {remote}")
+        Hint::after("fetch it", format!("git fetch {remote}"))
     };
-    Err(Error::new(Code::NotFound, message).remedied(Some(remedy)))
+    Err(Error::new(Code::NotFound, message).hint(hint))
 }
 
 /// Returns the main branch of a repository without a remote.
@@ -76,8 +80,8 @@ pub(super) fn local_branch(repo: &Repo) -> Result<RefPattern> {
 pub(super) fn local_value(repo: &Repo, branch: &RefPattern) -> Result<Oid> {
     repo.read(branch.as_str())?.ok_or_else(|| {
         let message = format!("{branch} has no commit, so the members have nothing to start from.");
-        let remedy = "make a first commit there, or name another branch with --protect";
-        Error::new(Code::NotFound, message).remedied(Some(remedy.to_owned()))
+        let hint = "make a first commit there, or name another branch with --protect";
+        Error::new(Code::NotFound, message).hint(hint)
     })
 }
 
@@ -95,11 +99,14 @@ pub(super) fn no_remote(repo: &Repo, protected: &RefPattern) -> Error {
         other => format!(" --object-format={}", other.name()),
     };
     let message = "Members with clones of their own need a remote, and this repository has none.";
-    let remedy = format!(
-        "on one machine a directory will do; make one, then run this command again: git init --bare{format} -b \
-         {branch} {path} && git remote add origin {path} && git push origin {branch}"
+    let hint = Hint::after(
+        "on one machine a directory will do; make one, then run this command again",
+        format!(
+            "git init --bare{format} -b {branch} {path} && git remote add origin {path} && \
+             git push origin {branch}"
+        ),
     );
-    Error::new(Code::NoRemote, message).remedied(Some(remedy))
+    Error::new(Code::NoRemote, message).hint(hint)
 }
 
 #[cfg(test)]

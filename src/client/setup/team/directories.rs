@@ -11,6 +11,7 @@ use crate::client::session::{MEMBER_KEY, configured_member};
 use crate::client::setup::join::{Join, join};
 use crate::client::setup::join_request::JoinRequest;
 use crate::client::{Code, Context, Error, Result, Session, parse_name};
+use crate::hint::Hint;
 use crate::quote;
 use crate::repo::Repo;
 use crate::wording::with_and;
@@ -35,8 +36,8 @@ impl MemberDirectory {
         }
         repo.working_tree_at(path)?.ok_or_else(|| {
             let message = format!("The directory of {member} is gone: {}.", quote::path(path));
-            let remedy = format!("restore it: git quorum team new {member}");
-            Error::new(Code::NotFound, message).remedied(Some(remedy))
+            let hint = Hint::after("restore it", format!("git quorum team new {member}"));
+            Error::new(Code::NotFound, message).hint(hint)
         })
     }
 
@@ -47,12 +48,14 @@ impl MemberDirectory {
         }
         let member = &self.member;
         let message = format!("In {}: {}", quote::path(&self.path), error.message);
-        let remedy = format!(
-            "name the key there, or ask for a new one with --request in place of --key: \
-             git -C {} quorum join --as {member} --key FILE",
-            quote::shell_path(&self.path)
+        let hint = Hint::after(
+            "name the key there, or ask for a new one with --request in place of --key",
+            format!(
+                "git -C {} quorum join --as {member} --key FILE",
+                quote::shell_path(&self.path)
+            ),
         );
-        Error::new(Code::NoKey, message).remedied(Some(remedy))
+        Error::new(Code::NoKey, message).hint(hint)
     }
 
     /// Looks for the member again, whose directory may have moved. If her key was replaced by one that
@@ -85,8 +88,8 @@ pub(crate) fn member_directories(
     let members = Vec::from_iter(directories.iter().map(|it| &it.member));
     if let Some(stranger) = named.iter().find(|name| !members.contains(name)) {
         let message = format!("{stranger} is not a member with a directory on this machine.");
-        let remedy = format!("choose from {}", with_and(members));
-        return Err(Error::new(Code::NotFound, message).remedied(Some(remedy)));
+        let hint = format!("choose from {}", with_and(members));
+        return Err(Error::new(Code::NotFound, message).hint(hint));
     }
     directories.retain(|it| named.is_empty() || named.contains(&it.member));
     Ok(directories)
@@ -139,8 +142,8 @@ fn no_member(session: &Session) -> Result<Error> {
         {
             let id = proposal.id.short();
             let message = format!("The members have not decided on your key yet: proposal {id}.");
-            let remedy = "wait for them: git quorum team watch".to_owned();
-            return Ok(Error::new(Code::NotDecided, message).remedied(Some(remedy)));
+            let hint = Hint::after("wait for them", "git quorum team watch");
+            return Ok(Error::new(Code::NotDecided, message).hint(hint));
         }
     }
     if let Some(former) = session.member()? {
@@ -154,9 +157,11 @@ fn no_member(session: &Session) -> Result<Error> {
         return not_proposed(session, key);
     }
     let message = "This clone has no key that the team's charter lists.";
-    let remedy = "a member adds --as NAME to this command; anybody else asks to join: \
-                  git quorum join --as NAME --request";
-    Ok(Error::new(Code::NotFound, message).remedied(Some(remedy.to_owned())))
+    let hint = Hint::after(
+        "a member adds --as NAME to this command; anybody else asks to join",
+        "git quorum join --as NAME --request",
+    );
+    Ok(Error::new(Code::NotFound, message).hint(hint))
 }
 
 /// Explains that nobody has acted on this clone's request to join.
@@ -164,10 +169,13 @@ fn not_proposed(session: &Session, key: OwnKey) -> Result<Error> {
     let message = "You have asked to join, but no member has proposed your key yet.";
     // A key from `join --request` has the name that was asked for.
     let file = key.file.file_stem().unwrap_or_default().to_string_lossy();
-    let line = match parse_name(&file) {
-        Ok(name) => JoinRequest::new(&name, key, Some(session.charter()?.1)).command,
-        Err(_) => "the line that you sent".to_owned(),
+    let words = "repeat this command after a member has run";
+    let hint = match parse_name(&file) {
+        Ok(name) => {
+            let request = JoinRequest::new(&name, key, Some(session.charter()?.1));
+            Hint::after(words, request.command)
+        }
+        Err(_) => Hint::words(format!("{words}: the line that you sent")),
     };
-    let remedy = format!("repeat this command after a member has run: {line}");
-    Ok(Error::new(Code::NotFound, message).remedied(Some(remedy)))
+    Ok(Error::new(Code::NotFound, message).hint(hint))
 }

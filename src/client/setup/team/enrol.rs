@@ -6,9 +6,10 @@ use super::directories::known_directories;
 use super::new::install_hooks;
 use crate::charter::MemberName;
 use crate::client::session::configured_member;
-use crate::client::session::own_key::{JOIN_WITH_ID, OwnKey};
+use crate::client::session::own_key::{OwnKey, join_with_id};
 use crate::client::setup::join::{Join, join};
 use crate::client::{Code, Context, Error, Note, Result, Session, has_service, pinned_ledger};
+use crate::hint::Hint;
 use crate::repo::Repo;
 use crate::wording::with_and;
 
@@ -25,8 +26,8 @@ pub(crate) fn enrol(
     if has_service(repo) {
         let message = "This clone needs no `team watch`, because the service of `git quorum start` \
                        votes, tests and lands.";
-        let remedy = "see whether it runs: git quorum status";
-        return Err(Error::new(Code::NotFound, message).remedied(Some(remedy.to_owned())));
+        let hint = Hint::after("see whether it runs", "git quorum status");
+        return Err(Error::new(Code::NotFound, message).hint(hint));
     }
     if request.genesis.is_none() && pinned_ledger(repo)?.is_none() {
         return Err(no_team(repo)?);
@@ -110,22 +111,25 @@ fn member_with_key_here(repo: &Repo, context: &Context) -> Result<Option<MemberN
         with_and(&names)
     );
     let words = Vec::from_iter(names.iter().map(MemberName::as_str)).join(" ");
-    let remedy = format!(
-        "for one member, add --as NAME; if `team new` made these keys, give each a worktree: \
-         git quorum team new {words}"
+    let hint = Hint::after(
+        "for one member, add --as NAME; if `team new` made these keys, give each a worktree",
+        format!("git quorum team new {words}"),
     );
-    Err(Error::new(Code::NotFound, message).remedied(Some(remedy)))
+    Err(Error::new(Code::NotFound, message).hint(hint))
 }
 
 fn no_team(repo: &Repo) -> Result<Error> {
-    let remedy = if OwnKey::requested(repo)?.is_some() {
-        JOIN_WITH_ID
+    let hint = if OwnKey::requested(repo)?.is_some() {
+        join_with_id()
     } else if repo.has_remotes()? {
-        "a member adds --genesis ID, with the ledger id; otherwise create a team with \
-         `git quorum team new NAME...`, or ask to join one: git quorum join --as NAME --request"
+        Hint::after(
+            "a member adds --genesis ID, with the ledger id; otherwise create a team with \
+         `git quorum team new NAME...`, or ask to join one",
+            "git quorum join --as NAME --request",
+        )
     } else {
-        "create one: git quorum team new NAME..."
+        Hint::after("create one", "git quorum team new NAME...")
     };
     let error = Error::new(Code::NotFound, "This clone belongs to no team yet.");
-    Ok(error.remedied(Some(remedy.to_owned())))
+    Ok(error.hint(hint))
 }

@@ -1,6 +1,7 @@
 //! Makes the keys, the ledger and the directories of a team. Each step keeps what an earlier run
 //! made.
 
+use std::error::Error as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -21,6 +22,7 @@ use crate::client::charter::first_check::{
 };
 use crate::client::charter::policy::note_on_lists;
 use crate::client::session::own_key::{self, OwnKey};
+use crate::client::session::remote::GateTooOld;
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
 use crate::client::setup::init::{
     Founded, Init, founded, init, init_as, matches_request, refuse_second_ledger,
@@ -32,6 +34,7 @@ use crate::client::{
     Answer, Code, Context, Error, NextStep, Note, Outcome, Result, WriteOptions, check_whole,
     choose_remote, public_key,
 };
+use crate::hint::{Hint, Rank};
 use crate::id::{EntryId, LedgerNonce, Oid};
 use crate::quote;
 use crate::repo::{Repo, RepoError};
@@ -188,8 +191,8 @@ pub(crate) fn new_team_with(
     // The order of the names may differ between runs, and the creator must not.
     let Some(founder) = plan.members.iter().min_by_key(|member| &member.name) else {
         let message = "A member must sign the new ledger, and none has its key here.";
-        let remedy = "name yourself without a key, as in `git quorum team new alice bob=KEY`";
-        return Err(Error::new(Code::NoKey, message).remedied(Some(remedy.to_owned())));
+        let hint = "name yourself without a key, as in `git quorum team new alice bob=KEY`";
+        return Err(Error::new(Code::NoKey, message).hint(hint));
     };
     let founded = match &plan.repaired {
         Some(session) => Answer::yes(plan.existing_ledger(session)?),
@@ -302,20 +305,23 @@ fn is_absent_or_empty(directory: &Path) -> bool {
 
 /// Replaces the advice of a single step, such as `sync`, which would leave the team half made.
 fn unfinished(error: Error) -> Error {
-    // Only the error about the server's gate has a remedy.
-    if error.code == Code::UpgradeNeeded && error.remedy.is_some() {
-        let remedy = "update git-quorum on the server, and run the same command again";
-        return Error::new(error.code, error.message).remedied(Some(remedy.to_owned()));
-    }
-    let advice = if error.code == Code::LedgerExists {
-        "to finish a team, repeat its names and options; to restore a deleted directory, name only \
-         its member; `git quorum charter -h` lists how to change one"
-    } else if error.remedy.is_some() {
+    let is_about_gate = error.source().is_some_and(|it| it.is::<GateTooOld>());
+    let hint = if is_about_gate {
+        Hint::words("update git-quorum on the server, and run the same command again")
+    } else if error.code == Code::LedgerExists {
+        Hint::words(
+            "to finish a team, repeat its names and options; to restore a deleted directory, name only \
+         its member; `git quorum charter -h` lists how to change one",
+        )
+    } else if error
+        .offered_hint()
+        .is_some_and(|it| it.rank == Rank::Cause)
+    {
         return error;
     } else {
-        "remove the cause, and run the same command again: it keeps what exists"
+        Hint::words("remove the cause, and run the same command again: it keeps what exists")
     };
-    error.next(NextStep::Do(advice.to_owned()))
+    error.hint(hint)
 }
 
 /// A request with its defaults filled in.
@@ -346,8 +352,8 @@ impl<'a> TeamPlan<'a> {
     ) -> Result<Self> {
         if request.names.len() + options.elsewhere.len() == 1 && !request.lines.is_empty() {
             let message = "A team of one has nobody but the author to test merged lines.";
-            let remedy = "leave out --lines, or name a second member";
-            return Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())));
+            let hint = "leave out --lines, or name a second member";
+            return Err(Error::new(Code::BadCharter, message).hint(hint));
         }
         check_whole(repo)?;
         let remote = choose_remote(repo, None)?;
@@ -480,12 +486,15 @@ impl<'a> TeamPlan<'a> {
         };
         let message =
             "The remote's address is a relative path, so the worktrees would not find it.";
-        let remedy = format!(
-            "make it absolute: git remote set-url {} {}",
-            quote::shell_word(remote),
-            quote::shell_path(&absolute)
+        let hint = Hint::after(
+            "make it absolute",
+            format!(
+                "git remote set-url {} {}",
+                quote::shell_word(remote),
+                quote::shell_path(&absolute)
+            ),
         );
-        Err(Error::new(Code::BadPath, message).remedied(Some(remedy)))
+        Err(Error::new(Code::BadPath, message).hint(hint))
     }
 
     /// Refuses to make keys for which an existing ledger has no use.
@@ -501,10 +510,11 @@ impl<'a> TeamPlan<'a> {
             return Ok(());
         };
         let message = format!("This repository has a ledger already, and no team key for {name}.");
-        let remedy = format!(
-            "to join that team, run in a clone or worktree for {name}: git quorum join --as {name} --request"
+        let hint = Hint::after(
+            &format!("to join that team, run in a clone or worktree for {name}"),
+            format!("git quorum join --as {name} --request"),
         );
-        Err(Error::new(Code::LedgerExists, message).remedied(Some(remedy)))
+        Err(Error::new(Code::LedgerExists, message).hint(hint))
     }
 
     /// Returns whether a member's directory needs no further work. Fails if something else is
@@ -537,8 +547,8 @@ impl<'a> TeamPlan<'a> {
             quote::path(folder),
             member.name
         );
-        let remedy = "move it away, and run the command again; --dir names another parent for new directories";
-        Err(Error::new(Code::FileExists, message).remedied(Some(remedy.to_owned())))
+        let hint = "move it away, and run the command again; --dir names another parent for new directories";
+        Err(Error::new(Code::FileExists, message).hint(hint))
     }
 
     fn make_keys_and_charter(&self) -> Result<Charter> {
@@ -594,7 +604,7 @@ impl<'a> TeamPlan<'a> {
         } else {
             let added = self.repo.add_worktree(&member.folder, self.start);
             added
-                .map_err(|error| Error::from(error).remedied(Some(WITHOUT_WORKTREES.to_owned())))?
+                .map_err(|error| Error::from(error).hint_of_cause(Some(WITHOUT_WORKTREES.into())))?
         };
         self.join(&tree, member, ledger)
     }
@@ -672,7 +682,7 @@ fn directory_for(repo: &Repo, name: &MemberName, parent: Option<&Path>) -> Resul
         // Git would make such a directory, but its output about it could not be parsed.
         if parent.as_os_str().as_encoded_bytes().contains(&b'\n') {
             let error = Error::from(RepoError::LineFeed(parent.to_owned()));
-            return Err(error.remedied(Some("name another directory with --dir".to_owned())));
+            return Err(error.hint("name another directory with --dir"));
         }
         return Ok(parent.join(name.as_str()));
     }

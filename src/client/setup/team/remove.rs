@@ -16,6 +16,7 @@ use crate::client::{
     Answer, Bounded, Code, Context, Error, NextStep, Result, SHOWN, Session, WriteOptions, Writer,
     choose_remote,
 };
+use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::repo::{RefEdit, Repo};
 
@@ -60,9 +61,11 @@ pub fn remove_from_team(
     let Some(keys) = recorded_paths::keys(&repo)? else {
         let message =
             "This clone keeps no keys and directories for other members, so it has none to delete.";
-        let remedy =
-            format!("propose to end the membership: git quorum charter remove-member {member}");
-        return Err(Error::new(Code::NotFound, message).remedied(Some(remedy)));
+        let hint = Hint::after(
+            "propose to end the membership",
+            format!("git quorum charter remove-member {member}"),
+        );
+        return Err(Error::new(Code::NotFound, message).hint(hint));
     };
     session.check_pinned()?;
     if let Some(remote) = choose_remote(&repo, None)? {
@@ -134,8 +137,11 @@ fn propose_removal(
     plan_charter(&session, &removal.next)?;
     let Some(proposer) = request.proposer.clone().or(session.member()?) else {
         let message = "A member must propose the removal, and this directory belongs to none.";
-        let remedy = format!("name the member: git quorum team remove {member} --as NAME");
-        return Err(Error::new(Code::NoMember, message).remedied(Some(remedy)));
+        let hint = Hint::after(
+            "name the member",
+            format!("git quorum team remove {member} --as NAME"),
+        );
+        return Err(Error::new(Code::NoMember, message).hint(hint));
     };
     let key = keys.join(proposer.as_str());
     let options = WriteOptions {
@@ -157,8 +163,8 @@ fn clear_away(repo: &Repo, keys: &Path, mut view: Departure) -> Result<Answer<De
         if tree.worktree_git_dir() == repo.worktree_git_dir() {
             let message =
                 "The membership has ended, but this command runs in the directory to delete.";
-            let remedy = "run it again in the clone that made the team";
-            return Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())));
+            let hint = "run it again in the clone that made the team";
+            return Err(Error::new(Code::Usage, message).hint(hint));
         }
         view.unsaved = Bounded::first(tree.unsaved_paths()?, SHOWN);
         if !view.unsaved.shown.is_empty() {
