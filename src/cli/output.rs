@@ -91,6 +91,11 @@ impl Reply {
         Self { next, ..self }
     }
 
+    pub(super) fn with_more_text(mut self, text: &str) -> Self {
+        self.text.push_str(text);
+        self
+    }
+
     /// The same reply, whose text shows its next step in another way.
     pub(super) fn showing_next(self, next_line: NextLine) -> Self {
         Self { next_line, ..self }

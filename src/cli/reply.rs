@@ -5,6 +5,7 @@ use serde::Serialize;
 use super::style::Text;
 use super::{CommandResult, Failure, Reply, hints, notes};
 use crate::client::{Answer, Code, Error, Note, Outcome};
+use crate::hint::Hint;
 use crate::repo::{RefError, RepoError, git_output_behind};
 use crate::signer::SignerError;
 
@@ -29,6 +30,14 @@ pub fn reply<V: Serialize, T: Into<Text>>(
                 .data(&answer.view);
             Err(failure.with_text(text).with_notes(notes).with_next(next))
         }
+    }
+}
+
+/// Offers the next step that a command knows beyond its action, whatever the outcome is.
+pub fn with_hint(result: CommandResult, hint: Option<Hint>) -> CommandResult {
+    match result {
+        Ok(reply) => Ok(reply.with_next(hint)),
+        Err(failure) => Err(failure.with_next(hint)),
     }
 }
 

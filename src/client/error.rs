@@ -69,6 +69,13 @@ impl Error {
         }
     }
 
+    pub(crate) fn next_if_any(self, next: Option<NextStep>) -> Self {
+        match next {
+            Some(step) => self.next(step),
+            None => self,
+        }
+    }
+
     /// Offers a hint. It becomes the next step, unless an earlier one knows more.
     pub(crate) fn hint(self, hint: impl Into<Hint>) -> Self {
         let offered = hint.into();
@@ -280,10 +287,7 @@ impl From<TransportError> for Error {
             | TransportError::RemoteFailed { .. } => error.hint(),
             _ => None,
         };
-        Error {
-            next: next.map(Box::new),
-            ..Error::of(code, error).hint_of_cause(hint)
-        }
+        Error::of(code, error).hint_of_cause(hint).next_if_any(next)
     }
 }
 

@@ -4,12 +4,12 @@
 use serde::Serialize;
 
 use crate::cli::clean::clean_json;
-use crate::cli::reply::{never, reply};
+use crate::cli::reply::{never, reply, with_hint};
 use crate::cli::report::document;
 use crate::cli::report::{csv, html, markdown, parts, terminal};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell};
+use crate::cli::{CommandResult, hints, shell};
 use crate::client::evidence::compat::audit::json::ReportWithMerges;
 use crate::client::evidence::compat::audit::report::DecisionRow;
 use crate::client::evidence::examination::AuditVerdict;
@@ -142,15 +142,17 @@ pub fn run(args: AuditArgs) -> CommandResult {
     let mut answer = audit_with_merges(repo.clone(), &context, &request, &scope)?;
     let fetched = scope.fetched;
     let view = &answer.view;
-    if view.forge.next_step().is_some() {
-        answer.next = fetched.sync_first(&repo, answer.next.take())?;
+    let sync = if view.forge.next_step().is_some() {
+        fetched.sync_first(&repo, answer.next.as_ref())?
     } else if view
         .examination
         .failures()
         .any(|(it, _)| it.kind == FindingKind::NotSynced)
     {
-        answer.next = Some(NextStep::Sync);
-    }
+        Some(hints::step(&NextStep::Sync))
+    } else {
+        None
+    };
     require_evidence(
         fetched.failure.as_deref(),
         &answer.view.examination.failure_kinds(),
@@ -179,7 +181,7 @@ pub fn run(args: AuditArgs) -> CommandResult {
     if args.format == Format::Json {
         document = Some(json_text(&answer.view)?);
     }
-    let reply = reply(answer.notes(fetched.notes), |_| text, never)?;
+    let reply = with_hint(reply(answer.notes(fetched.notes), |_| text, never), sync)?;
     Ok(match document {
         Some(document) => reply.with_document(document),
         None => reply,

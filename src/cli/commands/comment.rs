@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::next_task::{self, lead_into_loop, waits_for_others};
+use super::next_task::{NextInLoop, waits_for_others};
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
@@ -48,14 +48,15 @@ pub fn run(args: CommentArgs) -> CommandResult {
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
     let proposal = writer.session().change(&args.id)?;
-    let mut answer = comment(&mut writer, Comment { proposal, text })?;
-    let mut text = commented_text(&answer.view);
+    let answer = comment(&mut writer, Comment { proposal, text })?;
     // Whoever has asked the author waits for the reply, and does not read the change again.
-    if waits_for_others(answer.next.as_ref()) || matches!(answer.next, Some(NextStep::Review(_))) {
-        let task = lead_into_loop(writer.session(), writer.member(), &mut answer.next);
-        text.push_str(&next_task::lines(task.as_ref()));
-    }
-    reply(answer, |_| text, never)
+    let in_loop = match answer.next.as_ref() {
+        step if waits_for_others(step) || matches!(step, Some(NextStep::Review(_))) => {
+            NextInLoop::of(writer.session(), writer.member())
+        }
+        _ => NextInLoop::default(),
+    };
+    Ok(in_loop.end(reply(answer, commented_text, never)?))
 }
 
 fn commented_text(answer: &ProposalAnswer) -> Text {

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::charter::MemberName;
-use crate::cli::reply::{never, reply};
+use crate::cli::reply::{never, reply, with_hint};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
@@ -19,6 +19,7 @@ use crate::client::runtime::wait_for_code::wait_for_code;
 use crate::client::{
     Answer, Code, Error, NextStep, Outcome, Participant, Session, WriteOptions, Writer, parse_name,
 };
+use crate::hint::Hint;
 use crate::quote::Untrusted;
 
 const HOW_TO_WAIT: &str =
@@ -146,8 +147,8 @@ fn list(scope: &DesignScope, options: &WriteOptions) -> CommandResult {
     let DesignList { decisions, work } = &answer.view;
     let is_overview = !matches!(scope, DesignScope::Topic(_));
     if is_overview && !decisions.shown.is_empty() && !work.has_new_code() {
-        let next = NextStep::Do(format!("write your part. {HOW_TO_WAIT}"));
-        return reply(answer.next(next), list_text, never);
+        let hint = Hint::words(format!("write your part. {HOW_TO_WAIT}"));
+        return with_hint(reply(answer, list_text, never), Some(hint));
     }
     reply(answer, list_text, never)
 }
@@ -155,14 +156,15 @@ fn list(scope: &DesignScope, options: &WriteOptions) -> CommandResult {
 fn wait_and_list(timeout: Duration, options: &WriteOptions) -> CommandResult {
     wait_for_code(&shell::open_repo()?, &shell::context(), options, timeout)?;
     let mut answer = fetch_list(&DesignScope::Latest, options)?;
+    let mut hint = None;
     if !answer.view.work.has_new_code() {
         let next = "no new code yet. If you recorded the design, write its shared code. Otherwise \
                     run the same command again, and write it yourself only if still nothing comes";
         answer.outcome = Outcome::No(Code::Pending);
-        answer.next = Some(NextStep::Do(next.to_owned()));
+        hint = Some(Hint::words(next));
     }
     let why = |_: &DesignList| "No other agent has new code yet.".to_owned();
-    reply(answer, list_text, why).map_err(Failure::shown_as_result)
+    with_hint(reply(answer, list_text, why), hint).map_err(Failure::shown_as_result)
 }
 
 fn fetch_list(scope: &DesignScope, options: &WriteOptions) -> Result<Answer<DesignList>, Failure> {

@@ -7,10 +7,11 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
-use crate::cli::{CommandResult, shell};
+use crate::cli::{CommandResult, hints, shell};
 use crate::client::changes::reviewing::change_view::PATCH_BYTES;
 use crate::client::changes::reviewing::diff::{ProposalDiff, diff_with, step_after_look};
 use crate::client::{Code, Error, NextStep};
+use crate::hint::Hint;
 use crate::quote;
 use crate::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
 
@@ -68,7 +69,7 @@ pub fn run(args: DiffArgs) -> CommandResult {
         as_text: args.text,
     };
     let since = args.since.as_deref();
-    let (mut answer, patch) = diff_with(&session, &args.id, since, pathspecs, options)?;
+    let (answer, patch) = diff_with(&session, &args.id, since, pathspecs, options)?;
     let view = &answer.view;
     let mut notes = Vec::new();
     if patch.is_some() && view.stat.is_empty() && !args.paths.is_empty() {
@@ -93,29 +94,30 @@ pub fn run(args: DiffArgs) -> CommandResult {
         let reply = reply(answer, |_| "", never)?;
         return Ok(reply.with_document(document).with_notes(notes));
     }
-    if args.stat && patch.is_some() {
-        answer.next = Some(view.read_whole());
+    let hint = if args.stat && patch.is_some() {
+        Some(hints::step(&view.read_whole()))
     } else if is_only_a_name(view, &args) && !shell::is_json() {
-        answer.next = step_after_look(&session, view.id)?;
+        step_after_look(&session, view.id)?
+            .as_ref()
+            .map(hints::step)
     } else {
         notes.extend(patch::warnings(&view.stat));
-        if view.is_cut && !args.paths.is_empty() && !shell::is_json() {
-            answer.next = Some(rest_of_paths(view, &args.paths));
-        }
-    }
+        (view.is_cut && !args.paths.is_empty()).then(|| rest_of_paths(view, &args.paths))
+    };
     let reply = reply(answer, |view| text_of(view, &args), never)?;
     Ok(reply
+        .with_next(hint)
         .with_notes(notes)
         .with_pager(Pager::of(&session.repo)?))
 }
 
 /// Returns the step that shows all of these paths, and not all of the patch.
-fn rest_of_paths(view: &ProposalDiff, paths: &[String]) -> NextStep {
+fn rest_of_paths(view: &ProposalDiff, paths: &[String]) -> Hint {
     let mut words = vec![format!("git quorum diff {} --full", view.change_id.short())];
     words.extend(view.since.map(|old| format!("--since {}", old.short())));
     words.push("--".to_owned());
     words.extend(paths.iter().map(|path| quote::shell_word(path)));
-    NextStep::Do(words.join(" "))
+    Hint::command(words.join(" "))
 }
 
 /// Returns whether the patch is a whole project that is decided already, and was not asked for.

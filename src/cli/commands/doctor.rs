@@ -11,13 +11,14 @@ use serde_json::json;
 
 use self::text::{PANEL_HEALTH, Setting};
 use crate::cli::panel_health::{self, WithPanel};
-use crate::cli::reply::{reply, warn_of_debug_build};
+use crate::cli::reply::{reply, warn_of_debug_build, with_hint};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, confining, environment, shell};
 use crate::client::session::identity::note_on_owner_keys;
 use crate::client::setup::doctor::{conclude, doctor};
-use crate::client::{Code, Error, NextStep, Session, has_service};
+use crate::client::{Code, Error, Session, has_service};
 use crate::doctor::{Diagnosis, RepositoryKind, Status};
+use crate::hint::Hint;
 use crate::service::health::PanelState;
 use crate::setup::note_on_mirror;
 
@@ -111,21 +112,20 @@ pub fn run(args: DoctorArgs) -> CommandResult {
     diagnosis
         .findings
         .extend(health::finding(panel.as_ref(), roster.as_ref()));
-    let mut answer = conclude(diagnosis).notes(notes);
-    if answer.view.is_sound() {
-        answer.next = next_step(&answer.view, setting);
-    }
+    let hint = hint_if_sound(&diagnosis, setting);
+    let answer = conclude(diagnosis).notes(notes);
     let result = reply(
         WithPanel::answer(answer, panel),
         |it| text::report(it, setting, args.all),
         |it| text::verdict(&it.view, setting),
     );
-    warn_of_debug_build(result).map_err(Failure::shown_as_result)
+    warn_of_debug_build(with_hint(result, hint)).map_err(Failure::shown_as_result)
 }
 
 /// Returns the step after a run without problems: to start the panel, or to test the rest.
-fn next_step(diagnosis: &Diagnosis, setting: Setting) -> Option<NextStep> {
+fn hint_if_sound(diagnosis: &Diagnosis, setting: Setting) -> Option<Hint> {
     let step = match setting {
+        _ if !diagnosis.is_sound() => return None,
         Setting::Clone => "in the server's repository, run: git --git-dir=. quorum doctor",
         Setting::PanelElsewhere => "on the panel's machine, run: git quorum doctor",
         Setting::Panel => {
@@ -137,5 +137,5 @@ fn next_step(diagnosis: &Diagnosis, setting: Setting) -> Option<NextStep> {
         }
         Setting::Server | Setting::NoRemote => return None,
     };
-    Some(NextStep::Do(step.to_owned()))
+    Some(Hint::words(step))
 }

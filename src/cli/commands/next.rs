@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use crate::analysis::absences::describe_absences;
 use crate::charter::MemberName;
+use crate::cli::output::NextLine;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
@@ -303,12 +304,9 @@ pub fn run(args: NextArgs) -> CommandResult {
             .view
             .add_needs(&session, &owner, panel.as_ref(), limit)?;
     }
-    // People see the command beside each task.
-    if !shell::is_json() {
-        answer.next = None;
-    }
     let answer = WithPanel::answer(answer, panel);
-    reply(answer, |it| text_with_panel(it, room), never)
+    // People see the command beside each task.
+    Ok(reply(answer, |it| text_with_panel(it, room), never)?.showing_next(NextLine::InText))
 }
 
 /// Adds what the panel works on. The owner's needs say what is wrong with it.
@@ -378,19 +376,16 @@ fn wait(args: NextArgs) -> CommandResult {
     };
     listed.add_requests(&waited.requests);
     let mut text = inbox_text(&listed);
-    let mut next = found.next;
+    let mut next_line = NextLine::Command;
     // An idle member gets this output again and again, so it has one line.
     if listed.tasks.shown.is_empty()
-        && !shell::is_json()
-        && let Some(step) = next.take()
+        && let Some(step) = &found.next
     {
-        text.push_str(&format!("; next: {}", hints::step(&step).text));
+        text.push_str(&format!("; next: {}", hints::step(step).text));
+        next_line = NextLine::InText;
     }
-    reply(
-        Answer::yes(listed).next(next).notes(found.notes),
-        |_| Text::from(text),
-        never,
-    )
+    let answer = Answer::yes(listed).next(found.next).notes(found.notes);
+    Ok(reply(answer, |_| Text::from(text), never)?.showing_next(next_line))
 }
 
 /// What landed and what failed, the new tasks, and a line about all others.

@@ -2,33 +2,57 @@
 
 use super::next::{self, ListedTask};
 use crate::charter::MemberName;
-use crate::cli::shell;
+use crate::cli::output::NextLine;
+use crate::cli::{Reply, hints};
 use crate::client::runtime::after_review::{AfterReview, after_review};
-use crate::client::{NextStep, Session};
+use crate::client::{NextStep, Result, Session};
+use crate::hint::Hint;
 
-/// Replaces a step by the next one of the member's loop. Returns the task that it begins.
-pub fn lead_into_loop(
-    session: &Session,
-    member: &MemberName,
-    step: &mut Option<NextStep>,
-) -> Option<ListedTask> {
-    // Advice must not fail a command that has done its work, and `next` reports the cause.
-    match after_review(session, member).ok()?? {
-        AfterReview::Wait(wait) => {
-            *step = Some(wait);
-            None
-        }
-        AfterReview::Task(task) => {
-            let own_step = task.step.clone();
-            let outvotable = session.outvotable_among(std::slice::from_ref(&task)).ok()?;
-            let listed = next::with_command(*task, &outvotable);
-            *step = Some(if shell::is_json() {
-                own_step
-            } else {
-                NextStep::Do(next::advice(&listed))
-            });
-            Some(listed)
-        }
+/// Where a member's loop goes on. The default is a command outside of any loop.
+#[derive(Default)]
+pub struct NextInLoop {
+    hint: Option<Hint>,
+    /// The task that the step begins. `None` if the step waits for one.
+    pub task: Option<ListedTask>,
+}
+
+impl NextInLoop {
+    pub fn of(session: &Session, member: &MemberName) -> Self {
+        // Advice must not fail a command that has done its work, and `next` reports the cause.
+        Self::read(session, member).unwrap_or_default()
+    }
+
+    fn read(session: &Session, member: &MemberName) -> Result<Self> {
+        let (hint, task) = match after_review(session, member)? {
+            None => return Ok(Self::default()),
+            Some(AfterReview::Wait(wait)) => (hints::step(&wait), None),
+            Some(AfterReview::Task(task)) => {
+                let hint = hints::step(&task.step);
+                let outvotable = session.outvotable_among(std::slice::from_ref(&task))?;
+                let listed = next::with_command(*task, &outvotable);
+                let text = next::advice(&listed);
+                (Hint { text, ..hint }, Some(listed))
+            }
+        };
+        Ok(Self {
+            hint: Some(hint),
+            task,
+        })
+    }
+
+    /// Ends a reply with the task and its step.
+    pub fn end(self, reply: Reply) -> Reply {
+        let reply = reply.with_next(self.hint);
+        let Some(task) = &self.task else {
+            return reply;
+        };
+        let summary = next::summary(task, usize::MAX);
+        reply
+            .with_more_text(&format!(
+                "\nyour next task: {summary}{}",
+                next::details(task)
+            ))
+            .showing_next(NextLine::Words)
     }
 }
 
@@ -43,13 +67,4 @@ pub fn waits_for_others(step: Option<&NextStep>) -> bool {
                 | NextStep::AuthorRevises { .. }
         )
     )
-}
-
-/// The lines that say what the next task is. Empty if there is none.
-pub fn lines(task: Option<&ListedTask>) -> String {
-    let Some(task) = task else {
-        return String::new();
-    };
-    let summary = next::summary(task, usize::MAX);
-    format!("\nyour next task: {summary}{}", next::details(task))
 }

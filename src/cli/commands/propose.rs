@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 use crate::cli::forge_wait::await_delivery;
 use crate::cli::output::note_if_possible;
 use crate::cli::panel_health::{self, WithPanel};
-use crate::cli::reply::{never, reply};
+use crate::cli::reply::{never, reply, with_hint};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, progress, texts};
+use crate::cli::{CommandResult, hints, progress, texts};
 use crate::client::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
 use crate::client::changes::proposing::owners_override::OwnersOverride;
 use crate::client::changes::proposing::propose::{
@@ -26,6 +26,7 @@ use crate::client::runtime::propose_wait::{
 };
 use crate::client::session::author::with_proposer;
 use crate::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions, has_service};
+use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
@@ -231,22 +232,23 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         submitted?.answer(writer)
     })?;
     if let Some(owner) = owner {
-        answer.view.proposal = owner.sign(answer.view.id, request.text.as_deref())?;
-        answer.next = writer
-            .session()
-            .next_step(&answer.view.proposal, Some(writer.member()));
+        let proposal = owner.sign(answer.view.id, request.text.as_deref())?;
+        // The override has changed the proposal, so the answer is made again.
+        let next = writer.session().next_step(&proposal, Some(writer.member()));
+        answer = answer.map(|view| Proposed { proposal, ..view }).next(next);
     }
     // Reviews of others wait while a member waits for her own change. Scripts keep `wait`.
+    let mut own_loop = None;
     if let Some(NextStep::OthersReview(_) | NextStep::OthersCheck(_) | NextStep::OthersSync(_)) =
         answer.next
         && !shell::is_json()
         && writer.session().charter()?.1.votes(writer.member())
     {
-        answer.next = Some(NextStep::AwaitTasks(None));
+        own_loop = Some(hints::step(&NextStep::AwaitTasks(None)));
     }
     answer.view.proposal = Origins::of(writer.session())?.label(answer.view.proposal);
     record_owed(writer.session(), &*context.clock, [&answer.view.proposal]);
-    reply(answer, proposed_text, never)
+    with_hint(reply(answer, proposed_text, never), own_loop)
 }
 
 fn run_and_wait(
@@ -302,11 +304,12 @@ fn run_and_wait(
     })?;
     let delivery = await_delivery(repo, &answer.view.progress);
     let panel = panel_health::read(repo);
+    let mut repair = None;
     if let Some(health) = &panel
         && depends_on_panel
         && answer.view.progress.stage == Stage::Pending
     {
-        blame_panel(&mut answer, health);
+        repair = blame_panel(&mut answer, health);
     }
     if panel.is_none() && !depends_on_panel && answer.view.progress.stage == Stage::Pending {
         let session = Session::open(repo.clone(), writing.0)?;
@@ -315,28 +318,29 @@ fn run_and_wait(
     // Only the panel knows which checks fail on a protected branch itself.
     let red = panel.iter().flat_map(|health| health.work.red_checks());
     let notes = Vec::from_iter(red.map(|it| format!("{it}\n{}", it.text)));
-    reply(
+    let result = reply(
         WithPanel::answer(answer, panel),
         |it| texts::progress::awaited(&it.view, it.panel.as_ref(), delivery),
         |it| texts::progress::summary(&it.view.progress, it.panel.as_ref()),
-    )
-    .map_err(|failure| failure.with_notes(notes).shown_as_result())
+    );
+    with_hint(result, repair).map_err(|failure| failure.with_notes(notes).shown_as_result())
 }
 
 /// A change is not pending if its panel does not run, or fails and works on nothing. Waiting again
-/// would not help.
-fn blame_panel(answer: &mut Answer<Awaited>, health: &PanelHealth) {
+/// would not help. Returns what does.
+fn blame_panel(answer: &mut Answer<Awaited>, health: &PanelHealth) -> Option<Hint> {
     let (reason, next) = match (health.state.obstacle(), health.stuck_on()) {
-        (Some((_, step)), _) => (texts::health::state(&health.state), step),
+        (Some((_, step)), _) => (texts::health::state(&health.state), hints::step(&step)),
         (None, Some(failure)) => (
             format!("the panel fails: {failure}"),
-            NextStep::Do("tell the owner; `git quorum next` shows it to her".to_owned()),
+            Hint::words("tell the owner; `git quorum next` shows it to her"),
         ),
-        (None, None) => return,
+        (None, None) => return None,
     };
     let progress = &mut answer.view.progress;
     (progress.stage, progress.reason) = (Stage::NeedsPerson, Some(reason));
-    (answer.outcome, answer.next) = (Outcome::No(Code::NeedsPerson), Some(next));
+    answer.outcome = Outcome::No(Code::NeedsPerson);
+    Some(next.ranked(Rank::Obstacle))
 }
 
 /// The proposed commit and what it changes. The author then sees at once if the wrong commit was

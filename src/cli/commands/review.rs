@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::next::ListedTask;
-use super::next_task::{self, lead_into_loop};
+use super::next_task::NextInLoop;
 use super::trial::TrialArgs;
 use crate::charter::limits::COMMAND_BYTES;
 use crate::cli::notes::describe;
@@ -211,7 +211,7 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
         verdict,
     };
     let member = writer.member().clone();
-    let (mut answer, session) = match &args.run {
+    let (answer, session) = match &args.run {
         Some(line) => {
             request.proposal = writer.session().change(&args.id)?;
             let trial = args.trial.of(shell_command(line));
@@ -236,11 +236,11 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
     if verdict == Verdict::Approve && member != answer.view.proposal.proposer {
         notes.extend(note_on_unseen_rejection(&session, answer.view.id, &member));
     }
-    let next_task = lead_into_loop(&session, &member, &mut answer.next);
-    let mut text = text_of(&answer.view);
-    text.push_str(&next_task::lines(next_task.as_ref()));
+    let in_loop = NextInLoop::of(&session, &member);
+    let next_task = in_loop.task.clone();
+    let text = text_of(&answer.view);
     let reviewed = answer.map(|answer| Reviewed { answer, next_task });
-    reply(reviewed.notes(notes), |_| text, never)
+    Ok(in_loop.end(reply(reviewed.notes(notes), |_| text, never)?))
 }
 
 /// Refuses a command that cannot be a line of evidence. An empty command would always pass.

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::next_task::{self, lead_into_loop, waits_for_others};
+use super::next_task::{NextInLoop, waits_for_others};
 use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
@@ -79,22 +79,19 @@ pub fn run(args: ShowArgs) -> CommandResult {
 }
 
 fn show_change(session: &Session, typed: &str, reader: Reader<'_>) -> CommandResult {
-    let mut answer = change_view(session, typed, reader)?;
-    let mut task = None;
-    if let Some(member) = reader.member
-        && waits_for_others(answer.next.as_ref())
-    {
-        task = lead_into_loop(session, member, &mut answer.next);
-    }
+    let answer = change_view(session, typed, reader)?;
+    let in_loop = match reader.member {
+        Some(member) if waits_for_others(answer.next.as_ref()) => NextInLoop::of(session, member),
+        _ => NextInLoop::default(),
+    };
     let patch = answer
         .view
         .material
         .as_ref()
         .and_then(|it| it.patch.as_ref());
     let warnings = patch.map_or(Vec::new(), |it| patch::warnings(&it.stat));
-    let mut text = shown_text(&answer.view, patch, reader.extent);
-    text.push_str(&next_task::lines(task.as_ref()));
-    Ok(reply(answer, |_| text, never)?.with_notes(warnings))
+    let text = shown_text(&answer.view, patch, reader.extent);
+    Ok(in_loop.end(reply(answer, |_| text, never)?.with_notes(warnings)))
 }
 
 fn show_revision(session: &Session, typed: &str, old: &str, reader: Reader<'_>) -> CommandResult {

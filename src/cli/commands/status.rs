@@ -11,13 +11,14 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
-use crate::cli::{CommandResult, shell, texts};
+use crate::cli::{CommandResult, hints, shell, texts};
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::changes::state::pending::{Owed, OwedKind, record_owed};
 use crate::client::changes::state::standing_out::{StandsOut, standing_out};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, Result, SHOWN, Session, has_service};
+use crate::hint::Rank;
 use crate::service::health::PanelHealth;
 use crate::wording::{and_more, counted, describe_threshold, duration};
 
@@ -193,12 +194,13 @@ fn reply_with_panel<V: Serialize>(
     if let Some(roster) = &machines {
         lines.push(texts::machines::lines(roster, panel_health::now()));
     }
+    let mut repair = None;
     if let Some(health) = &panel {
         lines.push(texts::health::lines(health, panel_health::now(), all));
         found.notes.extend(panel_health::note_on_update());
         // No step on a change works until then.
-        if let (Some(next), Some((_, repair))) = (&mut found.next, health.state.obstacle()) {
-            *next = repair;
+        if let (Some(_), Some((_, step))) = (&found.next, health.state.obstacle()) {
+            repair = Some(hints::step(&step).ranked(Rank::Obstacle));
         }
     }
     let answer = found.map(|view| WithPending {
@@ -209,11 +211,8 @@ fn reply_with_panel<V: Serialize>(
         stands_out,
         takeover,
     });
-    reply(
-        WithPanel::answer(answer, panel),
-        |_| Text::lines(lines),
-        never,
-    )
+    let answer = WithPanel::answer(answer, panel);
+    Ok(reply(answer, |_| Text::lines(lines), never)?.with_next(repair))
 }
 
 fn pending_line(owed: &Owed) -> Text {

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use crate::cli::reply::reply;
+use crate::cli::reply::{reply, with_hint};
 use crate::cli::report::document::{Block, Section, Severity};
 use crate::cli::report::parts::{attention, changes, details, verdict};
 use crate::cli::report::terminal;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell, texts};
+use crate::cli::{CommandResult, hints, shell, texts};
 use crate::client::evidence::audited_decision::AuditedDecision;
 use crate::client::evidence::compat::verify::VerifiedWithRecords;
 use crate::client::evidence::compat::violations::violations;
@@ -123,18 +123,20 @@ pub fn run(args: VerifyArgs) -> CommandResult {
             ..fetched
         },
     };
-    let mut answer = match args.wait.map(Duration::from_secs) {
+    let answer = match args.wait.map(Duration::from_secs) {
         Some(wait) => verify_waiting(repo.clone(), &context, &request, &options, wait)?,
         None => check(repo.clone(), &context, &request, &options)?,
     };
     let fetched = options.fetched;
     let found = &answer.view.examination;
     require_evidence(fetched.failure.as_deref(), &found.failure_kinds())?;
-    if args.wait.is_none() && found.failing_branch().is_some() {
-        answer.next = fetched.sync_first(&repo, answer.next.take())?;
+    let sync = if args.wait.is_none() && found.failing_branch().is_some() {
+        fetched.sync_first(&repo, answer.next.as_ref())?
     } else if request.at.is_some() && found.has(FindingKind::NotSynced) {
-        answer.next = Some(NextStep::Sync);
-    }
+        Some(hints::step(&NextStep::Sync))
+    } else {
+        None
+    };
     let least = if args.all || args.strict {
         Severity::Exception
     } else {
@@ -143,7 +145,10 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     let text = verified_text(&answer.view, least, args.all);
     let refusal = refusal(found, request.limit);
     let view = answer.map(|checked| VerifiedWithRecords::of(checked, request.limit));
-    reply(view.notes(fetched.notes), |_| text, |_| refusal)
+    with_hint(
+        reply(view.notes(fetched.notes), |_| text, |_| refusal),
+        sync,
+    )
 }
 
 /// Why the result is negative.

@@ -223,9 +223,7 @@ pub(crate) fn withdraw_question_because(
         }
     };
     writer.finish(&[])?;
-    let mut answer = ProposalAnswer::of(writer, id)?;
-    answer.next = None;
-    Ok(answer)
+    Ok(ProposalAnswer::of(writer, id)?.next(None))
 }
 
 /// Proposes the answer to a question, approves the proposal, and pushes. The same proposal again

@@ -110,11 +110,8 @@ pub(crate) fn propose_and_wait(
                 repetitions += 1;
                 continue;
             }
-            Err(mut error) if !is_checked_out => {
-                error.next = error
-                    .next
-                    .map(|step| Box::new(away_from_head(*step, head.as_ref())));
-                return Err(error);
+            Err(error) if !is_checked_out => {
+                return Err(error.map_next(|step| away_from_head(step, head.as_ref())));
             }
             proposed => proposed?,
         };
@@ -235,8 +232,8 @@ fn propose(
 }
 
 /// Makes the advice after an error fit an author who stays on one branch and repeats one command.
-fn advise(session: &Session, head: &Head, mut error: Error) -> Error {
-    error.next = error.next.take().map(|it| Box::new(it.on_own_branch()));
+fn advise(session: &Session, head: &Head, error: Error) -> Error {
+    let mut error = error.map_next(NextStep::on_own_branch);
     if error.code != Code::NothingToPropose {
         return error;
     }

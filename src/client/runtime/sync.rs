@@ -9,6 +9,7 @@ use crate::client::changes::landing::renew::vote_and_renew;
 use crate::client::changes::proposing::stacking::propose_stacked;
 use crate::client::changes::state::dormant::Dormant;
 use crate::client::changes::state::lost::LostProposal;
+use crate::client::changes::state::next::Task;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::error::Result;
@@ -113,29 +114,37 @@ pub(crate) fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced
         lost,
         tasks: agenda.len(),
     };
-    let open = &view.proposals.shown;
-    // A vote waits for others, but a proposal without enough reviews waits for those first.
-    let is_under_vote = open
-        .iter()
-        .any(|proposal| proposal.state == ProposalState::Approved);
-    let step = if is_under_vote && !view.waiting.is_empty() {
-        Some(NextStep::Sync)
-    } else if let Some(task) = agenda.first() {
-        Some(task.step.clone())
-    } else if let Some(proposal) = open.first() {
-        session.next_step(proposal, participant.member())
-    } else {
-        None
-    };
-    // This sync has done what it can, so another one helps only after some time.
-    let next = match (step, open.first()) {
-        (Some(NextStep::Sync), Some(proposal)) => Some(NextStep::OthersSync(proposal.change_id)),
-        (step, _) => step,
-    };
+    let next = step_after_sync(participant, &view, agenda.first());
     let answer = if session.is_exchange_incomplete() {
         Answer::no(Code::ExchangeIncomplete, view).next(session.after_incomplete_exchange())
     } else {
         Answer::yes(view).next(next)
     };
     Ok(answer.notes(session.notes_after_sync(participant.member())))
+}
+
+/// Returns the member's first task, or else the step of the first open proposal.
+fn step_after_sync(
+    participant: &Participant,
+    view: &Synced,
+    task: Option<&Task>,
+) -> Option<NextStep> {
+    let open = &view.proposals.shown;
+    let Some(first) = open.first() else {
+        return task.map(|task| task.step.clone());
+    };
+    // This sync has done what it can, so another one helps only after some time.
+    let wait = NextStep::OthersSync(first.change_id);
+    // A vote waits for others, but a proposal without enough reviews waits for those first.
+    let is_under_vote = open.iter().any(|it| it.state == ProposalState::Approved);
+    if is_under_vote && !view.waiting.is_empty() {
+        return Some(wait);
+    }
+    let step = match task {
+        Some(task) => task.step.clone(),
+        None => participant
+            .session()
+            .next_step(first, participant.member())?,
+    };
+    Some(if step == NextStep::Sync { wait } else { step })
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::service::has_service;
 use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
 use crate::client::{Code, Context, Error, NextStep, Note, Result};
+use crate::hint::Hint;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{GenesisPayload, LaneRef, LedgerRefs, parse};
 use crate::quote;
@@ -175,15 +176,15 @@ pub(crate) struct Refresh {
 impl Refresh {
     /// Puts a sync before the advice on a forge branch that does not pass, unless the ledger was
     /// just fetched. `git pull` fetches a merge without its receipt, which looks like a gap.
-    pub fn sync_first(&self, repo: &Repo, next: Option<NextStep>) -> Result<Option<NextStep>> {
+    pub fn sync_first(&self, repo: &Repo, next: Option<&NextStep>) -> Result<Option<Hint>> {
         match next {
             Some(NextStep::Do(advice)) if !self.has_fetched && repo.has_remotes()? => {
-                Ok(Some(NextStep::Do(format!(
+                Ok(Some(Hint::words(format!(
                     "first run `git quorum sync`, because this clone may lack the newest entries; \
                      after that, {advice}"
                 ))))
             }
-            other => Ok(other),
+            _ => Ok(None),
         }
     }
 }

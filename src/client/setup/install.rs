@@ -298,8 +298,6 @@ impl From<InstallError> for Error {
         if let InstallError::Repo(error) = error {
             return error.into();
         }
-        let mut failure = Error::of(code, error);
-        failure.next = next.map(Box::new);
-        failure
+        Error::of(code, error).next_if_any(next)
     }
 }

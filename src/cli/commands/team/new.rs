@@ -11,6 +11,7 @@ use crate::analysis::absences::{describe_absences, may_be_away};
 use crate::charter::{Charter, MemberName, RefName};
 use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
+use crate::cli::output::NextLine;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
@@ -21,7 +22,7 @@ use crate::client::charter::workflow::parse_paths;
 use crate::client::runtime::jobs::describe_exposure;
 use crate::client::session::own_key::OwnKey;
 use crate::client::setup::team::{NewTeam, Team, TeamOptions, new_team_with};
-use crate::client::{Code, Error, Note, Result, Session};
+use crate::client::{Code, Note, Result, Session};
 use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::repo::Repo;
@@ -122,6 +123,10 @@ pub fn run(args: NewArgs) -> CommandResult {
         return Err(Failure::of_code(Code::Usage, message)
             .hint("leave out `true`, or `--objections false`"));
     }
+    make_team(args).map_err(blame_arguments)
+}
+
+fn make_team(args: NewArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let context = shell::context();
     let members = Members::parse(&args.names, OwnKey::requested(&repo)?.map(|it| it.public))?;
@@ -130,7 +135,7 @@ pub fn run(args: NewArgs) -> CommandResult {
         names: members.here,
         protect: None,
         check: args.check,
-        lines: parse_paths(&args.lines).map_err(blame_arguments)?,
+        lines: parse_paths(&args.lines)?,
         parent: args.dir.as_deref().map(shell::absolute).transpose()?,
         clones: args.clones,
         nonce: shell::new_nonce()?,
@@ -144,11 +149,11 @@ pub fn run(args: NewArgs) -> CommandResult {
             .iter()
             .map(|it| parse_pattern(it))
             .collect::<Result<_>>()?,
-        policy: args.policy.edits().map_err(blame_arguments)?,
+        policy: args.policy.edits()?,
         has_defaults: true,
         program: Some(install::this_program()?),
     };
-    let made = new_team_with(&repo, &context, &request, &options).map_err(blame_arguments)?;
+    let made = new_team_with(&repo, &context, &request, &options)?;
     let session = Session::open(repo, &context)?;
     let (_, charter) = session.charter()?;
     let mut answer = made.map(|team| MadeTeam {
@@ -168,21 +173,22 @@ pub fn run(args: NewArgs) -> CommandResult {
     );
     if !shell::is_json() {
         // The text lists the next steps itself, and the help has the optional rules.
-        answer.next = None;
         answer
             .notes
             .retain(|note| !matches!(note, Note::NeedsGate | Note::NoPolicy | Note::NoLines(_)));
     }
-    reply(answer, |made| text(&made.team, charter, &steps), never)
+    let reply = reply(answer, |made| text(&made.team, charter, &steps), never)?;
+    Ok(reply.showing_next(NextLine::InText))
 }
 
 /// Replaces the usual advice for a bad charter, because there is no charter to show yet.
-fn blame_arguments(error: Error) -> Error {
-    if error.code != Code::BadCharter {
-        return error;
+fn blame_arguments(failure: Failure) -> Failure {
+    if failure.code != Code::BadCharter.as_str() {
+        return failure;
     }
     let words = "correct that argument; to see what each one takes";
-    error.hint(Hint::after(words, "git quorum team new -h").ranked(Rank::Usual))
+    let hint = Hint::after(words, "git quorum team new -h");
+    failure.with_next(Some(hint.ranked(Rank::Usual)))
 }
 
 /// Says what the set-up does not protect.

@@ -161,9 +161,9 @@ fn check_key(session: &Session, subject: &Subject, options: &WatchOptions) -> Re
     match identity.signer(session, &context) {
         Ok(_) => Ok(()),
         Err(error) if error.code == Code::Passphrase => {
-            let remedy = "in the background, load the key into an ssh-agent with `ssh-add FILE`, or \
+            let hint = "in the background, load the key into an ssh-agent with `ssh-add FILE`, or \
                           let GIT_QUORUM_PASSPHRASE_FILE name a file with the passphrase";
-            Err(error.remedied(Some(remedy.to_owned())))
+            Err(error.hint(hint))
         }
         Err(error) => Err(subject.with_hint_for_here(error, &session.repo)),
     }

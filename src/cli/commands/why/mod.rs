@@ -5,10 +5,10 @@ mod text;
 use std::mem::ManuallyDrop;
 
 use crate::audit::account::CommitStatus;
-use crate::cli::reply::reply;
+use crate::cli::reply::{reply, with_hint};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell, texts};
+use crate::cli::{CommandResult, hints, shell, texts};
 use crate::client::evidence::compat::why::WhyWithRecords;
 use crate::client::evidence::explanation::explain;
 use crate::client::evidence::explanation::model::{Explanation, Source, Why};
@@ -84,13 +84,13 @@ pub fn run(args: WhyArgs) -> CommandResult {
     if fetched.has_fetched {
         answer.view.freshness = Freshness::default();
     }
-    if may_be_new(&answer.view) && !matches!(answer.next, Some(NextStep::WhyOnRef { .. })) {
-        answer.next = Some(NextStep::Sync);
-    }
     let is_only_old = is_only_old(&answer.view);
-    if is_only_old {
-        answer.next = Some(NextStep::Verify);
-    }
+    let step = match answer.next {
+        _ if is_only_old => Some(NextStep::Verify),
+        Some(NextStep::WhyOnRef { .. }) => None,
+        _ if may_be_new(&answer.view) => Some(NextStep::Sync),
+        _ => None,
+    };
     let found = &answer.view;
     let refusal = refusal(found);
     let mut lines = vec![
@@ -113,7 +113,7 @@ pub fn run(args: WhyArgs) -> CommandResult {
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
     let shortened = answer.map(|found| WhyWithRecords::of(found, limit));
-    reply(
+    let result = reply(
         shortened.notes(fetched.notes),
         |_| Text::lines(lines),
         |_| refusal,
@@ -124,7 +124,8 @@ pub fn run(args: WhyArgs) -> CommandResult {
         } else {
             failure
         }
-    })
+    });
+    with_hint(result, step.as_ref().map(hints::step))
 }
 
 /// Returns whether old commits are the only reason for a negative result.

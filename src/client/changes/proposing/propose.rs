@@ -325,12 +325,12 @@ fn mention_signature(mut error: Error, writer: &Writer, id: EntryId) -> Error {
 }
 
 /// An author resolves a conflict on the branch that she has checked out.
-fn fit_conflict(mut error: Error, repo: &Repo, target: &Target) -> Error {
+fn fit_conflict(error: Error, repo: &Repo, target: &Target) -> Error {
     if let Target::Commit(revision) | Target::Merge(revision) = target
         && !matches!(error.next.as_deref(), Some(NextStep::MergeByHandFor { .. }))
         && repo.resolve(revision).ok() == repo.resolve("HEAD").ok()
     {
-        error.next = error.next.map(|step| Box::new(step.on_own_branch()));
+        return error.map_next(NextStep::on_own_branch);
     }
     error
 }

@@ -72,12 +72,11 @@ pub fn review_after_trial(
     })?;
     notes.extend(tried.notes);
     if request.review.verdict == Verdict::Approve && !tried.view.passed {
-        let mut error = Error::new(
+        let error = Error::new(
             Code::CommandFailed,
             format!("{} Nothing was signed.", tried.view.text),
         );
-        error.next = tried.next.map(Box::new);
-        return Err(error);
+        return Err(error.next_if_any(tried.next));
     }
     if !tried.view.passed {
         log.keep(tried.view.log);
