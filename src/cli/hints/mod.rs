@@ -2,6 +2,7 @@
 
 mod errors;
 mod forge;
+mod own_branch;
 mod steps;
 #[cfg(test)]
 mod tests;

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use super::forge::forge;
+use super::own_branch::branch_at;
 use crate::charter::MemberName;
 use crate::client::session::project::{CREATE_IN_A_CLONE, WAYS_TO_BEGIN};
 use crate::client::{NextStep, Repeat, Replacement, Ruling};
@@ -215,7 +216,8 @@ pub fn step(next: &NextStep) -> Hint {
             onto,
             replaces,
         } => {
-            let rebase = format!("git rebase --onto {onto} {after} {commit}");
+            let own = branch_at(*commit).unwrap_or_else(|| commit.to_string());
+            let rebase = format!("git rebase --onto {onto} {after} {own}");
             let Some(old) = replaces else {
                 let then = "resolve any conflicts, then: git quorum propose";
                 return Hint::both(format!("{rebase}; {then}"), rebase);
@@ -605,7 +607,10 @@ fn merge_by_hand(commit: Oid, onto: Oid, option: &str) -> Hint {
 /// Merges a commit with the value that a ref will have, in the working tree.
 fn merge_command(commit: Oid, onto: Oid) -> String {
     // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
-    format!("git switch --detach {commit}; git merge --no-ff {onto}")
+    match branch_at(commit) {
+        Some(branch) => format!("git switch {branch} && git merge --no-ff {onto}"),
+        None => format!("git switch --detach {commit}; git merge --no-ff {onto}"),
+    }
 }
 
 /// The command that proposes something in place of a rejected, stale or superseded proposal.

@@ -404,3 +404,59 @@ fn a_charter_that_was_shown_can_be_approved_as_the_next_step_says() {
         "On second thoughts.",
     ]);
 }
+
+#[test]
+fn after_an_outage_the_next_step_delivers_what_was_asked_for() {
+    let team = Team::new(&FOUR[..2]);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let change = alice.propose("a");
+    bob.sync();
+    bob.commit("b", "b");
+    let away = team.world.path("away.git");
+    for command in [
+        &["comment", &change, "-m", "Mind the 'empty' list."][..],
+        &["reject", &change, "-m", "It panics."],
+        &["ask", "why", "-m", "Why so?"],
+        &["propose", "-m", "Add b"],
+    ] {
+        std::fs::rename(&team.server, &away).unwrap();
+        let failure: Value =
+            serde_json::from_str(&bob.run(&[command, &["--json"]].concat()).out).unwrap();
+        std::fs::rename(&away, &team.server).unwrap();
+        follow(bob, &failure);
+        let ledger = team
+            .world
+            .git(&team.server, &["log", "--glob=refs/quorum/*/lane/*"]);
+        assert!(ledger.contains(command[command.len() - 1]), "{failure}");
+    }
+}
+
+#[test]
+fn a_hint_to_rebase_or_to_merge_leaves_the_author_on_her_branch() {
+    let team = Team::new(&FOUR[..2]);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let follow_first_task = |branch: &str| {
+        let tasks = alice.ok(&["next"])["tasks"]["shown"].take();
+        let (_, text) = typed(alice, tasks[0]["command"].as_str().unwrap());
+        assert_eq!(alice.git(&["branch", "--show-current"]), branch, "{text}");
+    };
+    alice.git(&["switch", "-qc", "lower"]);
+    alice.commit("a", "a");
+    let lower = id(&alice.ok(&["propose"]));
+    alice.git(&["switch", "-qc", "upper"]);
+    alice.commit("b", "b");
+    alice.ok(&["propose"]);
+    alice.ok(&["withdraw", &lower]);
+    follow_first_task("upper");
+    assert!(!alice.dir.join("a").exists());
+
+    bob.git(&["switch", "-qc", "rival"]);
+    bob.commit("b", "his");
+    let rival = id(&bob.ok(&["propose", "-m", "Another b"]));
+    alice.approve(&rival);
+    team.settle(&rival);
+    bob.ok(&["land"]);
+    alice.sync();
+    alice.git(&["switch", "-q", "lower"]);
+    follow_first_task("upper");
+}
