@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::environment;
 use crate::client::runtime::jobs::refuse_runner;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::confine::Confinement;
 use crate::doctor::{Finding, Status, Weight};
 use crate::project::test_variables::test_variables;
@@ -39,7 +39,7 @@ pub fn if_asked(
     };
     let message = format!("Nothing was run, because {why}.");
     let next = format!("leave out --confine, and {USE_RUNNER}");
-    Err(Error::new(Code::NoCommand, message).next(NextStep::Do(next)))
+    Err(Error::new(Code::NoCommand, message).hint(next))
 }
 
 /// Returns the finding of `doctor`. It is advice, because the gate holds without confinement.

@@ -6,7 +6,7 @@ use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use crate::client::{Code, Error, NextStep};
+use crate::client::{Code, Error};
 use crate::interrupt::EchoGuard;
 use crate::quote;
 use crate::service::state::Home;
@@ -58,8 +58,8 @@ pub fn home() -> Result<Home, Error> {
     let chosen = path_variable("XDG_DATA_HOME").filter(|path| path.is_absolute());
     let usual = path_variable("HOME").map(|home| home.join(".local/share"));
     let data = chosen.or(usual).ok_or_else(|| {
-        let next = NextStep::Do("set one of them to a directory of yours".to_owned());
-        Error::new(Code::BadConfig, "Neither XDG_DATA_HOME nor HOME is set.").next(next)
+        let next = "set one of them to a directory of yours";
+        Error::new(Code::BadConfig, "Neither XDG_DATA_HOME nor HOME is set.").hint(next)
     })?;
     Ok(Home(data.join("git-quorum")))
 }

@@ -7,8 +7,8 @@ use std::path::Path;
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 
+use super::Code;
 use super::error::{Error, Result};
-use super::{Code, NextStep};
 use crate::audit::proof::PROOF_BYTES;
 use crate::id::Digest;
 use crate::quote;
@@ -46,8 +46,8 @@ pub(crate) fn write_new(path: &Path, bytes: &[u8]) -> Result<()> {
                 "{} exists already, and is not overwritten.",
                 quote::path(path)
             );
-            let next = NextStep::Do("name another file, or move that one away".to_owned());
-            return Error::new(Code::FileExists, message).next(next);
+            let next = "name another file, or move that one away";
+            return Error::new(Code::FileExists, message).hint(next);
         }
         Error::file(path, error)
     })

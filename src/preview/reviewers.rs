@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use super::provider::{Route, route};
 use crate::charter::MemberName;
 use crate::client::masking::is_name_of_secret;
-use crate::client::{Code, Error, NextStep, Result, parse_name};
+use crate::client::{Code, Error, Result, parse_name};
 use crate::repo::Repo;
 use crate::reviewer::export::Exports;
 use crate::reviewer::installation::Installation;
@@ -103,15 +103,15 @@ fn parse(text: &str, directory: &Path, project: &[PathBuf], host: &Host) -> Resu
         settings.model = Some(model.to_owned());
     } else if let Some(line) = line {
         settings.command = Some(line.parse().map_err(|why| {
-            let next = NextStep::Do("correct the command".to_owned());
-            Error::new(Code::Usage, format!("--reviewer: {why}.")).next(next)
+            let next = "correct the command";
+            Error::new(Code::Usage, format!("--reviewer: {why}.")).hint(next)
         })?);
     } else {
         settings.preset = Some(name.to_string());
     }
     let forms = "write --reviewer PRESET, NAME=PRESET:MODEL or NAME=COMMAND";
     let completed = settings.with_preset(name.as_str());
-    let settings = completed.map_err(|error| error.next(NextStep::Do(forms.to_owned())))?;
+    let settings = completed.map_err(|error| error.hint(forms))?;
     Ok(Reviewer {
         name,
         route: route(&settings, project, host)?,

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::settings::ReviewerSettings;
 use crate::client::file::create_private_directory;
 use crate::client::runtime::jobs::{RunOptions, runner};
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::confine::Confinement;
 use crate::repo::{Repo, runner_prefix};
 
@@ -200,7 +200,7 @@ impl Isolation {
             let message = "This system cannot confine jobs, so they could read or destroy the keys. \
                            Confinement needs Linux 6.2 or later, with Landlock enabled.";
             let next = "set quorum.runner in the clone, or accept that with --unconfined";
-            return Err(Error::new(Code::BadConfig, message).next(NextStep::Do(next.to_owned())));
+            return Err(Error::new(Code::BadConfig, message).hint(next));
         }
         Ok(isolation)
     }

@@ -17,7 +17,7 @@ use crate::client::charter::propose::{NextCharter, ProposeCharter, propose_chart
 use crate::client::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
 use crate::client::runtime::sync::sync;
 use crate::client::session::Session;
-use crate::client::{Answer, Code, Error, NextStep, Participant, Result, WriteOptions, Writer};
+use crate::client::{Answer, Code, Error, Participant, Result, WriteOptions, Writer};
 use crate::id::EntryId;
 use crate::ledger::CharterProposal;
 use crate::service::panel::context_of_panel;
@@ -128,5 +128,5 @@ fn decide(
     }
     let message = "The new charter is proposed, and not decided yet.";
     let next = "wait a minute, and repeat the command; after lost keys: git quorum start --again";
-    Err(Error::new(Code::NotDecided, message).next(NextStep::Do(next.to_owned())))
+    Err(Error::new(Code::NotDecided, message).hint(next))
 }

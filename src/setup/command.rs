@@ -135,7 +135,7 @@ pub(crate) struct Author {
 pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>> {
     if site.repo.is_bare() {
         return Err(Error::new(Code::NoWorkTree, "This repository is bare.")
-            .next(NextStep::Do("run the command in a clone".to_owned())));
+            .hint("run the command in a clone"));
     }
     check_whole(site.repo)?;
     let _lock = lock(site)?;
@@ -478,8 +478,8 @@ pub(super) fn lock(site: &Site<'_>) -> Result<File> {
     let path = site.repo.git_dir();
     let directory = File::open(path).map_err(|error| Error::file(path, error))?;
     if matches!(directory.try_lock(), Err(std::fs::TryLockError::WouldBlock)) {
-        let next = NextStep::Do("wait until it has ended".to_owned());
-        return Err(Error::new(Code::Locked, "Another `start` runs in this clone.").next(next));
+        let next = "wait until it has ended";
+        return Err(Error::new(Code::Locked, "Another `start` runs in this clone.").hint(next));
     }
     Ok(directory)
 }

@@ -16,7 +16,7 @@ use crate::client::changes::proposing::propose::{Propose, ProposeOptions, propos
 use crate::client::changes::state::status::Blocker;
 use crate::client::session::Session;
 use crate::client::session::project::{LEDGER_FILE, Naming, WAYS_IN};
-use crate::client::{Code, Error, NextStep, Note, Result, Writer};
+use crate::client::{Code, Error, Note, Result, Writer};
 use crate::gate::clone::POLL_HEADER;
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
@@ -62,7 +62,7 @@ pub(super) fn check_named_ledger(site: &Site<'_>, request: &Start) -> Result<Opt
     let next = format!(
         "{WAYS_IN}\nif that panel is gone for good, or this is a fork: git quorum start --again"
     );
-    Err(Error::new(Code::LedgerExists, message).next(NextStep::Do(next)))
+    Err(Error::new(Code::LedgerExists, message).hint(next))
 }
 
 fn unreadable_name(commit: Oid) -> Error {
@@ -73,7 +73,7 @@ fn unreadable_name(commit: Oid) -> Error {
     );
     let next = "repair the file: it must be plain UTF-8, with the id on a line of its own\n\
                 if the project has no panel, commit the file's removal, and run: git quorum start";
-    Error::new(Code::LedgerExists, message).next(NextStep::Do(next.to_owned()))
+    Error::new(Code::LedgerExists, message).hint(next)
 }
 
 /// Returns the forge's value of a branch, unless the clone's `own` value contains it. The clone

@@ -8,7 +8,7 @@ use super::request::Site;
 use crate::charter::{Charter, MemberName, PublicKey};
 use crate::client::file::directory_of;
 use crate::client::session::identity::{OWNER_KEY_SETTING, owner_signer};
-use crate::client::{Code, Error, NextStep, Result, WriteOptions, parse_name, public_key};
+use crate::client::{Code, Error, Result, WriteOptions, parse_name, public_key};
 use crate::quote;
 use crate::repo::remove_all;
 use crate::service::state::PanelHome;
@@ -45,7 +45,7 @@ impl Owner {
         let Some(owner) = owners_of(charter).find(|it| *it.key.bytes() == signer.public()) else {
             let message = format!("{} is not the owner's key.", quote::path(&file));
             let next = "only the owner can do this, on her terminal and without --owner-key";
-            return Err(Error::new(Code::WrongKey, message).next(NextStep::Do(next.to_owned())));
+            return Err(Error::new(Code::WrongKey, message).hint(next));
         };
         let name = owner.name.clone();
         Ok(Self { name, file, signer })
@@ -107,6 +107,6 @@ pub(super) fn require_key_or_word(
     {
         return Ok(());
     }
-    let next = NextStep::Do(format!("run the command again, and type {name}"));
-    Err(Error::new(Code::NotConfirmed, "Nothing was changed.").next(next))
+    let next = format!("run the command again, and type {name}");
+    Err(Error::new(Code::NotConfirmed, "Nothing was changed.").hint(next))
 }

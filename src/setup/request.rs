@@ -10,7 +10,8 @@ use crate::charter::{MemberName, PublicKey};
 use crate::client::session::Session;
 use crate::client::session::participant::Participant;
 use crate::client::setup::join::{Join, join};
-use crate::client::{Code, Context, Error, NextStep, Result, WriteOptions, parse_name};
+use crate::client::{Code, Context, Error, Result, WriteOptions, parse_name};
+use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::reviewer::isolation::Host;
@@ -244,7 +245,7 @@ impl Site<'_> {
         }
         let message = format!("Only the owner may {what}, and there is no terminal to ask her.");
         let next = format!("ask her to run this on her terminal: {}", self.command_line);
-        Err(Error::new(Code::NotConfirmed, message).next(NextStep::Do(next)))
+        Err(Error::new(Code::NotConfirmed, message).hint(next))
     }
 
     pub(super) fn tell(&self, line: &str) {
@@ -262,13 +263,13 @@ pub(super) fn require_yes(typed: &str) -> Result<()> {
 }
 
 pub(super) fn declined() -> Error {
-    let next = NextStep::Do("see the options: git quorum start -h".to_owned());
-    Error::new(Code::NotConfirmed, "Nothing was changed.").next(next)
+    let next = Hint::after("see the options", "git quorum start -h");
+    Error::new(Code::NotConfirmed, "Nothing was changed.").hint(next)
 }
 
 /// Returns an error about the options, with what to do instead.
 pub(super) fn usage(message: impl Into<String>, next: &str) -> Error {
-    Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned()))
+    Error::new(Code::Usage, message).hint(next)
 }
 
 /// Returns the error for a step of the owner's own, whose name `start` needs for `purpose`.

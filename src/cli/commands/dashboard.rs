@@ -13,7 +13,8 @@ use crate::cli::output::print_one;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, shell};
 use crate::client::runtime::follow::follow;
-use crate::client::{Code, Context, Error, NextStep, Session};
+use crate::client::{Code, Context, Error, Session};
+use crate::hint::Hint;
 use crate::http::{Request, Response, Server, Token};
 use crate::interrupt;
 use crate::repo::Repo;
@@ -107,8 +108,8 @@ fn source(repo: &Repo, panel: Option<PathBuf>) -> Result<Source, Failure> {
 fn bind(port: u16) -> Result<Server, Error> {
     Server::bind(port).map_err(|error| {
         let message = format!("Cannot listen on port {port} of 127.0.0.1: {error}.");
-        let next = "let the system choose a port: git quorum dashboard";
-        Error::new(Code::BadInput, message).next(NextStep::Do(next.to_owned()))
+        let next = Hint::after("let the system choose a port", "git quorum dashboard");
+        Error::new(Code::BadInput, message).hint(next)
     })
 }
 

@@ -17,7 +17,7 @@ use crate::client::questions::seen_design::SeenDesign;
 use crate::client::runtime::propose_wait::DEFAULT_TIMEOUT;
 use crate::client::runtime::wait_for_code::wait_for_code;
 use crate::client::{
-    Answer, Code, Error, NextStep, Outcome, Participant, Session, WriteOptions, Writer, parse_name,
+    Answer, Code, Error, Outcome, Participant, Session, WriteOptions, Writer, parse_name,
 };
 use crate::hint::Hint;
 use crate::quote::Untrusted;
@@ -118,7 +118,7 @@ pub fn run(args: DecideArgs) -> CommandResult {
 
 fn parse_topic(text: &str) -> Result<MemberName, Error> {
     let advice = "give the topic a short name, such as storage or data-model";
-    parse_name(text).map_err(|error| error.next(NextStep::Do(advice.to_owned())))
+    parse_name(text).map_err(|error| error.hint(advice))
 }
 
 /// Parses a choice. It may begin like a Markdown list, but a misspelled option must not become one.

@@ -101,8 +101,8 @@ fn part_of(charter: &Charter, flow: &Flow<'_>, typed: &str) -> Result<Part> {
     if charter.member(&name).is_none() {
         let members = with_commas(charter.members().iter().map(|member| &member.name));
         let message = format!("This charter has no member {name}.");
-        let next = NextStep::Do(format!("name one of {members}"));
-        return Err(Error::new(Code::NoSuchMember, message).next(next));
+        let next = format!("name one of {members}");
+        return Err(Error::new(Code::NoSuchMember, message).hint(next));
     }
     Ok(flow.part_of(&name))
 }

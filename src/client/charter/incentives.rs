@@ -11,7 +11,7 @@ use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::session::Session;
-use crate::client::{Code, NextStep, Note};
+use crate::client::{Code, Note};
 use crate::wording::with_commas;
 
 // Examples for numbers that are neither given nor measured.
@@ -110,8 +110,8 @@ fn solve(
     let least = Threshold::of(names.len());
     if least.with_quorum(game.quorum).is_none() {
         let message = format!("No charter of {} has a quorum of {}.", least.n, game.quorum);
-        let next = NextStep::Do(format!("give a quorum from {} to {}", least.q, least.n));
-        return Err(Error::new(Code::Usage, message).next(next));
+        let next = format!("give a quorum from {} to {}", least.q, least.n);
+        return Err(Error::new(Code::Usage, message).hint(next));
     }
     let solution = game.solve().ok_or_else(|| wrong_size(least.n))?;
     Ok(Answer::yes(Incentives {
@@ -138,9 +138,9 @@ fn players(names: &[MemberName], finds: f64, given: &GivenNumbers) -> Result<Vec
         if let Some(name) = member
             && !names.contains(name)
         {
-            let next = NextStep::Do(format!("name one of {}", with_commas(names)));
+            let next = format!("name one of {}", with_commas(names));
             let message = format!("{name} is not a voting member.");
-            return Err(Error::new(Code::NoSuchMember, message).next(next));
+            return Err(Error::new(Code::NoSuchMember, message).hint(next));
         }
         for player in &mut players {
             if member.as_ref().is_none_or(|name| *name == player.name) {
@@ -158,5 +158,5 @@ fn wrong_size(members: usize) -> Error {
     );
     let next =
         format!("try a team of another size: git quorum incentives --members {MOST_PLAYERS}");
-    Error::new(Code::Usage, message).next(NextStep::Do(next))
+    Error::new(Code::Usage, message).hint(next)
 }

@@ -180,8 +180,8 @@ fn plan(session: &Session, remote: Option<&str>, request: &AcknowledgeGaps) -> R
     let is_starting_point = matches!(request.scope, Scope::StartingPoint(_));
     if is_starting_point && remote.is_none() && session.repo.has_remotes()? {
         let message = "A starting point must name the forge's present value, so it needs a fetch.";
-        let next = NextStep::Do("run the command without --local".to_owned());
-        return Err(Error::new(Code::Usage, message).next(next));
+        let next = "run the command without --local";
+        return Err(Error::new(Code::Usage, message).hint(next));
     }
     let fetched = session.fetch_forge_branch(&period.name, remote)?;
     let mut value = fetched.found.value;
@@ -233,8 +233,8 @@ fn choose_period(session: &Session, asked: Option<&str>) -> Result<Period> {
     if periods.len() > 1 {
         let names = with_commas(periods.iter().map(|period| period.name.short()));
         let message = format!("The forge merges several branches: {names}.");
-        let next = NextStep::Do("name one of them with --ref BRANCH".to_owned());
-        return Err(Error::new(Code::WhichRef, message).next(next));
+        let next = "name one of them with --ref BRANCH";
+        return Err(Error::new(Code::WhichRef, message).hint(next));
     }
     periods.pop().ok_or_else(|| {
         let message = "Only a branch in pull-request mode has gaps, standing rules and starting \
@@ -292,7 +292,7 @@ impl Planner<'_> {
                     let paths = quote::line(&with_commas(paths));
                     let message = format!("No standing rule has exactly the paths {paths}.");
                     let next = "to list the rules: git quorum audit".to_owned();
-                    return Err(Error::new(Code::NotFound, message).next(NextStep::Do(next)));
+                    return Err(Error::new(Code::NotFound, message).hint(next));
                 }
             }
             Scope::StartingPoint(named) => {
@@ -314,7 +314,7 @@ impl Planner<'_> {
                 value.short()
             );
             let next = "look again: git quorum acknowledge --starting-point".to_owned();
-            return Err(Error::new(Code::RefMoved, message).next(NextStep::Do(next)));
+            return Err(Error::new(Code::RefMoved, message).hint(next));
         }
         if self.walk.passes() {
             return Ok(None);
@@ -322,7 +322,7 @@ impl Planner<'_> {
         if self.walk.rewrite().is_none() {
             let message = "The branch is not rewritten, so it needs no starting point.";
             let next = "accept its gaps instead: git quorum acknowledge --all".to_owned();
-            return Err(Error::new(Code::Usage, message).next(NextStep::Do(next)));
+            return Err(Error::new(Code::Usage, message).hint(next));
         }
         Ok(Some(self.statement(None, Some(value), &[])))
     }
@@ -338,7 +338,7 @@ impl Planner<'_> {
         if before >= last {
             let message = format!("{text:?} names no commit after the start of the branch.");
             let next = "write a range as OLDER..NEWER, which leaves out OLDER".to_owned();
-            return Err(Error::new(Code::Usage, message).next(NextStep::Do(next)));
+            return Err(Error::new(Code::Usage, message).hint(next));
         }
         self.range(before, last)
     }
@@ -391,7 +391,7 @@ impl Planner<'_> {
                 self.walk.period().name
             );
             let next = "to list the gaps: git quorum acknowledge --all".to_owned();
-            Error::new(Code::NotFound, message).next(NextStep::Do(next))
+            Error::new(Code::NotFound, message).hint(next)
         })
     }
 
@@ -399,15 +399,15 @@ impl Planner<'_> {
         self.walk.commit_at(position).ok_or_else(|| {
             let message = "The branch has lost its start, so no range can begin there.";
             let next = "accept the new history: git quorum acknowledge --starting-point";
-            Error::new(Code::NotFound, message).next(NextStep::Do(next.to_owned()))
+            Error::new(Code::NotFound, message).hint(next)
         })
     }
 
     fn value(&self) -> Result<Oid> {
         self.walk.value().ok_or_else(|| {
             let message = format!("{} does not exist on the forge.", self.walk.period().name);
-            let next = NextStep::Do("create the branch there again".to_owned());
-            Error::new(Code::NotFound, message).next(next)
+            let next = "create the branch there again";
+            Error::new(Code::NotFound, message).hint(next)
         })
     }
 }

@@ -16,6 +16,7 @@ use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::writer::Writer;
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, WriteOptions};
+use crate::hint::Hint;
 use crate::id::Oid;
 use crate::quote::shell_word;
 use crate::repo::objects::patch::Span;
@@ -137,8 +138,8 @@ pub(crate) fn acknowledge(
     let session = writer.session();
     if session.charter()?.1.version() == Version::ONE {
         let message = "A ledger in format 1 has no comments, so nobody can sign this notice.";
-        let next = "upgrade the ledger first: git quorum charter upgrade".to_owned();
-        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::Do(next)));
+        let next = Hint::after("upgrade the ledger first", "git quorum charter upgrade");
+        return Err(Error::new(Code::WouldNotCount, message).hint(next));
     }
     let notice = with_move(session, request, |first| {
         let is_signed = first
@@ -221,8 +222,8 @@ fn with_move<T>(
         several => {
             let names = with_commas(several.iter().take(10).map(|it| it.name.short()));
             let message = format!("Several refs were moved without a decision: {names}.");
-            let next = NextStep::Do("name one of them with --ref REF".to_owned());
-            return Err(Error::new(Code::WhichRef, message).next(next));
+            let next = "name one of them with --ref REF";
+            return Err(Error::new(Code::WhichRef, message).hint(next));
         }
     };
     if let Some(typed) = &request.value
@@ -236,7 +237,7 @@ fn with_move<T>(
             "look again: git quorum acknowledge --all --ref {}",
             shell_word(first.name.as_str())
         );
-        return Err(Error::new(Code::RefMoved, message).next(NextStep::Do(next)));
+        return Err(Error::new(Code::RefMoved, message).hint(next));
     }
     read(first)
 }

@@ -203,7 +203,7 @@ fn no_summary(name: &RefName) -> Error {
          summary, and has neither a source level nor URIs."
     );
     let next = "leave out --level, --resource-uri and --verifier".to_owned();
-    Error::new(Code::LevelNotMet, message).next(NextStep::Do(next))
+    Error::new(Code::LevelNotMet, message).hint(next)
 }
 
 fn write_summary(
@@ -354,8 +354,8 @@ fn check_level(asked: u8, highest: u8, name: &RefName) -> Result<()> {
         "the last decision did not have the agreement of two persons of different fault domains"
     };
     let message = format!("Source level {asked} does not fit {name}: {why}.");
-    let next = NextStep::Do(format!("claim at most level {highest}"));
-    Err(Error::new(Code::LevelNotMet, message).next(next))
+    let next = format!("claim at most level {highest}");
+    Err(Error::new(Code::LevelNotMet, message).hint(next))
 }
 
 /// Reads a URI of the caller. Readers compare it letter by letter, so it gets its normal form.
@@ -363,7 +363,7 @@ fn named_uri(text: &str, flag: &str) -> Result<String> {
     normal_uri(text).ok_or_else(|| {
         let message = format!("{text:?} is not a URI, because it does not begin with a scheme.");
         let next = format!("write it as in {flag} https://example.org/audit");
-        Error::new(Code::Usage, message).next(NextStep::Do(next))
+        Error::new(Code::Usage, message).hint(next)
     })
 }
 
@@ -377,6 +377,6 @@ fn resource_of(repo: &Repo) -> Result<String> {
         let message =
             "The remote has no address that others can use, so the repository has no URI.";
         let next = "name it: --resource-uri git+https://HOST/PATH".to_owned();
-        Error::new(Code::NoRemote, message).next(NextStep::Do(next))
+        Error::new(Code::NoRemote, message).hint(next)
     })
 }

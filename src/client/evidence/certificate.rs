@@ -202,8 +202,8 @@ pub(crate) fn check_any_certificate(request: &CheckCertificate) -> Result<Answer
 
 fn parse_digest(text: &str) -> Result<Digest> {
     text.parse::<Digest>().map_err(|error| {
-        let next = NextStep::Do("give the whole digest of the charter".to_owned());
-        Error::new(Code::BadId, error.to_string()).next(next)
+        let next = "give the whole digest of the charter";
+        Error::new(Code::BadId, error.to_string()).hint(next)
     })
 }
 

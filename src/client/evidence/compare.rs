@@ -139,7 +139,7 @@ fn compare_repository(
             ledger.short()
         );
         let next = "name a clone of this repository, its server, or one of `git remote`";
-        return Err(Error::new(Code::NoLedger, message).next(NextStep::Do(next.to_owned())));
+        return Err(Error::new(Code::NoLedger, message).hint(next));
     };
     let tally = &loaded.tally;
     if let Some(version) = tally.upgrade_needed() {

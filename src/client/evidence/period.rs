@@ -4,9 +4,9 @@ use std::cell::OnceCell;
 use std::collections::HashMap;
 
 use crate::audit::account::dates::date_of;
+use crate::client::Code;
 use crate::client::error::{Error, Result};
 use crate::client::session::find_id;
-use crate::client::{Code, NextStep};
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::EntryIndex;
@@ -144,7 +144,7 @@ fn read_bound(moments: &Moments<'_>, text: &str, is_end: bool) -> Result<Bound> 
     if text.bytes().any(|byte| !byte.is_ascii_hexdigit()) {
         let message = format!("{text:?} is neither a date nor an id.");
         let next = "write it as 2026-01-31, 2026-01-31T12:00:00Z, or an id of `git quorum log`";
-        return Err(Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned())));
+        return Err(Error::new(Code::Usage, message).hint(next));
     }
     let tally = moments.tally;
     let ids = tally.dag().ids_beginning_with(text).into_iter();

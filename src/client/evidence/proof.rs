@@ -137,8 +137,8 @@ pub fn check_proof(request: &CheckProof) -> Result<Answer<CheckedProof>> {
 
 fn parse_ledger(text: &str) -> Result<EntryId> {
     text.parse().map_err(|error: crate::id::IdError| {
-        let next = NextStep::Do("give the whole ledger id".to_owned());
-        Error::new(Code::BadId, error.to_string()).next(next)
+        let next = "give the whole ledger id";
+        Error::new(Code::BadId, error.to_string()).hint(next)
     })
 }
 

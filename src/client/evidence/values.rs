@@ -10,7 +10,7 @@ use crate::audit::{
 use crate::charter::RefName;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, usual_remote};
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::Oid;
 use crate::repo::Repo;
 use crate::store::KeptRemotes;
@@ -178,7 +178,7 @@ pub(super) fn ref_of_remote(session: &Session, asked: &str) -> Result<Option<(St
                 let message =
                     format!("{asked:?} is an unprotected branch, and not the protected {name}.");
                 let next = "to verify the protected ref, give its full name".to_owned();
-                return Err(Error::new(Code::Ambiguous, message).next(NextStep::Do(next)));
+                return Err(Error::new(Code::Ambiguous, message).hint(next));
             }
             return Ok(Some((remote, name)));
         }

@@ -11,7 +11,7 @@ use crate::audit::{
 };
 use crate::charter::RefName;
 use crate::client::session::Session;
-use crate::client::{Code, Error, NextStep, Note, Result};
+use crate::client::{Code, Error, Note, Result};
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Objects, RepoError};
@@ -128,7 +128,7 @@ pub(crate) fn require_evidence(failure: Option<&str>, violations: &[ViolationKin
     );
     let next = "repeat the command later, or ask a member where the ledger is published\n\
                 to see what this copy shows anyway, leave out --genesis";
-    Err(Error::new(Code::IncompleteClone, message).next(NextStep::Do(next.to_owned())))
+    Err(Error::new(Code::IncompleteClone, message).hint(next))
 }
 
 /// Tells an auditor what a value without a decision can mean. A copy of a ledger cannot show that it

@@ -16,6 +16,7 @@ use crate::client::design::{
 };
 use crate::client::{Answer, Bounded, Code, Error, NextStep, Result, Session, Writer};
 use crate::consensus::{Subject, Tally};
+use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Withdraw, limits};
 
@@ -191,13 +192,16 @@ fn own_branch(session: &Session) -> Result<Option<String>> {
 fn check_choice(request: &Decide) -> Result<()> {
     if request.choice.trim().is_empty() {
         let next = format!("git quorum decide {} CHOICE", request.topic);
-        let next = NextStep::Do(format!("say what you choose: {next}"));
-        return Err(Error::new(Code::BadInput, "The choice is empty.").next(next));
+        let next = format!("say what you choose: {next}");
+        return Err(Error::new(Code::BadInput, "The choice is empty.").hint(next));
     }
     if request.text().lines().next() == Some(REPEAL) {
         let message = "These words withdraw a design decision, so they cannot be a choice.";
-        let next = format!("to do that: git quorum withdraw {} -m WHY", request.topic);
-        return Err(Error::new(Code::BadInput, message).next(NextStep::Do(next)));
+        let next = Hint::after(
+            "to do that",
+            format!("git quorum withdraw {} -m WHY", request.topic),
+        );
+        return Err(Error::new(Code::BadInput, message).hint(next));
     }
     Ok(())
 }
@@ -206,8 +210,8 @@ fn check_length(text: DesignText<'_>) -> Result<()> {
     let excess = text.description().len().saturating_sub(limits::TEXT_BYTES);
     if excess > 0 {
         let message = format!("The choice and its details are {excess} bytes too long.");
-        let next = NextStep::Do("shorten them, or divide them among several topics".to_owned());
-        return Err(Error::new(Code::BadInput, message).next(next));
+        let next = "shorten them, or divide them among several topics";
+        return Err(Error::new(Code::BadInput, message).hint(next));
     }
     Ok(())
 }
@@ -221,8 +225,8 @@ pub(super) fn check_not_reserved(tally: &Tally, name: &MemberName) -> Result<()>
         "Nothing was recorded, because {name} is a question ({short}) that no program may settle. \
          You can only propose an answer."
     );
-    let next = format!("read it first: git quorum questions {short}");
-    Err(Error::new(Code::WouldNotCount, message).next(NextStep::Do(next)))
+    let next = Hint::after("read it first", format!("git quorum questions {short}"));
+    Err(Error::new(Code::WouldNotCount, message).hint(next))
 }
 
 /// Fails if the text repeats a rejected design decision, because it would get the same verdict.
@@ -236,8 +240,11 @@ fn check_not_rejected(session: &Session, last: &DesignDecision<'_>, text: &str) 
     let short = last.id().short();
     let message =
         format!("Nothing was recorded, because the same design decision ({short}) was rejected.");
-    let next = format!("decide it differently, or read the reasons: git quorum show {short}");
-    Err(Error::new(Code::NotDecided, message).next(NextStep::Do(next)))
+    let next = Hint::after(
+        "decide it differently, or read the reasons",
+        format!("git quorum show {short}"),
+    );
+    Err(Error::new(Code::NotDecided, message).hint(next))
 }
 
 fn check_may_replace(
@@ -259,8 +266,11 @@ fn check_may_replace(
             "{name} has a design decision already, and others may build on it. Nothing was \
              overwritten. Replacing it needs a reason."
         );
-        let next = format!("build on it, or say why not: git quorum decide {name} CHOICE -m WHY");
-        return Err(Error::new(Code::BadInput, message).next(NextStep::Do(next)));
+        let next = Hint::after(
+            "build on it, or say why not",
+            format!("git quorum decide {name} CHOICE -m WHY"),
+        );
+        return Err(Error::new(Code::BadInput, message).hint(next));
     }
     Ok(())
 }
@@ -275,8 +285,8 @@ fn check_room(design: &Design<'_>, member: &MemberName, name: &MemberName) -> Re
     let message = format!(
         "{MOST_PENDING} design decisions by {member} wait for their reviews, so nothing was recorded."
     );
-    let next = NextStep::Do("try again when reviewers have judged one of them".to_owned());
-    Err(Error::new(Code::NotDecided, message).next(next))
+    let next = "try again when reviewers have judged one of them";
+    Err(Error::new(Code::NotDecided, message).hint(next))
 }
 
 /// Signs the proposal. It takes the place of the member's undecided ones on the topic, so their

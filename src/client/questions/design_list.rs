@@ -10,7 +10,7 @@ use crate::client::changes::proposing::parallel_work::{ParallelWork, short_name}
 use crate::client::changes::reviewing::findings::Finding;
 use crate::client::design::{Design, DesignDecision, DesignState, reason_of_repeal};
 use crate::client::excerpt::clipped;
-use crate::client::{Answer, Bounded, Code, Error, NextStep, Result, Session};
+use crate::client::{Answer, Bounded, Code, Error, Result, Session};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::quote;
@@ -88,7 +88,7 @@ pub(crate) fn list_design(session: &Session, scope: &DesignScope) -> Result<Answ
                 "`git quorum decide` lists the topics. To decide this one: git quorum decide {name} \
                  CHOICE"
             );
-            return Err(Error::new(Code::NotFound, message).next(NextStep::Do(next)));
+            return Err(Error::new(Code::NotFound, message).hint(next));
         }
         DesignScope::Latest => session.design_excerpt(&listed),
         _ => Bounded::first(listed.clone(), usize::MAX).map(|it| session.design_view(&it)),

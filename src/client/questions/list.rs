@@ -143,8 +143,8 @@ impl Session {
                 }
                 let ids = with_commas(several.iter().map(EntryId::short));
                 let message = format!("{} questions are called {typed}: {ids}.", several.len());
-                let next = NextStep::Do("give the first digits of its id instead".to_owned());
-                Err(Error::new(Code::Ambiguous, message).next(next))
+                let next = "give the first digits of its id instead";
+                Err(Error::new(Code::Ambiguous, message).hint(next))
             }
         }
     }

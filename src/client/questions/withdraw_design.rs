@@ -9,6 +9,7 @@ use crate::client::changes::reviewing::review::withdraw_because;
 use crate::client::changes::state::former_members::{give_up_once, is_inherited};
 use crate::client::design::{Design, DesignState, REPEAL, is_repeal};
 use crate::client::{Answer, Code, Error, NextStep, Result, Session, Writer};
+use crate::hint::Hint;
 use crate::id::EntryId;
 
 /// Withdraws a proposal. With a reason, a design decision in force gets a repeal instead, because
@@ -54,15 +55,18 @@ pub(crate) fn decision_to_withdraw(
             "The design decision on {topic} is in force, and others may build on it. Withdrawing \
              it needs a reason."
         );
-        let next = format!("say why: git quorum withdraw {topic} -m WHY");
-        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::Do(next)));
+        let next = Hint::after("say why", format!("git quorum withdraw {topic} -m WHY"));
+        return Err(Error::new(Code::WouldNotCount, message).hint(next));
     }
     if !SeenDesign::read(&session.repo)?.contains(latest.id()) {
         let message = format!(
             "Nothing was withdrawn: you have not seen the latest design decision on {topic}."
         );
-        let next = format!("read it, and then run this command again: git quorum decide {topic}");
-        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::Do(next)));
+        let next = Hint::after(
+            "read it, and then run this command again",
+            format!("git quorum decide {topic}"),
+        );
+        return Err(Error::new(Code::WouldNotCount, message).hint(next));
     }
     Ok(Some(latest.id()))
 }

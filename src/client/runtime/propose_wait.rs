@@ -244,7 +244,7 @@ fn advise(session: &Session, head: &Head, error: Error) -> Error {
         let paths = quote::paths(paths.iter().take(SHOWN));
         let message = format!("There is no new commit to propose. Not committed: {paths}");
         let advice = "commit your work with git add and git commit, and run the same command again";
-        error = Error::new(error.code, message).next(NextStep::Do(advice.to_owned()));
+        error = Error::new(error.code, message).hint(advice);
     }
     // She may have undone that change, or only have reset the branch for her next task.
     if let Ok(Some(change)) = head.unsettled_change(session) {
@@ -252,10 +252,10 @@ fn advise(session: &Session, head: &Head, error: Error) -> Error {
         error.message += &format!(
             "\nYour earlier change {id} is not withdrawn. It may land, or hold up others."
         );
-        error = error.next(NextStep::Do(format!(
+        error = error.hint(format!(
             "if you no longer want it: git quorum withdraw {id}; otherwise commit your work, and \
              run the same command again"
-        )));
+        ));
     }
     error
 }

@@ -78,8 +78,8 @@ impl Identity {
     fn of_owner(repo: &Repo, member: MemberName, options: &WriteOptions) -> Result<Identity> {
         if options.agent {
             let message = "No ssh-agent signs for the owner, because any program could use it.";
-            let next = NextStep::Do("run the command in a terminal, without --agent".to_owned());
-            return Err(Error::new(Code::Usage, message).next(next));
+            let next = "run the command in a terminal, without --agent";
+            return Err(Error::new(Code::Usage, message).hint(next));
         }
         let configured = repo.config_path(OWNER_KEY_SETTING)?;
         let Some(path) = options.key.clone().or(configured) else {
@@ -240,7 +240,7 @@ pub(crate) fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
             let message = "Only the owner can do this. Her passphrase comes from her terminal, and \
                            there is none here, so nothing was signed.";
             let next = "the owner must run this command herself, in a terminal".to_owned();
-            Err(Error::new(Code::Passphrase, message).next(NextStep::Do(next)))
+            Err(Error::new(Code::Passphrase, message).hint(next))
         }
         result => Ok(result?),
     }

@@ -114,7 +114,7 @@ pub fn check_whole(repo: &Repo) -> Result<()> {
              if objects are missing, clone the original repository again, without --filter",
             leftover.removal_command()
         );
-        return Err(Error::new(Code::IncompleteClone, message).next(NextStep::Do(next)));
+        return Err(Error::new(Code::IncompleteClone, message).hint(next));
     }
     let (kind, more, next) = if repo.is_partial()? {
         ("partial", "", NextStep::CloneAgain)

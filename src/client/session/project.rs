@@ -6,7 +6,7 @@
 use super::own_key::step_after_request;
 use super::remote_choice::usual_remote;
 pub(crate) use crate::audit::account::dates::LEDGER_FILE;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::{ObjectKind, Objects, Repo};
 use crate::store::LoadError;
@@ -100,7 +100,7 @@ pub(crate) fn no_ledger(repo: &Repo) -> Error {
             ledger.short()
         );
         let next = format!("on the panel's machine: git quorum start\n{WAYS_IN}");
-        return Error::new(Code::NoLedger, message).next(NextStep::Do(next));
+        return Error::new(Code::NoLedger, message).hint(next);
     }
     let error = Error::from(LoadError::NoLedger);
     if let Some(step) = step_after_request(repo) {
@@ -110,10 +110,10 @@ pub(crate) fn no_ledger(repo: &Repo) -> Error {
         let next = format!(
             "{CREATE_IN_A_CLONE}\nin a copy of a server, fetch the ledger: git quorum join"
         );
-        return error.next(NextStep::Do(next));
+        return error.hint(next);
     }
     if matches!(repo.has_remotes(), Ok(false)) {
-        return error.next(NextStep::Do(WAYS_TO_BEGIN.to_owned()));
+        return error.hint(WAYS_TO_BEGIN);
     }
     error
 }
@@ -127,7 +127,7 @@ pub(super) fn no_ledger_to_audit(repo: &Repo) -> Error {
     let next = "ask a member for the ledger id, then fetch and check the ledger: \
                 git quorum verify --genesis ID\n\
                 without the id, trust the ledger that the remote has, if any: git quorum join";
-    error.next(NextStep::Do(next.to_owned()))
+    error.hint(next)
 }
 
 /// What to do in a project that has no ledger anywhere.

@@ -26,7 +26,7 @@ impl Session {
                 let ids = quote::first_few(changes.iter().map(|id| id.short()), CANDIDATES_SHOWN);
                 let message = format!("{count} proposals have the commit {typed}: {ids}.");
                 let advice = "use the id of one of these proposals".to_owned();
-                Err(Error::new(Code::Ambiguous, message).next(NextStep::Do(advice)))
+                Err(Error::new(Code::Ambiguous, message).hint(advice))
             }
         }
     }

@@ -271,8 +271,11 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
         Ok(None) => return Ok(Refresh::default()),
         // The usual hint offers `--remote`, which `verify` and `audit` lack.
         Err(error) if error.code == Code::NoRemote => {
-            let next = "name the remote that has the ledger: git config quorum.remote NAME";
-            return Err(error.next(NextStep::Do(next.to_owned())));
+            let next = Hint::after(
+                "name the remote that has the ledger",
+                "git config quorum.remote NAME",
+            );
+            return Err(error.hint(next));
         }
         Err(error) => return Err(error),
     };
@@ -306,7 +309,7 @@ pub(crate) fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Err
         let message = format!("{remote} has no ledger, so there is no evidence to check.");
         let next = "a fork or a copy often lacks the ledger, so try a clone of the original\n\
                     or ask the owner to publish it: git quorum start --publish-ledger";
-        return Error::new(Code::NoLedger, message).next(NextStep::Do(next.to_owned()));
+        return Error::new(Code::NoLedger, message).hint(next);
     }
     let others = quote::first_few(geneses.ids().map(|id| id.short()), LEDGERS_NAMED);
     let message = format!("Neither {remote} nor this clone has ledger {asked}, only {others}.");

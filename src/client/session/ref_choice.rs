@@ -94,5 +94,5 @@ fn unusable_name(name: &str) -> Error {
         "The charter protects {}, but no decision can be about it: its name {why}.",
         quote::line(name)
     );
-    Error::new(Code::BadRef, message).next(NextStep::Do(advice.to_owned()))
+    Error::new(Code::BadRef, message).hint(advice)
 }

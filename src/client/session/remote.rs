@@ -275,7 +275,7 @@ pub(super) fn with_withdrawal(mut error: Error, proposal: EntryId) -> Error {
     let advice = "fix what the hook refuses, in every commit of the change (git commit --amend, or \
                   git rebase -i), then propose the change again\nif it refuses all of \
                   refs/quorum/, change the hook to let those refs pass";
-    error.next(NextStep::Do(advice.to_owned()))
+    error.hint(advice)
 }
 
 /// A gate accepts no further entry, because the host refuses the commit of one of these proposals.
@@ -291,7 +291,7 @@ pub(super) fn lane_blocked(
             "the push also had the commits of {ids}; withdraw each proposal that has what the \
              remote refuses: git quorum withdraw ID"
         );
-        error = error.next(NextStep::Do(advice));
+        error = error.hint(advice);
     }
     error
 }
@@ -347,7 +347,7 @@ impl PushReply {
         let advice = "the decision stays, and an account that may push there must land it; with a \
                       landing account, set: git config quorum.landingAccount true";
         self.refused(remote)
-            .next(NextStep::Do(advice.to_owned()))
+            .hint(advice)
             .caused_by(LandingForbidden)
     }
 

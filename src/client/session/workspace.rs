@@ -9,13 +9,14 @@ use super::identity::Identity;
 use super::timer_file::TimerFile;
 use crate::audit::account::notices::Topic;
 use crate::charter::{MemberName, PublicKey, RefName};
+use crate::client::Code;
 use crate::client::context::Context;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::{MEMBER_KEY, Session, check_whole};
-use crate::client::{Code, NextStep};
 use crate::consensus::Timers;
 use crate::consensus::{Draft, Tally, agreement_statement, pre_authentication_encoding};
+use crate::hint::Hint;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Precommit, Round, Statement};
 use crate::signer::Signer;
@@ -244,8 +245,8 @@ fn lock_key(session: &mut Session, root: &Path, key: &PublicKey) -> Result<SignS
         // No holder is stuck, so nobody has anything to repair.
         Err(StateError::Busy { waited, .. }) if waited < LOCK_WAIT => {
             let message = "The time ran out while other commands used this member's key.";
-            let next = NextStep::Do("run the same command again".to_owned());
-            return Err(Error::new(Code::Pending, message).next(next));
+            let next = Hint::repeating("run the same command again", "git");
+            return Err(Error::new(Code::Pending, message).hint(next));
         }
         opened => opened?,
     };

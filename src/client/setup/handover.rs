@@ -5,7 +5,7 @@ use crate::audit::walk::{CommitResult, Walk, walk};
 use crate::charter::{Charter, Forge};
 use crate::client::evidence::merges::branch::{walk_afresh, walk_failed};
 use crate::client::session::Session;
-use crate::client::{Code, Error, NextStep, Note, Result};
+use crate::client::{Code, Error, Note, Result};
 use crate::consensus::Period;
 use crate::ledger::{LastDecision, Succession};
 use crate::quote;
@@ -126,5 +126,5 @@ fn check_handover(
 fn refusal(why: &str) -> Error {
     let message = format!("The new ledger {why}, so it cannot take the place of this one.");
     let next = "create another successor, in a clone that has fetched everything".to_owned();
-    Error::new(Code::NotASuccessor, message).next(NextStep::Do(next))
+    Error::new(Code::NotASuccessor, message).hint(next)
 }

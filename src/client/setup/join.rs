@@ -87,8 +87,11 @@ pub(super) fn needing_remote(error: Error) -> Error {
     if error.code != Code::Unreachable {
         return error;
     }
-    let next = "`git remote -v` shows its address; repeat this command when it can be reached";
-    error.next(NextStep::Do(next.to_owned()))
+    let next = Hint::repeating(
+        "`git remote -v` shows its address; repeat this command when it can be reached",
+        "git",
+    );
+    error.hint(next)
 }
 
 /// Fetches the genesis entries of the remote. Returns the ledger to pin, and how it was chosen.
@@ -157,7 +160,7 @@ fn not_published(named: EntryId) -> Error {
     );
     let next = "on the panel's machine, `git quorum start` connects a clone; for other machines, \
                 the owner runs there: git quorum start --publish-ledger";
-    Error::new(Code::NoLedger, message).next(NextStep::Do(next.to_owned()))
+    Error::new(Code::NoLedger, message).hint(next)
 }
 
 fn fetch_and_join(

@@ -1,10 +1,10 @@
 //! Setting how many decided changes a clone samples for spot checks.
 
+use crate::client::Code;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::evidence::spot_checks::{PERCENT_KEY, SEED_KEY, SpotChecks, spot_checks};
 use crate::client::session::Session;
-use crate::client::{Code, NextStep};
 use crate::signer::new_nonce;
 
 /// Sets the percentage of this clone, and lists what is due then. Without a `seed`, the clone keeps
@@ -15,9 +15,9 @@ pub fn set_spot_checks(
     seed: Option<&str>,
 ) -> Result<Answer<SpotChecks>> {
     if percent > 100 {
-        let next = NextStep::Do("give a percentage from 0 to 100".to_owned());
+        let next = "give a percentage from 0 to 100";
         let message = format!("A sample cannot have {percent} % of the changes.");
-        return Err(Error::new(Code::Usage, message).next(next));
+        return Err(Error::new(Code::Usage, message).hint(next));
     }
     let repo = &session.repo;
     if let Some(seed) = seed {

@@ -8,7 +8,7 @@ use std::path::Path;
 use git_quorum_forge::{Address, Kind, Request, RequestState, Token};
 use serde::Deserialize;
 
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::Oid;
 use crate::quote;
 use crate::reader::read_bytes;
@@ -78,7 +78,7 @@ impl Job {
                 quote::line(name)
             );
             let next = "check out the repository that the request targets, with `fetch-depth: 0`";
-            return Err(Error::new(Code::NotFound, message).next(NextStep::Do(next.to_owned())));
+            return Err(Error::new(Code::NotFound, message).hint(next));
         }
         if repo
             .config("remote.origin.url")?
@@ -113,7 +113,7 @@ impl EventRequest {
             return Ok(());
         };
         let message = format!("This job is out of date, because the request {why}.");
-        Err(Error::new(Code::NoResult, message).next(NextStep::Do(next.to_owned())))
+        Err(Error::new(Code::NoResult, message).hint(next))
     }
 }
 
@@ -177,5 +177,5 @@ fn variable<'a>(host: &'a Host, name: &str) -> Result<&'a str> {
 fn unusable(why: &str) -> Error {
     let message = format!("--post needs a CI job for a pull request, but {why}.");
     let next = "run it in a workflow with `on: pull_request`, and set GITHUB_TOKEN for the step";
-    Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned()))
+    Error::new(Code::Usage, message).hint(next)
 }

@@ -13,7 +13,7 @@ use git_quorum_forge::{
 use super::reviewers::name_in;
 use super::selection::Selection;
 use super::view::{Fate, Previewed};
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::Digest;
 use crate::repo::Repo;
 use crate::reviewer::isolation::Host;
@@ -158,5 +158,5 @@ fn api_failure(verb: &str, error: &ApiError) -> Error {
         _ => "run the job again",
     };
     let message = format!("The job cannot {verb} the request: {error}.");
-    Error::new(code, message).next(NextStep::Do(next.to_owned()))
+    Error::new(code, message).hint(next)
 }

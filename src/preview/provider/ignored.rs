@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use regex_lite::Regex;
 
 use super::route::{directory, read};
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::quote;
 use crate::reviewer::isolation::Host;
 
@@ -164,5 +164,5 @@ fn refusal(source: &str, setting: &str, next: &str) -> Error {
         "{source} sets {setting}, but a reviewer does not take it from there. Nothing was sent, \
          because the change could go to another provider."
     );
-    Error::new(Code::BadConfig, message).next(NextStep::Do(next.to_owned()))
+    Error::new(Code::BadConfig, message).hint(next)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::quote;
 use crate::reader::{read_bytes, to_text_lossy};
 use crate::reviewer::isolation::Host;
@@ -50,5 +50,5 @@ pub(super) fn malformed(path: &Path, why: &str) -> Error {
         "Cannot tell which provider {} chooses, so nothing was sent: {why}.",
         quote::path(path)
     );
-    Error::new(Code::BadConfig, message).next(NextStep::Do("correct that file".to_owned()))
+    Error::new(Code::BadConfig, message).hint("correct that file")
 }

@@ -11,7 +11,7 @@ use super::registration::{Manager, Registration};
 use super::units::Unit;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, directory_of};
-use crate::client::{Code, Error, NextStep, Note, Result};
+use crate::client::{Code, Error, Note, Result};
 use crate::http::{Token, is_silent};
 use crate::quote;
 use crate::reviewer::isolation::Host;
@@ -111,7 +111,7 @@ impl Service<'_> {
         let log = fs::read_to_string(self.home.log()).unwrap_or_default();
         let message = format!("The service did not start. {}", start_of(&log, REASON));
         let next = format!("see why: {} serve", quote::shell_path(&self.home.program()));
-        Error::new(Code::Io, message.trim_end()).next(NextStep::Do(next))
+        Error::new(Code::Io, message.trim_end()).hint(next)
     }
 }
 

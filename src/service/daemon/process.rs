@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use super::units::Unit;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::fault;
 use crate::reviewer::isolation::Host;
 
@@ -57,7 +57,7 @@ pub(super) trait Daemon {
             Code::Locked,
             "The service was asked to end, and still runs.",
         );
-        Err(error.next(NextStep::Do(next.to_owned())))
+        Err(error.hint(next))
     }
 }
 

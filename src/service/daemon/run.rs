@@ -160,5 +160,5 @@ fn listen(home: &Home) -> Result<(Server, Address)> {
 fn cannot_listen(error: std::io::Error) -> Error {
     let message = format!("The service cannot listen on 127.0.0.1: {error}.");
     let next = "outside of any sandbox, name a free port: git quorum start --port 8787";
-    Error::new(Code::Io, message).next(NextStep::Do(next.to_owned()))
+    Error::new(Code::Io, message).hint(next)
 }

@@ -16,7 +16,8 @@ use super::registration::{Manager, Registration};
 use super::units::{AGENT_SOCKET, Unit};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, json_line, remove_if_present, replace};
-use crate::client::{Code, Error, Exit, NextStep, Note, Result};
+use crate::client::{Code, Error, Exit, Note, Result};
+use crate::hint::Hint;
 use crate::quote::{self, shell_word};
 use crate::repo::{Repo, remove_all};
 use crate::reviewer::isolation::Host;
@@ -169,8 +170,8 @@ impl<'a> BackgroundWatcher<'a> {
         };
         // Without its options, the watcher might run checks unconfined.
         serde_json::from_slice(&bytes).map_err(|error| {
-            let next = NextStep::Do("repeat the command with its options".to_owned());
-            Error::file(&file, error.into()).next(next)
+            let next = "repeat the command with its options";
+            Error::file(&file, error.into()).hint(next)
         })
     }
 
@@ -209,8 +210,8 @@ impl<'a> BackgroundWatcher<'a> {
         create_private_directory(&self.directory)?;
         let Some(file) = lock::acquire(&self.lock_file())? else {
             let message = "Another watcher runs in the background for this clone.";
-            let next = NextStep::Do("end it first: git quorum stop".to_owned());
-            return Err(Error::new(Code::Locked, message).next(next));
+            let next = Hint::after("end it first", "git quorum stop");
+            return Err(Error::new(Code::Locked, message).hint(next));
         };
         replace(
             &self.process_file(),
@@ -278,7 +279,7 @@ impl<'a> BackgroundWatcher<'a> {
         for argument in &self.options.arguments {
             next += &format!(" {}", shell_word(argument));
         }
-        Error::new(Code::Io, message.trim_end()).next(NextStep::Do(next))
+        Error::new(Code::Io, message.trim_end()).hint(next)
     }
 }
 

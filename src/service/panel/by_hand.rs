@@ -78,9 +78,9 @@ impl ByHand {
             let words = words.map_err(|why| Error::new(Code::Usage, format!("--with: {why}.")))?;
             settings.command = Some(words);
         }
-        let next = NextStep::Do("name a preset, or a command: --with NAME=COMMAND".to_owned());
+        let next = "name a preset, or a command: --with NAME=COMMAND";
         Ok(Self {
-            settings: settings.with_preset(name).map_err(|it| it.next(next))?,
+            settings: settings.with_preset(name).map_err(|it| it.hint(next))?,
             name: parse_name(name)?,
             base,
             directory: state.join("reviewers"),

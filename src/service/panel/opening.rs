@@ -61,7 +61,7 @@ pub(super) fn check_members(
         let identity = Identity::resolve(&session.repo, &settings.options_of(name))?;
         identity.signer(session, context).map_err(|error| {
             let next = format!("correct the name and the key of {name} in the file");
-            error.next(NextStep::Do(next))
+            error.hint(next)
         })?;
     }
     Ok(())

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use super::settings::Settings;
 use crate::charter::MemberName;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::repo::Repo;
 use crate::reviewer::installation::Installation;
 use crate::reviewer::isolation::{Host, Isolation, is_for_login, prepare_home};
@@ -55,8 +55,8 @@ pub(crate) fn log_in(
     };
     if let Some(name) = names.iter().find(|name| !has_login(name)) {
         let message = format!("The panel has no reviewer {name} with a login.");
-        let next = NextStep::Do("name a preset of this panel, such as claude".to_owned());
-        return Err(Error::new(Code::Usage, message).next(next));
+        let next = "name a preset of this panel, such as claude";
+        return Err(Error::new(Code::Usage, message).hint(next));
     }
     for (name, reviewer) in &settings.reviewers {
         let home = home_in(&settings.directory, name);

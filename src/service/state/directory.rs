@@ -15,7 +15,7 @@ use crate::charter::MemberName;
 use crate::client::file::create_private_directory;
 use crate::client::runtime::jobs::without_colors;
 use crate::client::session::Session;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::quote;
 use crate::repo::{Scratch, remove_all};
 
@@ -78,7 +78,7 @@ impl Directory {
         let Some(lock) = lock::acquire(&path.join(LOCK))? else {
             let message = format!("The panel in {} is served already.", quote::path(path));
             let next = "end the other process first, and name each file once";
-            return Err(Error::new(Code::Locked, message).next(NextStep::Do(next.to_owned())));
+            return Err(Error::new(Code::Locked, message).hint(next));
         };
         if let Some(old) = StateFile::TEMPORARY.read::<PathBuf>(path)?
             && let Some(name) = old.file_name()

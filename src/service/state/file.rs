@@ -15,6 +15,7 @@ use serde_json::Value;
 
 use crate::client::file::{directory_of, json_line, remove_if_present};
 use crate::client::{Code, Error, NextStep, Result};
+use crate::hint::Hint;
 use crate::{fault, quote};
 
 /// The field that holds the version of a file.
@@ -170,8 +171,11 @@ impl StateFile {
                 quote::path(path),
                 self.version
             );
-            let next = "install the newer git-quorum again, and run: git quorum start";
-            return Err(Error::new(Code::StateNewer, message).next(NextStep::Do(next.into())));
+            let next = Hint::after(
+                "install the newer git-quorum again, and run",
+                "git quorum start",
+            );
+            return Err(Error::new(Code::StateNewer, message).hint(next));
         }
         Ok(Some(bytes))
     }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{PanelHome, StateFile};
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::LedgerNonce;
 
 /// One move, as this machine takes part in it.
@@ -64,6 +64,6 @@ impl Move {
                 "repeat it: git quorum start --import FILE",
             ),
         };
-        Err(Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned())))
+        Err(Error::new(Code::Usage, message).hint(next))
     }
 }

@@ -3,7 +3,7 @@
 use git_quorum_forge::{self as api, Account, Cursor, Forge, Kind, Repository, Rules};
 
 use super::advice::Advice;
-use crate::client::{Code, Error, NextStep};
+use crate::client::{Code, Error};
 use crate::id::Oid;
 use crate::project::patterns::matches;
 use crate::quote;
@@ -325,7 +325,7 @@ pub(crate) fn forge_error(what: &str, error: &api::Error) -> Error {
         _ => "run the command again when the forge responds",
     };
     let message = quote::line(&format!("Could not {what}: {error}."));
-    Error::new(code, message).next(NextStep::Do(next.to_owned()))
+    Error::new(code, message).hint(next)
 }
 
 #[cfg(test)]

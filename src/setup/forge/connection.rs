@@ -16,7 +16,7 @@ use super::status_source::StatusSource;
 use super::token::{Credential, TOKEN_FILE};
 use crate::charter::RefName;
 use crate::client::charter::file::parse_pattern;
-use crate::client::{Code, Error, NextStep, Note, Result};
+use crate::client::{Code, Error, Note, Result};
 use crate::id::{EntryId, Oid};
 use crate::quote;
 use crate::repo::{Expect, Login, RefPush, Repo};
@@ -358,5 +358,5 @@ fn lacking(address: &Address, access: &Access, problems: &[String]) -> Error {
         quote::line(&address.web_url()),
         quote::indented(&problems.join("\n"))
     );
-    Error::new(Code::AccessDenied, message).next(NextStep::Do(access.login_advice()))
+    Error::new(Code::AccessDenied, message).hint(access.login_advice())
 }

@@ -10,7 +10,8 @@ use crate::client::session::pinned_ledger;
 use crate::client::session::project::{LEDGER_FILE, named_ledger};
 use crate::client::session::published::{Geneses, LEDGERS_NAMED, landed_ref};
 use crate::client::setup::settings::remember;
-use crate::client::{Code, Error, NextStep, Note, Result, parse_name};
+use crate::client::{Code, Error, Note, Result, parse_name};
+use crate::hint::Hint;
 use crate::id::{EntryId, Oid};
 use crate::ledger::LedgerRefs;
 use crate::quote;
@@ -93,11 +94,11 @@ pub(crate) fn fetch(site: &Site<'_>) -> Result<bool> {
     let fetched = geneses.fetch(repo, &remote, ledger)?;
     if let Some(why) = fetched.notes.iter().find_map(|it| it.why_not_fetched()) {
         let message = format!("A part of the forge's ledger could not be fetched: {why}");
-        let next = NextStep::Do("run the command again".to_owned());
+        let next = Hint::repeating("run the command again", "git");
         let obstacle = fetched.notes.iter().find_map(|it| it.file_obstacle());
         return Err(Error::new(Code::ExchangeIncomplete, message)
             .with_obstacle(obstacle)
-            .next(next));
+            .hint(next));
     }
     let owner = parse_name(OWNER)?;
     let charter = fetched.ledgers.first().and_then(|it| it.charter());
@@ -134,7 +135,7 @@ pub(crate) fn require_commit(repo: &Repo, commit: Oid) -> Result<()> {
         "The old ledger has decided commit {commit}, which is not here. A successor must start there."
     );
     let next = "fetch that commit from a clone that has it, and repeat this";
-    Err(Error::new(Code::Incomplete, message).next(NextStep::Do(next.to_owned())))
+    Err(Error::new(Code::Incomplete, message).hint(next))
 }
 
 /// Adds the next steps to the error of a first `start` that finds a ledger on the forge. With
@@ -146,7 +147,7 @@ pub(crate) fn with_ways_on(error: Error, again: bool) -> Error {
         "if its panel's machine is lost, the owner continues it: git quorum start --again"
     };
     let ways = format!("to take part in it: git quorum join --genesis ID\n{own}");
-    error.next(NextStep::Do(ways))
+    error.hint(ways)
 }
 
 /// Chooses among the `published` ledgers, each with the one that it claims to continue. Returns
@@ -191,7 +192,7 @@ fn owner_must_choose(published: &BTreeMap<EntryId, Option<EntryId>>) -> Error {
     // The command has no id, because an agent would run it as it is.
     let next = "find the id that your panel had last in your own records, name it, and then repeat \
                 this: git quorum join --genesis ID";
-    error.next(NextStep::Do(next.to_owned()))
+    error.hint(next)
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use crate::client::charter::forge::ForgeEdit;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Note, Result};
 use crate::consensus::Period;
+use crate::hint::Hint;
 use crate::id::Oid;
 use crate::service::forge::requests::STATUS;
 use crate::service::panel::Report;
@@ -120,8 +121,8 @@ impl<'a> ModeChange<'a> {
         if tip != self.forge.tip {
             let branch = self.forge.remote.branch.short();
             let message = format!("{branch} has just moved on the forge, so its mode stays.");
-            let next = NextStep::Do("run the command again".to_owned());
-            return Err(Error::new(Code::RefMoved, message).next(next));
+            let next = Hint::repeating("run the command again", "git");
+            return Err(Error::new(Code::RefMoved, message).hint(next));
         }
         self.check(site, panel, tip)
     }
@@ -162,7 +163,7 @@ pub(super) fn check_landed(session: &Session, branch: &str, tip: Oid) -> Result<
             );
             let next = "wait until the mirror is up to date, or see what stops it: \
                         git quorum next";
-            Err(Error::new(Code::NotLanded, message).next(NextStep::Do(next.to_owned())))
+            Err(Error::new(Code::NotLanded, message).hint(next))
         }
         _ => Ok(()),
     }
@@ -174,7 +175,7 @@ pub(super) fn check_passes(session: &Session, period: &Period, tip: Oid) -> Resu
     if session.ref_value(period.name.as_str())? != Some(tip) {
         let message = format!("The panel has not seen the last commits of {branch} on the forge.");
         let next = "run `git quorum start` to start the service, wait a minute, and repeat this";
-        return Err(Error::new(Code::NotFetched, message).next(NextStep::Do(next.to_owned())));
+        return Err(Error::new(Code::NotFetched, message).hint(next));
     }
     let loaded = &session.loaded;
     let walked = walk(&loaded.tally, loaded.objects(), period, Some(tip))?;

@@ -15,7 +15,7 @@ use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::charter::propose::{ProposeCharter, propose_charter_with};
 use crate::client::session::machines::{Machine, witnesses};
 use crate::client::{
-    Answer, Code, Error, NextStep, Participant, Result, Retry, Session, WriteOptions, Writer,
+    Answer, Code, Error, Participant, Result, Retry, Session, WriteOptions, Writer,
 };
 use crate::consensus::Tally;
 use crate::id::EntryId;
@@ -213,7 +213,7 @@ fn await_next_charter(writer: &mut Writer, base: EntryId, timeout: Duration) -> 
             let message = "The new charter is proposed, and not decided yet. It takes effect when \
                            a quorum of the present machines has voted.";
             let next = "see which machine is down with `git quorum status`, and repeat the command";
-            return Err(Error::new(Code::NotDecided, message).next(NextStep::Do(next.to_owned())));
+            return Err(Error::new(Code::NotDecided, message).hint(next));
         }
         std::thread::sleep(POLL);
         fetch_if_possible(writer)?;
@@ -235,8 +235,8 @@ fn fetch_if_possible(writer: &mut Writer) -> Result<()> {
 fn overtaken() -> Error {
     let message = "The charter or the team's settings have changed meanwhile, through another \
                    owner or an earlier run of this command.";
-    let next = NextStep::Do("repeat the command, which does only what is left".to_owned());
-    Error::new(Code::Superseded, message).next(next)
+    let next = "repeat the command, which does only what is left";
+    Error::new(Code::Superseded, message).hint(next)
 }
 
 fn describe(site: &Site<'_>, session: &Session, changes: Vec<String>) -> Result<Answer<Team>> {

@@ -9,7 +9,7 @@ use crate::client::session::published::{Geneses, not_published};
 use crate::client::session::service::PANEL_KEY;
 use crate::client::session::{Session, configured_member, pinned_ledger};
 use crate::client::setup::settings::remember;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::EntryId;
 use crate::repo::remove_all;
 use crate::service::state::{MachineState, lock};
@@ -28,8 +28,8 @@ pub(crate) fn prepare(site: &Site<'_>, request: &Start, ledger: EntryId) -> Resu
         && pinned != ledger
     {
         let message = format!("This clone follows the ledger {pinned}, and not {ledger}.");
-        let next = NextStep::Do("check the id, or join from a new clone".to_owned());
-        return Err(Error::new(Code::OtherLedger, message).next(next));
+        let next = "check the id, or join from a new clone";
+        return Err(Error::new(Code::OtherLedger, message).hint(next));
     }
     let panel = site.home.panel(ledger);
     let forge = if panel.repository().exists() {
@@ -117,7 +117,7 @@ fn fetch_ledger(site: &Site<'_>, ledger: EntryId) -> Result<Session> {
     if geneses.0.is_empty() {
         let message = "The forge has no ledger, and machines reach each other only through it.";
         let next = "the owner runs on the first machine: git quorum start --publish-ledger";
-        return Err(Error::new(Code::NoLedger, message).next(NextStep::Do(next.to_owned())));
+        return Err(Error::new(Code::NoLedger, message).hint(next));
     }
     if !geneses.0.contains_key(&ledger) {
         return Err(not_published(&remote, &id, &geneses));

@@ -1,7 +1,7 @@
 //! Whoever runs a machine. Her key signs its local settings, and has no place in the charter.
 
 use crate::charter::Charter;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::quote;
 use crate::service::state::PanelHome;
 use crate::setup::charter::key_in;
@@ -29,7 +29,7 @@ pub(crate) fn confirm(
             quote::indented(&plan.join("\n"))
         );
         let next = format!("ask her to run this on her terminal: {}", site.command_line);
-        return Err(Error::new(Code::NotConfirmed, message).next(NextStep::Do(next)));
+        return Err(Error::new(Code::NotConfirmed, message).hint(next));
     }
     let Some(file) = site.owner_key else {
         return site.confirm(plan);

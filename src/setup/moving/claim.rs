@@ -9,7 +9,7 @@ use crate::audit::dsse::{Envelope, EnvelopeSignature};
 use crate::client::file::json_line;
 use crate::client::session::Session;
 use crate::client::session::service::FORGE_MEMBER;
-use crate::client::{Code, Error, NextStep, Result, parse_name, public_key};
+use crate::client::{Code, Error, Result, parse_name, public_key};
 use crate::consensus::dsse_encoding;
 use crate::id::{LedgerNonce, Oid};
 use crate::repo::{Environment, Expect, ObjectKind, PushReport, RefPush, Repo, TransportError};
@@ -104,7 +104,7 @@ impl<'a> Claims<'a> {
                      another machine runs the panel."
                 );
                 let next = format!("if none does, delete it: git push origin --delete {name}");
-                Err(Error::new(Code::Refused, message).next(NextStep::Do(next)))
+                Err(Error::new(Code::Refused, message).hint(next))
             }
         }
     }
@@ -147,7 +147,7 @@ impl<'a> Claims<'a> {
         );
         let next = "export the panel there; if that machine is lost, the owner runs in a new \
                     clone: git quorum start --again";
-        Err(Error::new(Code::SignStateAhead, message).next(NextStep::Do(next.into())))
+        Err(Error::new(Code::SignStateAhead, message).hint(next))
     }
 
     fn push(&self, id: LedgerNonce, old: Expect, new: Option<Oid>) -> Result<PushReport> {
@@ -207,7 +207,7 @@ fn not_reached(error: TransportError) -> Error {
     let next = "a panel keeps the address that its owner has signed, so let this account reach it, \
                 and repeat the command\n\
                 to use another address of the same forge: git config --global url.NEW.insteadOf OLD";
-    Error::from(error).next(NextStep::Do(next.to_owned()))
+    Error::from(error).hint(next)
 }
 
 fn refused(report: &PushReport) -> Error {
@@ -216,5 +216,5 @@ fn refused(report: &PushReport) -> Error {
         quote::indented(&report.remote_lines.join("\n"))
     );
     let next = "let the panel push such refs there, and repeat the command";
-    Error::new(Code::Refused, message).next(NextStep::Do(next.to_owned()))
+    Error::new(Code::Refused, message).hint(next)
 }

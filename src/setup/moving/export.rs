@@ -14,7 +14,7 @@ use crate::charter::RefName;
 use crate::client::file::remove_if_present;
 use crate::client::runtime::events::EventKind;
 use crate::client::session::Session;
-use crate::client::{Answer, Code, Error, NextStep, Note, Result};
+use crate::client::{Answer, Code, Error, Note, Result};
 use crate::id::EntryId;
 use crate::service::restore::Gap;
 use crate::service::state::signed::unsigned;
@@ -138,8 +138,8 @@ fn create(file: &Path, header: &Header) -> Result<Option<NewExport>> {
         "{} exists already, and is not overwritten.",
         quote::path(file)
     );
-    let next = NextStep::Do("name another file, or move that one away".to_owned());
-    Err(Error::new(Code::FileExists, message).next(next))
+    let next = "name another file, or move that one away";
+    Err(Error::new(Code::FileExists, message).hint(next))
 }
 
 /// Checks that the panel can move, asks the owner, and turns on the publishing of the ledger.

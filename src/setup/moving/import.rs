@@ -17,7 +17,7 @@ use crate::client::file::create_private_directory;
 use crate::client::session::service::PANEL_KEY;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::setup::settings::remember;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::LedgerNonce;
 use crate::repo::{Repo, remove_all};
 use crate::service::panel::Report;
@@ -201,7 +201,7 @@ fn claim(
                    panels must not sign with the same keys, so nothing was imported.";
     let next = "export the panel where it runs now; if that machine is lost, the owner runs: \
                 git quorum start --again";
-    Err(Error::new(Code::Refused, message).next(NextStep::Do(next.to_owned())))
+    Err(Error::new(Code::Refused, message).hint(next))
 }
 
 /// Moves the files one by one, because a panel that returns finds the owner's key and logins there.

@@ -11,7 +11,7 @@ use crate::cli::person::ask_at_terminal;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, output, progress, shell};
-use crate::client::{Code, Error, NextStep, Outcome, pinned_ledger};
+use crate::client::{Code, Error, Outcome, pinned_ledger};
 use crate::hint::Hint;
 use crate::preview::{
     Observer, Posting, Previewed, PreviewedChange, Selection, choose_reviewers, preview,
@@ -168,8 +168,8 @@ fn real_temporary_directory(repo: &Repo, path: &Path) -> Result<PathBuf, Error> 
          find its settings and its ignored files.",
         quote::path(&real)
     );
-    let next = NextStep::Do("set TMPDIR to a directory outside of it".to_owned());
-    Err(Error::new(Code::BadConfig, message).next(next))
+    let next = "set TMPDIR to a directory outside of it";
+    Err(Error::new(Code::BadConfig, message).hint(next))
 }
 
 fn confirm(reviews: usize, plan: &str) -> Result<(), Error> {
@@ -184,8 +184,8 @@ fn confirm(reviews: usize, plan: &str) -> Result<(), Error> {
         }
     }
     let message = format!("{cost} More than {UNASKED_REVIEWS} need your confirmation.");
-    let next = NextStep::Do("name fewer commits, or add --yes".to_owned());
-    Err(Error::new(Code::NotConfirmed, message).next(next))
+    let next = "name fewer commits, or add --yes";
+    Err(Error::new(Code::NotConfirmed, message).hint(next))
 }
 
 fn next_step(repo: &Repo, args: &PreviewArgs) -> Result<Hint, Failure> {

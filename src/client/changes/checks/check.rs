@@ -16,6 +16,7 @@ use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
 use crate::confine;
+use crate::hint::Hint;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{CheckReport, Statement};
 use crate::quote;
@@ -167,7 +168,7 @@ pub fn prepare_check(session: &Session, proposal: EntryId, parent: &Path) -> Res
     let next = "run the check in a working tree of your own, and report how it ended with \
                 --pass or --fail";
     prepared.map_err(|error| match error {
-        RepoError::TooLarge { .. } => Error::from(error).next(NextStep::Do(next.to_owned())),
+        RepoError::TooLarge { .. } => Error::from(error).hint(next),
         other => other.into(),
     })
 }
@@ -217,12 +218,11 @@ pub(crate) fn refuse_lacking_in(
     if let Some(source) = repo.source_directory().map(quote::path) {
         message = format!("The clone {source} lacks {lacking}. Run this there: {steps}");
     }
-    let next = NextStep::Do(format!(
-        "bring them: {steps}\nor check the rest, and let the report say so: --incomplete"
-    ));
+    let next =
+        format!("bring them: {steps}\nor check the rest, and let the report say so: --incomplete");
     let details = json!({"submodules": lacking.submodules, "lfs": lacking.large_files});
     Err(Error::new(Code::FilesMissing, message)
-        .next(next)
+        .hint(next)
         .details(details))
 }
 
@@ -270,15 +270,18 @@ pub(crate) fn outcome_of(
         } else {
             "correct the command after --; it runs in the top directory of the proposed files"
         };
-        Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned()))
+        Error::new(Code::NoCommand, message).hint(next)
     })?;
     if confine::is_confined(&request.command)
         && ran.ending == Ending::Status(confine::NOT_STARTED.into())
     {
         let message = "The command could not be started in confinement (status 125). \
                        Nothing was checked, and nothing was signed.";
-        let next = "read the reason in its output, and see what holds here: git quorum doctor";
-        return Err(Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned())));
+        let next = Hint::after(
+            "read the reason in its output, and see what holds here",
+            "git quorum doctor",
+        );
+        return Err(Error::new(Code::NoCommand, message).hint(next));
     }
     let text = match ran.ending {
         Ending::Status(0) => "The command succeeded.".to_owned(),

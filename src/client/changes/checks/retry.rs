@@ -8,7 +8,7 @@ use crate::client::changes::state::objection::{failures, signed_report};
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::consensus::{CheckResult, State, Tally};
 use crate::id::EntryId;
 use crate::ledger::Statement;
@@ -41,7 +41,7 @@ pub(crate) fn ask_for_retry(writer: &mut Writer, change: EntryId) -> Result<()> 
             change.short()
         );
         let next = "ask whoever runs the check to run it again, or propose a new commit";
-        return Err(Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned())));
+        return Err(Error::new(Code::Usage, message).hint(next));
     }
     if session.may_retry(change) {
         let request = Notice::Retry.on(tally.first_version(change));

@@ -35,7 +35,7 @@ pub(in crate::client::changes) fn check_options(
         _ => return Ok(()),
     };
     let message = format!("The forge merges pull requests into {name}, so {why}.");
-    Err(Error::new(Code::BadInput, message).next(NextStep::Do(advice.to_owned())))
+    Err(Error::new(Code::BadInput, message).hint(advice))
 }
 
 /// Returns the refusal of a change that is built on an open one.
@@ -50,7 +50,7 @@ pub(in crate::client::changes) fn cannot_stack(period: &Period, lower: EntryId) 
         "propose again when {lower} is merged; if it is yours, you can make both one change: \
          git quorum propose --replaces {lower}"
     );
-    Error::new(Code::BadInput, message).next(NextStep::Do(advice))
+    Error::new(Code::BadInput, message).hint(advice)
 }
 
 /// Returns the commit that a local change starts from. `value` is the value of the forge branch.

@@ -118,8 +118,8 @@ fn check_one_proposer(number: u64, proposals: &[&Proposal]) -> Result<()> {
         "Several members have a proposal for the pull request #{number}: {}.",
         with_commas(names)
     );
-    let next = NextStep::Do("name one of them by its id".to_owned());
-    Err(Error::new(Code::Ambiguous, message).next(next))
+    let next = "name one of them by its id";
+    Err(Error::new(Code::Ambiguous, message).hint(next))
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::fmt;
 
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::quote;
@@ -168,7 +168,7 @@ fn refusal(hazard: &Hazard) -> Error {
     let advice = "fix that, commit any edits, and run the same command again; if it is meant to be \
                   so, add --ask-owner";
     Error::new(Code::BadInput, message)
-        .next(NextStep::Do(advice.to_owned()))
+        .hint(advice)
         .details(serde_json::json!({ "paths": [hazard.path] }))
 }
 

@@ -4,7 +4,7 @@
 use super::branch::{Branch, is_decided_within};
 use super::branch_claim::local_branch;
 use super::own_merge::Merger;
-use crate::client::{Code, Error, NextStep, Result, Session};
+use crate::client::{Code, Error, Result, Session};
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::MergeOutcome;
@@ -97,5 +97,5 @@ fn refusal(merger: &Merger<'_>, landed: Oid, tip: Oid) -> Error {
          --soft {landed} && git commit -m TITLE && git quorum propose\n\
          to merge both versions, add --merge"
     );
-    Error::new(Code::NotDescendant, message).next(NextStep::Do(advice))
+    Error::new(Code::NotDescendant, message).hint(advice)
 }

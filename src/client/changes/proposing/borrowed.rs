@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::charter::RefName;
-use crate::client::{Code, Error, NextStep, Result, Session};
+use crate::client::{Code, Error, Result, Session};
 use crate::id::Oid;
 use crate::quote::{self, shell_word};
 use crate::wording::counted;
@@ -75,8 +75,7 @@ impl Borrowed {
              if the change is meant for {source}, use --onto {source}; to bring all of it, add \
              {consent}"
         );
-        Error::new(Code::NotDescendant, format!("{self} Nothing was proposed."))
-            .next(NextStep::Do(advice))
+        Error::new(Code::NotDescendant, format!("{self} Nothing was proposed.")).hint(advice)
     }
 }
 

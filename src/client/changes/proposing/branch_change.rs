@@ -14,6 +14,7 @@ use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Error, NextStep, Result};
+use crate::hint::Hint;
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
 use crate::store::ChangedPaths;
@@ -164,7 +165,7 @@ pub(crate) fn stopped_halfway() -> Error {
     let message = "A merge, a rebase, a cherry-pick or a revert has stopped halfway here, so \
                    nothing was proposed.";
     let advice = "finish it as `git status` says, and run the same command again";
-    Error::new(Code::MergeConflict, message).next(NextStep::Do(advice.to_owned()))
+    Error::new(Code::MergeConflict, message).hint(advice)
 }
 
 fn detached_name(repo: &Repo) -> String {
@@ -176,8 +177,11 @@ fn adds_nothing_to(change: EntryId) -> Error {
     let id = change.short();
     let message =
         format!("Your branch adds no commit to {id}, which another worktree has proposed.");
-    let next = format!("commit your work first, or wait for that change: git quorum wait {id}");
-    Error::new(Code::NothingToPropose, message).next(NextStep::Do(next))
+    let next = Hint::after(
+        "commit your work first, or wait for that change",
+        format!("git quorum wait {id}"),
+    );
+    Error::new(Code::NothingToPropose, message).hint(next)
 }
 
 /// The search for the change of a branch.

@@ -1,7 +1,7 @@
 //! Refuses a file that the forge is known to refuse. Once it had landed, no later change would get there.
 
 use crate::client::session::Session;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::Oid;
 use crate::quote;
 
@@ -35,7 +35,7 @@ pub(super) fn check_file_sizes(
                 format!("{path} has more than {limit} MiB, and {host} refuses such files.");
             let advice =
                 "commit its removal, or keep it in Git LFS; then run the same command again";
-            return Err(Error::new(Code::BadInput, message).next(NextStep::Do(advice.to_owned())));
+            return Err(Error::new(Code::BadInput, message).hint(advice));
         }
     }
     Ok(())

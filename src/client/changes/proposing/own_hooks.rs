@@ -8,7 +8,7 @@
 use super::draft::Wanted;
 use crate::charter::RefName;
 use crate::client::session::REMOTE_KEY;
-use crate::client::{Code, Error, MemberClone, NextStep, Result};
+use crate::client::{Code, Error, MemberClone, Result};
 use crate::id::Oid;
 use crate::repo::Repo;
 use crate::store::commit_message;
@@ -97,7 +97,7 @@ fn refused(hook: &str, words: &str) -> Error {
         format!("Your {hook} hook refuses the change, so nothing was proposed.\n  {words}");
     let advice = "fix what the hook refuses, and run the command again";
     Error::of(Code::Transport, HookRefusal(message.trim_end().to_owned()))
-        .next(NextStep::Do(advice.to_owned()))
+        .hint(advice)
         .details(serde_json::json!({ "hook": hook }))
 }
 

@@ -5,9 +5,7 @@
 use super::proposed_value::override_own;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::session::{Session, configured_member};
-use crate::client::{
-    Code, Context, Error, NextStep, Result, WriteOptions, Writer, configured_owner,
-};
+use crate::client::{Code, Context, Error, Result, WriteOptions, Writer, configured_owner};
 use crate::id::EntryId;
 use crate::repo::Repo;
 
@@ -41,7 +39,7 @@ impl OwnersOverride {
             let message = "The change is built on an open one, so it is not proposed yet. \
                            Nothing was overridden.";
             let next = "run this again when that one has landed".to_owned();
-            return Err(Error::new(Code::NotFound, message).next(NextStep::Do(next)));
+            return Err(Error::new(Code::NotFound, message).hint(next));
         }
         let title = writer.session().view(change)?.title;
         let reason = reason.filter(|text| !text.trim().is_empty());

@@ -33,6 +33,7 @@ use crate::client::session::machines::Machine;
 use crate::client::session::writer::Writer;
 use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement, Retry};
 use crate::consensus::Subject;
+use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
 use crate::repo::Repo;
@@ -213,9 +214,9 @@ pub(crate) fn submit(
         && writer.session().repo.resolve(revision)?.is_none()
     {
         let message = format!("{revision:?} is no commit here, so there is nothing to propose.");
-        let next = NextStep::Do("name a branch or a commit; to list branches: git branch".into());
+        let next = Hint::after("name a branch or a commit; to list branches", "git branch");
         // Released scripts know this as the code of an empty title.
-        return Err(Error::new(Code::BadInput, message).next(next));
+        return Err(Error::new(Code::BadInput, message).hint(next));
     }
     check_title(&title)?;
     if let Some(replaced) = &replaced
@@ -657,8 +658,8 @@ fn check_differs(replaced: &Replaced, wanted: &Wanted) -> Result<()> {
 pub(crate) fn check_title(title: &str) -> Result<()> {
     if title.trim().is_empty() {
         let message = "The title is empty, so reviewers could not tell what is proposed.";
-        let next = NextStep::Do("say in a line what changes: -m TITLE".to_owned());
-        return Err(Error::new(Code::BadInput, message).next(next));
+        let next = "say in a line what changes: -m TITLE";
+        return Err(Error::new(Code::BadInput, message).hint(next));
     }
     Ok(())
 }

@@ -425,8 +425,8 @@ fn squash_into(
         // The next pull from there would conflict with its own work, or delete her edits.
         let message =
             format!("The branch has commits of {upstream}, which must not become one commit.");
-        let next = NextStep::Do("run the same command with --keep-commits".to_owned());
-        return Err(Error::new(Code::BadInput, message).next(next));
+        let next = "run the same command with --keep-commits";
+        return Err(Error::new(Code::BadInput, message).hint(next));
     }
     if let Some(old) = branch.repeated.first()
         && old.commit != tip
@@ -482,12 +482,12 @@ fn squash_conflict(
         return Ok(error);
     };
     if objects.is_ancestor(onto, commit)? {
-        return Ok(error.next(NextStep::Do(format!(
+        return Ok(error.hint(format!(
             "your branch has commits that landed as {}; see what it changes beyond that: git diff \
              {onto} {commit}; then commit that alone, and propose it: git switch --detach \
              {commit}; git reset --soft {onto}; git commit",
             landed.id.short()
-        ))));
+        )));
     }
     let Some(after) = branch.rebase_after(merger.writer.session())? else {
         return Ok(error);
@@ -507,7 +507,7 @@ fn landed_already(name: &RefName, landed: Lower, from: Oid) -> Error {
         "commit something new; to let your branch catch up: git rebase --onto {from} {commit}; if \
          somebody reverted the change, make it again after that"
     );
-    Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice))
+    Error::new(Code::NothingToPropose, message).hint(advice)
 }
 
 /// Returns a commit that contains `from` and `commit`. Only with `merges` can that be a new one.
@@ -543,16 +543,14 @@ fn not_descendant(session: &Session, name: &RefName, from: Oid, commit: Oid) -> 
     } else {
         return Ok(error.next(NextStep::MergeOrRebase));
     };
-    Ok(error.next(NextStep::Do(advice.to_owned())))
+    Ok(error.hint(advice))
 }
 
 fn has_value(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Error> {
     let message = format!("{name} {} already.", describe_value(value));
     let error = Error::new(Code::NothingToPropose, message);
     Ok(match name.as_str().strip_prefix("refs/heads/") {
-        Some(branch) if !session.repo.has_remotes()? => {
-            error.next(NextStep::Do(after_commit_on_branch(branch)))
-        }
+        Some(branch) if !session.repo.has_remotes()? => error.hint(after_commit_on_branch(branch)),
         _ => error,
     })
 }
@@ -666,7 +664,7 @@ fn contained(name: &RefName, commit: Oid) -> Error {
     let message = format!("{commit} would change no file of {name}.");
     let advice = "nothing is left to do if your change has landed; if somebody reverted it, or the commit \
                   is empty, make a new commit that changes a file; a merge that only joins histories needs --keep-commits";
-    Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice.to_owned()))
+    Error::new(Code::NothingToPropose, message).hint(advice)
 }
 
 /// Returns whether a proposal asks for the same, even one that has lost its slot.

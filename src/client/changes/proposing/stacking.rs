@@ -85,7 +85,7 @@ fn waits_for_itself(old: EntryId, lower: Lower) -> Error {
         "move the revision below {upper} with git rebase -i, then: git quorum propose COMMIT \
          --replaces {old}; or add --keep-commits to propose everything as one change"
     );
-    Error::new(Code::BadInput, message).next(NextStep::Do(advice))
+    Error::new(Code::BadInput, message).hint(advice)
 }
 
 /// Ends the wait of a stacked change, if it waits.

@@ -2,7 +2,7 @@
 
 use super::draft::expected_value;
 use crate::client::changes::state::proposal::ProposalView;
-use crate::client::{Code, Error, NextStep, Result, Writer};
+use crate::client::{Code, Error, Result, Writer};
 use crate::quote::{self, shell_word};
 use crate::repo::Carried;
 use crate::store::has_effect;
@@ -50,7 +50,7 @@ pub(super) fn check_not_undone(writer: &Writer, view: &ProposalView) -> Result<(
     if session.protects_several_branches()? {
         advice += &format!(" --onto {}", shell_word(change.name.short()));
     }
-    Err(Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice)))
+    Err(Error::new(Code::NothingToPropose, message).hint(advice))
 }
 
 /// Returns whether a rewrite of its ref was decided after a change.

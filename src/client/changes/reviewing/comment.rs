@@ -26,8 +26,8 @@ pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalA
         return Err(Error::new(Code::WouldNotCount, message).next(NextStep::ProposeUpgrade));
     }
     if comment.text.trim().is_empty() {
-        let next = NextStep::Do("give the text with -m".to_owned());
-        return Err(Error::new(Code::BadInput, "The comment is blank.").next(next));
+        let next = "give the text with -m";
+        return Err(Error::new(Code::BadInput, "The comment is blank.").hint(next));
     }
     if !repeats_last_comment(writer, &comment) {
         writer.append(vec![Statement::Comment(comment.clone())], None)?;

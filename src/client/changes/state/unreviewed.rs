@@ -3,7 +3,7 @@
 
 use crate::charter::MemberName;
 use crate::client::input::number_in_settings;
-use crate::client::{Code, Error, NextStep, Result, Writer};
+use crate::client::{Code, Error, Result, Writer};
 use crate::consensus::{Proposal, State, Tally};
 use crate::id::EntryId;
 
@@ -79,5 +79,5 @@ pub(crate) fn check_may_add_proposal(writer: &Writer) -> Result<()> {
     );
     let next = "wait for reviews, or withdraw what you no longer need; to list them: \
                 git quorum status --mine --all";
-    Err(Error::new(Code::BadInput, message).next(NextStep::Do(next.to_owned())))
+    Err(Error::new(Code::BadInput, message).hint(next))
 }

@@ -8,7 +8,8 @@ use super::model::{LineRange, Source};
 use crate::audit::RefHistory;
 use crate::client::evidence::records::defects::{KnownDefect, LineNow};
 use crate::client::session::Session;
-use crate::client::{Code, Error, NextStep, Result, SHOWN};
+use crate::client::{Code, Error, Result, SHOWN};
+use crate::hint::Hint;
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::{BlamedLine, FileLines};
@@ -52,8 +53,9 @@ impl<'a> Lines<'a> {
             FileLines::NotText => {
                 let message =
                     format!("{name} is binary or very large, so it has no lines to explain.");
-                let next = "name the commit that changed it last: git log -1 -- PATH";
-                return Err(Error::new(Code::NotText, message).next(NextStep::Do(next.to_owned())));
+                let next =
+                    Hint::after("name the commit that changed it last", "git log -1 -- PATH");
+                return Err(Error::new(Code::NotText, message).hint(next));
             }
         };
         if lines.is_whole_file {

@@ -6,7 +6,7 @@ use super::model::{LineRange, PathKind, Why};
 use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::{FileLines, Repo, TreeFile};
@@ -80,7 +80,7 @@ pub(super) fn parse_query(session: &Session, request: &Why, value: Oid) -> Resul
                 quote::path(&path)
             );
             let next = "ask about a file in it, or name another ref with --ref".to_owned();
-            return Error::new(Code::NotFound, message).next(NextStep::Do(next));
+            return Error::new(Code::NotFound, message).hint(next);
         }
         let message = format!("No file, commit or proposal here is called {asked:?}.");
         Error::new(Code::NotFound, message)
@@ -131,7 +131,7 @@ fn file_query(path: &str, lines: &[LineRange]) -> Result<Query> {
             "{first},{last} is not a range of lines: lines count from 1, and the lower comes first."
         );
         let next = "write it as src/main.rs:12 or src/main.rs:12,20".to_owned();
-        return Err(Error::new(Code::Usage, message).next(NextStep::Do(next)));
+        return Err(Error::new(Code::Usage, message).hint(next));
     }
     Ok(Query::File(path.to_owned(), lines.to_vec()))
 }
@@ -178,7 +178,7 @@ fn in_tree(repo: &Repo, directory: &str, typed: &str) -> Result<String> {
     found.ok_or_else(|| {
         let message = format!("{} is outside this working tree.", quote::path(&path));
         let next = "run the command in the working tree that has the file".to_owned();
-        Error::new(Code::Usage, message).next(NextStep::Do(next))
+        Error::new(Code::Usage, message).hint(next)
     })
 }
 

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 use tempfile::TempDir;
 
+use crate::client::Code;
 use crate::client::error::{Error, Result};
 use crate::client::file::{digest_and_size, directory_of};
-use crate::client::{Code, NextStep};
 use crate::id::Digest;
 
 /// The size of a file, and its digest.
@@ -38,8 +38,8 @@ impl NewDirectory {
             Ok(true) => {}
             Ok(false) => {
                 let message = format!("{} is not empty, and is not overwritten.", path.display());
-                let next = NextStep::Do("name another directory, or move that one away".to_owned());
-                return Err(Error::new(Code::FileExists, message).next(next));
+                let next = "name another directory, or move that one away";
+                return Err(Error::new(Code::FileExists, message).hint(next));
             }
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(error) => return Err(Error::file(path, error)),

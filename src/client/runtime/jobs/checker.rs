@@ -24,7 +24,7 @@ use crate::client::session::Session;
 use crate::client::session::watch_mark::{CheckOf, mark_given_up};
 use crate::client::session::watch_report::RunningCheck;
 use crate::client::session::writer::Writer;
-use crate::client::{Code, Context, NextStep, Retry};
+use crate::client::{Code, Context, Retry};
 use crate::confine::Confinement;
 use crate::consensus::{Slot, State};
 use crate::id::EntryId;
@@ -266,8 +266,8 @@ impl Checker {
         let mut why = error.message.clone();
         // Another run would lack the same files. The further lines are about options of `check`.
         if error.code == Code::FilesMissing
-            && let Some(NextStep::Do(steps)) = error.next.as_deref()
-            && let Some(first) = steps.lines().next()
+            && let Some(steps) = error.offered_hint()
+            && let Some(first) = steps.text.lines().next()
         {
             let clone = quote::path(writer.session().repo.work_dir());
             why += &format!(" In {clone}, {first}.");

@@ -154,7 +154,7 @@ pub(crate) fn unconfirmed_failure(before: Option<Oid>) -> Error {
     );
     let next = "install what is missing, or pass variables with --env; if the change is at fault, \
                 report that with --fail";
-    Error::new(Code::CommandFailed, message).next(NextStep::Do(next.to_owned()))
+    Error::new(Code::CommandFailed, message).hint(next)
 }
 
 /// Returns what to report if a first run has failed, and a second one has passed.

@@ -1,8 +1,8 @@
 //! Puts a command on proposed files into confinement.
 
 use super::command::{RunOptions, runner};
+use crate::client::Code;
 use crate::client::error::{Error, Result};
-use crate::client::{Code, NextStep};
 use crate::confine::Confinement;
 use crate::repo::{IsolatedCommand, Repo};
 
@@ -37,7 +37,7 @@ pub(crate) fn refuse_runner(repo: &Repo) -> Result<()> {
     }
     let message = "--confine cannot be combined with quorum.runner. Nothing was run.";
     let next = "leave out --confine, or remove the runner: git config --unset quorum.runner";
-    Err(Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned())))
+    Err(Error::new(Code::Usage, message).hint(next))
 }
 
 /// Says what the code that a member tests can reach.

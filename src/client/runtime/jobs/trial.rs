@@ -91,7 +91,7 @@ pub fn checkout(session: &Session, id: EntryId) -> Result<Answer<Switched>> {
     let way = session.repo.keep_way_back(commit)?;
     session.repo.switch_to(commit).map_err(|error| {
 let next = format!("commit or move your own files first, or leave them alone: git quorum try {} -- COMMAND", change_id.short());
-Error::from(error).next(NextStep::Do(next))
+Error::from(error).hint(next)
 })?;
     session.repo.record_look(commit, &way);
     let next = way.place.map(|place| {
@@ -122,8 +122,8 @@ pub fn try_proposal(
     let (commit, merged_with) = commit_to_try(session, id)?;
     let Some(folder) = ReusedFolder::lock(&session.repo)? else {
         let message = "Another command is trying a proposal in the directory of this working tree.";
-        let next = NextStep::Do("run this command again when that one has ended".to_owned());
-        return Err(Error::new(Code::Locked, message).next(next));
+        let next = "run this command again when that one has ended";
+        return Err(Error::new(Code::Locked, message).hint(next));
     };
     if trial.clean {
         folder.clear()?;
