@@ -1,57 +1,18 @@
 //! Tests that the program accepts every command line that its texts recommend.
-//!
-//! A command inside a sentence is in backticks. A command without backticks comes last, after a
-//! colon. The tests find commands by this rule.
+
+mod finder;
 
 use std::path::{Path, PathBuf};
 
 use clap::Parser as _;
 
-/// Words that a shell would pass to a program. Ends at the first operator, such as `&&` or `>`.
-fn shell_words(line: &str) -> Vec<String> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
-    let mut chars = line.chars().peekable();
-    while let Some(c) = chars.next() {
-        match (quote, c) {
-            (None, '\'' | '"') => {
-                quote = Some(c);
-                word.get_or_insert_default();
-            }
-            (Some(open), c) if c == open => quote = None,
-            (None, '\\') if chars.peek() == Some(&'\n') => {
-                chars.next();
-            }
-            (None, '\\') => word.get_or_insert_default().extend(chars.next()),
-            (None, c) if c.is_whitespace() => words.extend(word.take()),
-            (None, '|' | '>' | '&' | ';') => break,
-            (_, c) => word.get_or_insert_default().push(c),
-        }
-    }
-    assert_eq!(quote, None, "a quote is open: {line}");
-    words.extend(word);
-    words
-}
-
-/// What a user could write for a word in capitals, where not every text will do.
-fn example_of(word: String) -> String {
-    match word.as_str() {
-        "ID" => "7".repeat(64),
-        "BYTES" => "1000000".to_owned(),
-        "COMMAND" => "status".to_owned(),
-        "KIND" => "agent".to_owned(),
-        _ => word,
-    }
-}
+use finder::arguments_of;
+pub use finder::commands_in;
 
 /// Fails unless the program understands a command line that begins with `git quorum`.
 pub fn assert_accepted(line: &str) {
-    let line = &line
-        .replace("git --git-dir=. ", "git ")
-        .replace(" ...", " --as a --key k --protect main");
-    let words = shell_words(line).into_iter().map(example_of);
-    let words: Vec<_> = words.collect();
-    assert_eq!(words[..2], ["git", "quorum"], "{line}");
-    let args = std::iter::once("git-quorum").chain(words[2..].iter().map(String::as_str));
+    let words = arguments_of(line).unwrap_or_else(|| panic!("a quote is open: {line}"));
+    let args = std::iter::once("git-quorum").chain(words.iter().map(String::as_str));
     let args: Vec<_> = args.map(std::ffi::OsString::from).collect();
     match super::parse(&args) {
         Ok(cli) => {
@@ -62,27 +23,6 @@ pub fn assert_accepted(line: &str) {
         Err(error) if !error.use_stderr() => {}
         Err(error) => panic!("{line}\n{error}"),
     }
-}
-
-/// The commands of this program in a text.
-pub fn commands_in(text: &str) -> Vec<String> {
-    let text = &text.replace("git --git-dir=. ", "git ");
-    let starts = text.match_indices("git quorum ").map(|(at, _)| at);
-    let command = |at: usize| {
-        let rest = &text[at..];
-        let end = if text[..at].ends_with('`') {
-            rest.find('`')
-        } else {
-            let ends = ["; ", ", ", " && ", " (", "`"];
-            let line_ends = rest.match_indices('\n').map(|(at, _)| at);
-            // A backslash continues a command on the next line.
-            let line_end = line_ends.filter(|at| !rest[..*at].ends_with('\\')).min();
-            let clause_ends = ends.iter().filter_map(|end| rest.find(end));
-            clause_ends.chain(line_end).min()
-        };
-        rest[..end.unwrap_or(rest.len())].to_owned()
-    };
-    starts.map(command).collect()
 }
 
 /// The string literals of a source file, without those of its tests.
@@ -156,7 +96,7 @@ fn the_program_accepts_every_command_that_its_texts_name() {
     let mut bad = Vec::new();
     for file in files
         .iter()
-        .filter(|file| !file.ends_with("command_lines.rs"))
+        .filter(|file| !file.to_string_lossy().contains("cli/command_lines"))
     {
         for text in literals(&std::fs::read_to_string(file).unwrap()) {
             for command in commands_in(&filled(&text)) {
@@ -177,5 +117,6 @@ fn commands_are_found_in_texts() {
         "`git quorum help` lists them, `git quorum status` tells; then: git quorum sync; more";
     let found = ["git quorum help", "git quorum status", "git quorum sync"];
     assert_eq!(commands_in(text), found);
-    assert_eq!(shell_words(r"a 'b c' d\ e '' > f"), ["a", "b c", "d e", ""]);
+    let words = arguments_of(r"git quorum a 'b c' d\ e '' > f");
+    assert_eq!(words.unwrap(), ["a", "b c", "d e", ""]);
 }

@@ -15,6 +15,7 @@
     reason = "only our tests use this crate"
 )]
 
+pub mod advice;
 pub mod aftermath;
 pub mod fixtures;
 pub mod forge_desk;

@@ -415,6 +415,7 @@ impl Seat {
         );
         assert_clean(&run.out);
         assert_clean(&run.err);
+        crate::advice::assert_commands_parse(&run);
         run
     }
 

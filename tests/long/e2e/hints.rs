@@ -444,7 +444,7 @@ fn a_hint_to_rebase_or_to_merge_leaves_the_author_on_her_branch() {
     alice.commit("a", "a");
     let lower = id(&alice.ok(&["propose"]));
     alice.git(&["switch", "-qc", "upper"]);
-    alice.commit("b", "b");
+    alice.commit("b", "hers");
     alice.ok(&["propose"]);
     alice.ok(&["withdraw", &lower]);
     follow_first_task("upper");
