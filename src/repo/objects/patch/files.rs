@@ -127,9 +127,13 @@ impl Patch {
 
     /// Keeps the files that another patch lacks, or compares with something else.
     pub fn beyond(mut self, other: &Self) -> Self {
-        let shown = BTreeMap::from_iter(other.files.iter().map(|it| (&it.path, it.contents())));
-        self.files
-            .retain(|it| shown.get(&it.path) != Some(&it.contents()));
+        let shown = BTreeMap::from_iter(other.files.iter().map(|it| (&it.path, it)));
+        self.files.retain(|file| {
+            let same = shown.get(&file.path);
+            same.is_none_or(|it| {
+                it.contents() != file.contents() || it.old_path() != file.old_path()
+            })
+        });
         self
     }
 
