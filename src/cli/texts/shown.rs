@@ -18,8 +18,8 @@ use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Bounded, SHOWN};
 use crate::id::Oid;
 use crate::ledger::Statement;
-use crate::repo::objects::patch::visible;
 use crate::quote::{self, Untrusted};
+use crate::repo::objects::patch::visible;
 use crate::wording::counted;
 
 /// An entry, or the proposal that it makes. `patch` is the one to show.
