@@ -67,7 +67,7 @@ fn member_changes(before: &Charter, after: &Charter) -> Vec<String> {
             .position(|new| before.member(&new.name).is_none() && is_rotation(old, new));
         match replacement.map(|index| others.remove(index)) {
             Some(new) => changed.push(format!(
-                "REPLACES the key of {}, who is now {}, because each key has a name of its own",
+                "REPLACES the key of {}, who is called {} from now on",
                 old.name, new.name
             )),
             None => removed.push(format!("REMOVES {}, {}", old.name, describe(old))),

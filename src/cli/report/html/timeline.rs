@@ -164,7 +164,7 @@ pub fn timeline(decisions: &Decisions) -> Markup {
                 }
             }
             figcaption {
-                "A mark leads to its decision, and a tall one to the first of several. "
+                "Click a mark to see its decision. A tall mark stands for several. "
                 span class="key" { "One with an exception" } " "
                 @if decisions.list.iter().any(|it| it.emphasis() == Emphasis::Alarm) {
                     span class="key alarm" { "After a move that nobody decided" } " "

@@ -35,7 +35,7 @@ fn approvals(table: &MergeTable) -> Option<Section> {
             it.author.clone(),
         ])
     });
-    let head = ["Approvals", "Without a word", "Approver", "Author"];
+    let head = ["Approvals", "Without a comment", "Approver", "Author"];
     let counts = Table::new(&head, rows.collect());
     Section::of("Who approved whom", vec![Block::Table(counts)])
 }
@@ -92,7 +92,8 @@ fn ledger(register: &Register, mut lines: Vec<String>) -> Option<Section> {
     }
     lines.extend(register.delays.as_ref().map(delay_words));
     lines.push(
-        "Members number their entries. If another clone has a higher number, this one lacks some:"
+        "Each member numbers the entries that it signs after the ledger's first one. If another copy \
+         of the repository has a higher number, this copy lacks entries:"
             .to_owned(),
     );
     let ends = lanes.iter().map(|it| {
@@ -142,8 +143,9 @@ pub fn ref_line(audit: &RefAudit) -> String {
         Backing::Backed => {
             let by = audit.decision.map_or(String::new(), |id| id.short());
             format!(
-                "backed by decision {by} ({} of {})",
-                audit.landed, audit.decided
+                "backed by decision {by} (landed: {} of {})",
+                audit.landed,
+                counted(audit.decided, "decision")
             )
         }
         Backing::NothingDecided => {
@@ -166,7 +168,7 @@ pub fn ref_line(audit: &RefAudit) -> String {
 /// The time from proposals to decisions, in words.
 fn delay_words(delays: &Delays) -> String {
     format!(
-        "from proposal to decision: {} at least, {} for half of them, {} at most",
+        "time from proposal to decision, by the members' clocks: shortest {}, median {}, longest {}",
         duration(delays.shortest),
         duration(delays.median),
         duration(delays.longest)

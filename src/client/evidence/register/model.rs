@@ -188,7 +188,7 @@ impl Question {
             Self::Convicted => "approved or voted for by a member that broke the rules",
             Self::Rewrite => "replaces history",
             Self::NotCompared => "its commits differ from what was decided, or are not here",
-            Self::UnexplainedStart => "starts at a value that nothing decided",
+            Self::UnexplainedStart => "builds on a commit that came in without a decision",
             Self::WeakensRule => "drops or weakens a requirement or check",
             Self::Overridden => "an override replaced the approvals of a quorum",
             Self::Overruled => "an objection was overruled",

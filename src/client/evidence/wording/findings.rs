@@ -8,7 +8,7 @@ use crate::client::evidence::findings::model::{AuditFinding, Basis, DecisionHead
 use crate::client::evidence::merges::branch::{BranchProblem, RewriteView};
 use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::{Note, SHOWN, describe_lane_event};
-use crate::quote::without_credentials;
+use crate::quote::{Untrusted, without_credentials};
 use crate::time::rfc3339;
 use crate::wording::{counted, fault_kind, fault_rule, fault_sentence, with_and};
 
@@ -190,7 +190,7 @@ fn change(record: &ChangeRecord) -> String {
 }
 
 fn decision(head: &DecisionHead) -> String {
-    let title = phrases::in_quotes(&head.title);
+    let title = Untrusted(&head.title).quoted();
     let date = rfc3339(head.date);
     format!("{title} by {}, {}", head.author, phrases::day(&date))
 }

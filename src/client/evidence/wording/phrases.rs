@@ -38,12 +38,7 @@ pub fn title(record: &ChangeRecord) -> String {
 
 /// The same, for a sentence.
 pub fn quoted_title(record: &ChangeRecord) -> String {
-    number(record) + &in_quotes(&record.title)
-}
-
-/// Quotes a member's text. It cannot end the quotation, and so pass for words of the report.
-pub fn in_quotes(text: &str) -> String {
-    Untrusted(text).quoted()
+    number(record) + &Untrusted(&record.title).quoted()
 }
 
 fn number(record: &ChangeRecord) -> String {
@@ -71,7 +66,7 @@ pub fn acceptance(accepted: &Acceptance) -> String {
         "accepted by {}{}: {}",
         with_and(&accepted.by),
         when.unwrap_or_default(),
-        in_quotes(&accepted.reason)
+        Untrusted(&accepted.reason).quoted()
     )
 }
 

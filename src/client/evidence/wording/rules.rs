@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::phrases::in_quotes;
 use crate::audit::weakening::RuleChange;
 use crate::charter::{Charter, Condition, RefName};
 use crate::client::evidence::findings::model::CharterOverride;
-use crate::quote::first_few;
+use crate::quote::{Untrusted, first_few};
 use crate::wording::{charter_changes, with_and, with_or};
 
 /// How many refs and how many conditions a summary names.
@@ -86,7 +85,7 @@ pub(super) fn override_lines(overridden: &CharterOverride) -> Vec<String> {
         let member = &act.member;
         let mut line = format!("{member} approved it by an override, in place of a quorum.");
         if !act.reason.trim().is_empty() {
-            line += &format!(" Reason given: {}", in_quotes(act.reason.trim()));
+            line += &format!(" Reason given: {}", Untrusted(act.reason.trim()).quoted());
         }
         lines.push(format!("{line} Responsible: {member}"));
     }

@@ -1,7 +1,7 @@
 //! The terms that a report explains to a reader who has no manual.
 
 /// Each term with its meaning. A meaning uses only the terms before it.
-pub const TERMS: [[&str; 2]; 14] = [
+pub const TERMS: [[&str; 2]; 16] = [
     [
         "Member",
         "A person (\"human\") or a program (\"agent\", \"ci\") with a signing key. A member who \
@@ -32,11 +32,12 @@ pub const TERMS: [[&str; 2]; 14] = [
     [
         "Decision",
         "Once a proposal has the approvals that it needs, the voters' programs confirm it by \
-         automatic votes. It is then decided, and lands on its ref.",
+         automatic votes, which are no further approvals. It is then decided, and lands on its ref. \
+         A vote can take several rounds, which count from 0.",
     ],
     [
         "Check, batch",
-        "A check is a test that members run and sign. A batch is several approved changes that \
+        "A check is a test that members or their programs run and sign. A batch is several approved changes that \
          are tested and decided together.",
     ],
     [
@@ -45,19 +46,29 @@ pub const TERMS: [[&str; 2]; 14] = [
          came in, and not whether that setup is in place.",
     ],
     [
-        "Bypass",
+        "Bypass, moved without a decision",
         "A protected ref was moved without a decision, by somebody who can write to the server. \
          The members can accept or undo that afterwards, but it stays in the report.",
     ],
     [
         "Override",
-        "One member approves in place of a quorum. The charter says who may do that. On a forge \
-         such as GitHub, a maintainer can likewise set a reviewer's objection aside.",
+        "One member approves in place of a quorum. That can also end an objection, which is a \
+         rejection that stops a change. The charter says who may do that. On a forge such as GitHub, \
+         a maintainer can likewise set a reviewer's objection aside.",
     ],
     [
         "Fault domain",
         "Members that could fail together, such as two programs that use the same model. Unless \
          the charter groups them, each member is a fault domain of its own.",
+    ],
+    [
+        "Merged lines",
+        "If two approved changes edit different lines of one file, the members' programs can combine \
+         them. For files whose lines are never merged, the second change needs new approvals.",
+    ],
+    [
+        "here, origin",
+        "The copy of the repository in which this report was made, and the server that it came from.",
     ],
     [
         "Exception",
