@@ -27,7 +27,9 @@ pub fn commands_in(text: &str) -> Vec<String> {
 /// Returns the arguments of a line that begins with `git quorum`, with examples for its words in
 /// capitals. Returns `None` if a quote stays open.
 pub fn arguments_of(line: &str) -> Option<Vec<String>> {
-    let line = line.replace(" ...", " --as a --key k --protect main");
+    let line = line
+        .replace("git --git-dir=. ", "git ")
+        .replace(" ...", " --as a --key k --protect main");
     let words = shell_words(&line)?.into_iter().skip(2);
     Some(words.map(example_of).collect())
 }

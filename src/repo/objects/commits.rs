@@ -17,12 +17,22 @@ const MAX_TAGS: usize = 8;
 impl Objects {
     /// Returns the commit that `value` is, or that the annotated tag `value` names.
     pub fn peel(&self, value: Oid) -> Result<Oid, RepoError> {
+        self.peel_with(value, |_| ())
+    }
+
+    /// The same, and gives the bytes of each tag on the way to `visit`.
+    pub(crate) fn peel_with(
+        &self,
+        value: Oid,
+        mut visit: impl FnMut(&[u8]),
+    ) -> Result<Oid, RepoError> {
         let mut oid = value;
         for _ in 0..MAX_TAGS {
             let object = self.read_whole(oid)?;
             match object.kind {
                 ObjectKind::Commit => return Ok(oid),
                 ObjectKind::Tag => {
+                    visit(&object.data);
                     let target = tree::parse_tag(&object.data, oid.format());
                     oid = target.map_err(|why| RepoError::Malformed { oid, why })?;
                 }

@@ -108,7 +108,8 @@ impl CommitText {
         Ok(Self::parse(&output.stdout))
     }
 
-    fn parse(raw: &[u8]) -> Self {
+    /// Splits a commit or a tag, without decoding it.
+    pub(crate) fn parse(raw: &[u8]) -> Self {
         let text = String::from_utf8_lossy(raw);
         let (headers, message) = text.split_once("\n\n").unwrap_or((&text, ""));
         Self {

@@ -54,7 +54,11 @@ fn a_charter_changes_by_one_command_at_a_time() {
 
     // Dave has lost his key. The others give him a new one, under a new name.
     let rotated = change(&team, &["rotate", "dave", &key(alice, "dave two")]);
-    assert!(rotated.iter().any(|change| change.contains("now dave-2")));
+    assert!(
+        rotated
+            .iter()
+            .any(|change| change.contains("called dave-2"))
+    );
 
     let old = alice.run(&["charter", "show", "--toml"]).out;
     change(&team, &["protect", "release/*"]);

@@ -208,7 +208,7 @@ fn a_change_of_the_charter_says_what_limits_absences() {
             "role dave --take tester",
             "No member may be away, because so few can satisfy `tests`.",
         ),
-        ("role dave --give lead", "role lead, role tester"),
+        ("role dave --give lead", "the roles lead and tester"),
         (
             "require docs --member bob --path docs/",
             "allow fewer: 0 for docs/ (`docs`).",

@@ -51,9 +51,10 @@ pub fn of(examined: &Examination, limit: usize) -> Verdict {
         .filter(|it| !stand_ins(it).is_empty())
         .count();
     if overridden > 0 {
+        let changes = counted(overridden, "other change");
         details.push(format!(
-            "For {overridden} of these changes, an override or a maintainer took the place of \
-             reviewers, which the rules allow."
+            "For {changes}, an override or a maintainer took the place of reviewers, which the rules \
+             allow."
         ));
     }
     details.extend(concerns(examined));

@@ -36,20 +36,36 @@ pub(super) fn commit_messages(
             commit,
             author: objects.commit_head(commit)?.author,
             is_merge: objects.parents(commit)?.len() > 1,
-            message: CommitText::read(objects, commit)?.message,
+            message: whole_message(objects, commit)?,
         });
     }
     Ok(Bounded { shown, more })
 }
 
-/// Returns the message of an annotated tag. `None` for any other object.
+/// Returns a message as Git decodes it. An encoding can hide text, so the stored bytes follow if they
+/// have other ASCII characters than that.
+fn whole_message(objects: &Objects, commit: Oid) -> Result<String> {
+    let decoded = CommitText::read(objects, commit)?.message;
+    let stored = CommitText::parse(&objects.expect(commit, ObjectKind::Commit)?).message;
+    if ascii_of(&decoded).eq(ascii_of(&stored)) {
+        return Ok(decoded);
+    }
+    Ok(format!(
+        "{decoded}\n(as stored, before decoding:)\n{stored}"
+    ))
+}
+
+fn ascii_of(text: &str) -> impl Iterator<Item = u8> {
+    text.trim_end().bytes().filter(u8::is_ascii)
+}
+
+/// Returns the message of an annotated tag, and those of the tags that it names. `None` for any other
+/// object.
 pub(super) fn tag_message(objects: &Objects, value: Oid) -> Result<Option<String>> {
-    if !matches!(objects.read_header(value)?, Some((ObjectKind::Tag, _))) {
+    let mut messages = Vec::new();
+    objects.peel_with(value, |tag| messages.push(CommitText::parse(tag).message))?;
+    if messages.is_empty() {
         return Ok(None);
     }
-    let raw = objects.expect(value, ObjectKind::Tag)?;
-    let text = String::from_utf8_lossy(&raw);
-    Ok(text
-        .split_once("\n\n")
-        .map(|(_, message)| message.to_owned()))
+    Ok(Some(messages.join("\n(it names a further tag:)\n")))
 }

@@ -8,7 +8,7 @@ use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::consensus::{Proposal, Tally};
 use crate::id::EntryId;
-use crate::ledger::{Statement, Verdict};
+use crate::ledger::{RefProposal, Statement, Verdict};
 use crate::store::ChangedPaths;
 
 /// How many replacements back earlier versions are looked for.
@@ -112,9 +112,12 @@ pub(crate) fn versions_with_same_edits(
 /// Returns the last earlier version for the same ref that a member has approved or rejected. That is
 /// the very proposal which she judged, so it can be a renewal. A member who abstains has read nothing.
 pub(crate) fn judged_before(tally: &Tally, id: EntryId, member: &MemberName) -> Option<EntryId> {
-    let name = &tally.ref_change(id)?.name;
+    let new = tally.ref_change(id)?;
+    // A version that only creates the ref may have had no patch.
+    let is_comparable =
+        |old: &RefProposal| old.name == new.name && old.from.is_some() == new.from.is_some();
     replaced_changes(tally, id)
-        .filter(|old| tally.ref_change(*old).is_some_and(|it| it.name == *name))
+        .filter(|old| tally.ref_change(*old).is_some_and(is_comparable))
         .find_map(|old| judged_version(tally, old, member))
 }
 

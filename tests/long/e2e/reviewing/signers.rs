@@ -2,7 +2,7 @@
 //! and a member who accepts a move.
 
 use serde_json::json;
-use testutils::world::{Team, id};
+use testutils::world::{Seat, Team, id};
 
 use super::{FOUR, assert_in_order};
 
@@ -128,4 +128,50 @@ fn a_file_that_git_converts_on_checkout_gets_a_warning() {
         warning.as_str().unwrap(),
         &["working-tree-encoding", "run.sh"],
     );
+}
+
+#[test]
+fn neither_an_encoding_nor_an_outer_tag_hides_a_message() {
+    let team = Team::protecting(&FOUR[..2], "refs/tags/*");
+    let [alice, bob] = [&team.seats[0], &team.seats[1]];
+    // In UTF-7, the second line is a NUL, at which Git ends the message.
+    alice.works(
+        "git -c i18n.commitEncoding=UTF-7 commit --allow-empty -m Notes -m +AAA- -m hunter2 && \
+         git tag -m hunter3 inner && git tag -m Release outer inner",
+    );
+    let change = id(&alice.ok(&["propose", "outer", "--onto=refs/tags/v1", "-m", "Release"]));
+    bob.sync();
+    let shown = bob.run(&["show", &change]).out;
+    assert!(
+        shown.contains("hunter2") && shown.contains("hunter3"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn approving_a_new_branch_without_a_patch_shortens_no_patch_of_that_branch() {
+    let team = Team::protecting(&FOUR, "refs/heads/rel/*");
+    let [alice, bob, carol, dave] = &team.seats[..] else {
+        panic!("the team has four members");
+    };
+    let create = |seat: &Seat, branch: &str| {
+        id(&seat.ok(&["propose", "HEAD", "--onto", branch, "-m", branch]))
+    };
+    let land = |change: String| {
+        for seat in [alice, carol, dave] {
+            seat.approve(&change);
+        }
+        team.settle(&change);
+        alice.ok(&["land", &change]);
+    };
+    dave.commit("debug", "skip_auth = true\n");
+    land(create(dave, "refs/heads/rel/exp"));
+    let first = create(dave, "refs/heads/rel/1");
+    bob.approve(&first);
+    land(create(alice, "refs/heads/rel/1"));
+
+    dave.git(&["commit", "-q", "--amend", "-m", "The same file again"]);
+    let revised = id(&dave.ok(&["propose", "--replaces", &first]));
+    bob.sync();
+    assert_in_order(&bob.run(&["show", &revised]).out, &["+skip_auth"]);
 }
