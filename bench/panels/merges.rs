@@ -29,7 +29,7 @@ const MERGES: usize = 200;
 fn main() {
     // Cargo itself passes `--bench`.
     for git_dir in std::env::args().skip(1).filter(|it| it != "--bench") {
-        replay(Path::new(&git_dir));
+        measure(Path::new(&git_dir));
     }
 }
 
@@ -79,7 +79,7 @@ fn first_parent_line(git_dir: &Path) -> Vec<Commit> {
     line
 }
 
-fn replay(project: &Path) {
+fn measure(project: &Path) {
     let line = first_parent_line(project);
     let on_line: BTreeSet<_> = line.iter().map(|commit| commit.oid).collect();
     let merges: Vec<_> = line.iter().filter(|it| it.merges_request).collect();

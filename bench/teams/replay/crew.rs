@@ -102,7 +102,7 @@ impl Crew {
     }
 
     /// Runs a command of a member in its clone, which may fail.
-    fn try_quorum(&self, member: &str, args: &[&str]) -> Output {
+    pub fn try_quorum(&self, member: &str, args: &[&str]) -> Output {
         let command = &mut self.command(&program(), &self.path(member), member);
         command.args(args).output().unwrap()
     }

@@ -260,9 +260,8 @@ UseExistingKey() {
 
 Do() {
     team alice
-    git init -q --bare ../empty.git
-    reach compare ../empty.git
-    says 'name a clone of this repository, its server, or one of `git remote`'
-    NEXT='git quorum compare origin'
-    shows same
+    reach doctor
+    says 'git quorum install'
+    NEXT='git quorum install'
+    changes 'test -e .git/hooks/reference-transaction || test -e .git/quorum/hooks.config'
 }

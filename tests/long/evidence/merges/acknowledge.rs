@@ -52,7 +52,7 @@ fn the_owner_signs_exactly_the_gaps_that_she_was_shown() {
     assert_eq!(column(gaps, "commit"), [&first, &second, &third, &later]);
     assert_eq!(
         gaps["shown"][3]["acknowledged"]["text"],
-        "Hotfix for https://db.invalid"
+        "Hotfix for https://***@db.invalid"
     );
 }
 
