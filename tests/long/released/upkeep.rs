@@ -8,16 +8,21 @@ use testutils::fixtures::released::released;
 use testutils::fixtures::team::soon;
 use testutils::world::{Seat, id};
 
-use super::panel::{extract, in_namespaces, unpacked_clone};
+use super::panel::{extract, in_namespaces};
 
 const RELEASE: &str = "0.8.0-241385de";
 
 /// Returns the clone that made the team, and what was recorded about it.
 fn old_team() -> (Seat, Value) {
-    let app = unpacked_clone(&extract(RELEASE, "upkeep.tgz"), "app", "home");
+    let world = extract(RELEASE, "upkeep.tgz");
+    let app = Seat {
+        dir: world.path("app"),
+        state: world.path("home/.local/state/git-quorum"),
+        env: Vec::new(),
+        world,
+    };
     app.works(&format!(
-        "sed -i 's|/usr/local/bin/git-quorum|{}|' .git/hooks/* .git/quorum/hooks.config \
-         ../app.git/hooks/*",
+        "sed -i 's|/usr/local/bin/git-quorum|{}|' .git/hooks/* ../app.git/hooks/*",
         testutils::program()
     ));
     let recorded = fs::read_to_string(released(RELEASE, "upkeep.json")).unwrap();
@@ -54,8 +59,8 @@ fn an_old_watcher_goes_on_from_its_unit_and_with_its_remembered_options() {
         alice.commit("later", "later");
         let later = id(&alice.ok(&["propose"]));
         approve_and_see_it_land(&app, &later);
-        // Only the remembered `--notify` writes this file.
-        let events = || fs::read_to_string(app.world.path("home/events")).unwrap();
+        // Only the remembered `--notify` adds this change to the file, which may not exist yet.
+        let events = || fs::read_to_string(app.world.path("events")).unwrap_or_default();
         soon(|| events().contains(&later), events);
         assert_eq!(app.ok(&["stop"])["ended"], true);
     });

@@ -69,7 +69,7 @@ def record() -> None:
     quorum("team", "new", *MEMBERS, "--check=test -f review.sh")
     pushed = acknowledge_a_push()
     proposals = [approved(f"file-{number}") for number in range(SETTLED)]
-    git("quorum", "team", "watch", "--background", "--interval=1", "--notify=cat >>~/events")
+    git("quorum", "team", "watch", "--background", "--interval=1", "--notify=tee -a ../events")
     wait_for(lambda: all(map(has_landed, reversed(proposals))) and archive())
 
     recorded = {
