@@ -126,6 +126,7 @@ mod service;
 pub mod setup;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod signer;
+mod start;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod store;
 mod time;

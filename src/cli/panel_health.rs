@@ -15,7 +15,7 @@ use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::own_machine;
 use crate::service::takeover::rival_notices;
-use crate::setup;
+use crate::start;
 
 /// A view, and the health of the clone's panel.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -103,7 +103,7 @@ pub fn conflicts_with_others(session: &Session, panel: Option<&PanelHealth>) -> 
 /// The clone of a single panel relies on what that has seen on the forge, because agents run `next`
 /// there all the time.
 fn rival_ledgers(session: &Session, panel: Option<&PanelHealth>) -> Result<Vec<Need>> {
-    let Some(remote) = setup::forge_remote(&session.repo)? else {
+    let Some(remote) = start::forge_remote(&session.repo)? else {
         return Ok(Vec::new());
     };
     let mut rivals = panel.map_or_else(Vec::new, |it| it.work.rival_ledgers.clone());
@@ -127,7 +127,7 @@ pub fn now() -> u64 {
 /// Removes the keys of exported panels that another machine has taken over. No service runs for
 /// such a panel, so the everyday commands do that.
 pub fn finish_moves() {
-    let finished = environment::home().and_then(|home| setup::finish_moves(&home, &host(false)?));
+    let finished = environment::home().and_then(|home| start::finish_moves(&home, &host(false)?));
     if let Err(error) = finished {
         // The command itself may need no data directory.
         tracing::debug!("{error}");

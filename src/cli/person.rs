@@ -11,8 +11,8 @@ use super::{CommandResult, environment, progress, shell};
 use crate::client::{Code, Error, Result};
 use crate::interrupt::EchoGuard;
 use crate::quote;
-use crate::setup::{Person, Site};
 use crate::signer::PassphraseSource;
+use crate::start::{Person, Site};
 
 /// How often she may try to type one new passphrase twice.
 const ATTEMPTS: usize = 3;

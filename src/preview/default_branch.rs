@@ -4,7 +4,7 @@ use crate::charter::RefName;
 use crate::client::Result;
 use crate::id::Oid;
 use crate::repo::Repo;
-use crate::setup::forge_remote;
+use crate::start::forge_remote;
 
 /// The usual name of the remote from which a fork was made.
 const UPSTREAM: &str = "upstream";

@@ -17,7 +17,7 @@ use crate::reviewer::installation::Installation;
 use crate::reviewer::isolation::{Host, Isolation, is_for_login};
 use crate::reviewer::program::Program;
 use crate::reviewer::settings::ReviewerSettings;
-use crate::setup::{installed_presets, preset_and_model};
+use crate::start::{installed_presets, preset_and_model};
 
 /// The variables that list directories from which programs load code.
 const SEARCH_PATHS: [&str; 9] = [

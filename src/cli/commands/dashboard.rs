@@ -18,7 +18,7 @@ use crate::hint::Hint;
 use crate::http::{Request, Response, Server, Token};
 use crate::interrupt;
 use crate::repo::Repo;
-use crate::setup::dashboard_of;
+use crate::start::dashboard_of;
 use crate::store::lazily_despite_damage;
 
 /// Show changes, and what needs you, in a browser.

@@ -20,7 +20,7 @@ use crate::client::{Code, Error, Session, has_service};
 use crate::doctor::{Diagnosis, RepositoryKind, Status};
 use crate::hint::Hint;
 use crate::service::health::PanelState;
-use crate::setup::note_on_mirror;
+use crate::start::note_on_mirror;
 
 /// Test that the hooks refuse what they should.
 ///

@@ -2,7 +2,7 @@
 
 use crate::cli::Failure;
 use crate::client::Code;
-use crate::setup::RequestOptions;
+use crate::start::RequestOptions;
 
 /// Their heading in the help.
 pub(super) const REQUESTS: &str = "Pull requests";

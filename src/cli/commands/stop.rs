@@ -13,7 +13,7 @@ use crate::quote;
 use crate::repo::Repo;
 use crate::service::daemon::{BackgroundWatcher, Service, WatchCommand};
 use crate::service::state::home::Home;
-use crate::setup::{Stopped, export, remove, stop};
+use crate::start::{Stopped, export, remove, stop};
 use crate::wording::with_and;
 
 /// End the watcher or the service, or undo `start`

@@ -7,7 +7,7 @@ use crate::cli::run_options::host;
 use crate::client::{Result, Session};
 use crate::doctor::{Finding, Status, Weight};
 use crate::service::forge::requests::STATUS;
-use crate::setup::{
+use crate::start::{
     Access, Advice, CiOverview, ExaminedForge, OWN_ACCOUNT_ADVICE, PLAN_ADVICE, StatusSource,
     examine_forge,
 };

@@ -3,7 +3,7 @@
 use crate::charter::{Charter, PathPattern};
 use crate::client::Result;
 use crate::doctor::{Finding, Status, Weight};
-use crate::setup::unguarded_paths;
+use crate::start::unguarded_paths;
 
 /// This is only advice, because the owner may have removed a pattern on purpose.
 pub(super) fn finding(charter: &Charter) -> Result<Option<Finding>> {

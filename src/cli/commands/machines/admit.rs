@@ -5,7 +5,7 @@ use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
 use crate::client::charter::workflow::parse_names;
 use crate::client::parse_name;
-use crate::setup::{MachineChange, Team, change_machines};
+use crate::start::{MachineChange, Team, change_machines};
 
 /// Admit machines that have joined. Asks the owner.
 ///

@@ -8,7 +8,7 @@ use crate::cli::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::client::{Answer, Result};
 use crate::quote;
-use crate::setup::{Site, Team};
+use crate::start::{Site, Team};
 use crate::wording::with_and;
 
 #[derive(Debug, clap::Args)]

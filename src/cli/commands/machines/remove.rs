@@ -4,7 +4,7 @@ use super::owner_args::OwnerArgs;
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
 use crate::client::charter::workflow::parse_names;
-use crate::setup::{MachineChange, Team, change_machines};
+use crate::start::{MachineChange, Team, change_machines};
 
 /// Remove machines for good. Asks the owner.
 ///

@@ -6,7 +6,7 @@ use super::owner_args::OwnerArgs;
 use crate::cli::commands::request_args::{RequestArgs, list};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::setup::{BranchOptions, SettingsChange, Team, change_settings};
+use crate::start::{BranchOptions, SettingsChange, Team, change_settings};
 
 /// Show the team's settings, or change them for all machines. A change asks the owner.
 ///

@@ -16,7 +16,7 @@ use crate::client::{Code, Error, Outcome, parse_name, pasted_key};
 use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::project::ci::Coverage;
-use crate::setup::{AppOptions, BranchOptions, Start, Started, show_ci, start};
+use crate::start::{AppOptions, BranchOptions, Start, Started, show_ci, start};
 
 // The headings in the help.
 const REVIEWERS: &str = "Reviewers";

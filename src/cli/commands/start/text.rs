@@ -8,7 +8,7 @@ use crate::service::daemon::Manager;
 use crate::service::forge::{DryPush, ForgeBranch};
 use crate::service::panel::Trial;
 use crate::service::state::MachineState;
-use crate::setup::{OwnMachine, PLAN_ADVICE, RequestMode, Started, rule_text};
+use crate::start::{OwnMachine, PLAN_ADVICE, RequestMode, Started, rule_text};
 use crate::wording::with_and;
 
 /// Nothing is called protected before all trials have passed.
