@@ -126,6 +126,10 @@ mod service;
 pub mod setup;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod signer;
+// Clippy recognizes test code only by a plain `cfg(test)`.
+#[cfg(test)]
+#[cfg(feature = "ci")]
+mod simulator;
 mod start;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod store;

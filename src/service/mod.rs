@@ -10,9 +10,5 @@ pub(crate) mod health;
 pub(crate) mod own_machine;
 pub(crate) mod panel;
 pub(crate) mod restore;
-// Clippy recognizes test code only by a plain `cfg(test)`.
-#[cfg(test)]
-#[cfg(feature = "ci")]
-mod simulator;
 pub(crate) mod state;
 pub(crate) mod takeover;

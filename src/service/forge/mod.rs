@@ -7,21 +7,21 @@
 
 mod api_error;
 mod clone;
-pub(super) mod condition;
-pub(super) mod connection;
-pub(super) mod direct;
-pub(super) mod driver;
+pub(crate) mod condition;
+pub(crate) mod connection;
+pub(crate) mod direct;
+pub(crate) mod driver;
 mod follow;
 #[cfg(test)]
 mod forge_branch_tests;
 mod git_login;
 mod identity;
-pub(super) mod intake;
+pub(crate) mod intake;
 mod lacking;
 #[cfg(test)]
 mod machines_tests;
 mod network;
-pub(super) mod publication;
+pub(crate) mod publication;
 mod publishing;
 mod ref_limit;
 mod relay;
@@ -32,7 +32,7 @@ mod running;
 mod schedule;
 mod settings;
 mod standby;
-pub(super) mod task;
+pub(crate) mod task;
 #[cfg(test)]
 mod testing;
 mod updates;

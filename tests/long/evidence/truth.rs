@@ -1,6 +1,6 @@
 //! Makes histories with the members' commands, and audits them (`docs/internals/truth.md`).
 
-#[path = "../../../src/service/simulator/truth/log.rs"]
+#[path = "../../../src/simulator/truth/log.rs"]
 mod log;
 
 use testutils::fixtures::bypass::slip;

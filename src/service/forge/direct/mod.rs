@@ -3,9 +3,9 @@
 
 pub(super) mod delivery;
 pub(super) mod dry_push;
-pub(in crate::service) mod landed;
+pub(crate) mod landed;
 pub(super) mod merge;
-pub(in crate::service) mod mirror;
+pub(crate) mod mirror;
 mod removal;
 pub(super) mod state;
 pub(super) mod visit;

@@ -1,6 +1,6 @@
 //! Audits generated histories of pull requests in real repositories (`docs/internals/truth.md`).
 
-#[path = "../../../../../src/service/simulator/truth/log.rs"]
+#[path = "../../../../../src/simulator/truth/log.rs"]
 mod log;
 
 use testutils::fixtures::evidence::merges::scene::Scene;

@@ -1,0 +1,113 @@
+//! Simulated changes. A title says what reviewers and tests make of its change.
+
+use crate::client::Workspace as _;
+use crate::client::changes::proposing::draft::{append_proposal, approval};
+use crate::consensus::{Slot, Subject, Tally};
+use crate::id::{Digest, EntryId};
+use crate::ledger::{CheckReport, RefProposal, Statement};
+use crate::simulator::panel::{MAIN, SimWriter, TESTS, commit, name};
+
+/// How long the tests of the first branch take, in milliseconds.
+pub const RUN: i64 = 60_000;
+
+/// The time limit of a run.
+pub const TIME_LIMIT: i64 = 3_600_000;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Work {
+    Good,
+    /// It is good, and makes the tests five times slower.
+    Slow,
+    /// Honest reviewers reject it.
+    Junk,
+    /// Reviewers approve it, and its tests never end.
+    Hanging,
+    /// Reviewers approve it, and its tests fail.
+    Failing,
+}
+
+impl Work {
+    fn title(self) -> &'static str {
+        match self {
+            Self::Good => "good",
+            Self::Slow => "slow",
+            Self::Junk => "junk",
+            Self::Hanging => "hanging",
+            Self::Failing => "failing",
+        }
+    }
+
+    /// Returns whether a proposal is such a change, or carries one.
+    pub fn is_in(self, tally: &Tally, id: EntryId) -> bool {
+        tally
+            .parts_or_itself(id)
+            .into_iter()
+            .any(|it| tally.content_of(it).unwrap().title() == self.title())
+    }
+
+    /// Proposes a new change of this kind, and approves it.
+    pub fn propose(self, writer: &mut SimWriter) -> EntryId {
+        let tally = writer.workspace().tally();
+        let base = open_slot(tally).base;
+        let digest = Digest::of(&tally.dag().entries().len().to_le_bytes());
+        let change = RefProposal {
+            base,
+            because: Vec::new(),
+            carries: Vec::new(),
+            change: digest,
+            from: tally
+                .ref_change(base)
+                .map_or(Some(commit("root")), |it| it.to),
+            name: MAIN.parse().unwrap(),
+            renews: None,
+            rewrite: false,
+            state: digest,
+            text: String::new(),
+            title: self.title().to_owned(),
+            to: Some(commit(digest.bytes())),
+            touches: vec![name(TESTS)],
+        };
+        let id = append_proposal(writer, change, None).unwrap();
+        say(writer, approval(id, "").into());
+        id
+    }
+}
+
+/// Returns how long the first run on a proposal takes, and whether it passes.
+pub fn test(tally: &Tally, id: EntryId) -> (i64, bool) {
+    if Work::Hanging.is_in(tally, id) {
+        return (TIME_LIMIT, false);
+    }
+    let landed = tally.chain(&open_slot(tally).subject).unwrap().decided;
+    let is_slow = landed
+        .into_iter()
+        .chain([id])
+        .any(|it| Work::Slow.is_in(tally, it));
+    let time = if is_slow { 5 * RUN } else { RUN };
+    (time, !Work::Failing.is_in(tally, id))
+}
+
+pub fn open_slot(tally: &Tally) -> Slot {
+    tally
+        .next_slot(&Subject::Ref(MAIN.parse().unwrap()))
+        .unwrap()
+}
+
+pub fn is_decided(tally: &Tally, id: EntryId) -> bool {
+    tally.is_decided(tally.current_version(id))
+}
+
+pub fn report(proposal: EntryId, passed: bool) -> Statement {
+    Statement::Check(CheckReport {
+        evidence: Vec::new(),
+        log: None,
+        name: name(TESTS),
+        passed,
+        proposal,
+        text: String::new(),
+    })
+}
+
+pub fn say(writer: &mut SimWriter, statement: Statement) {
+    writer.append(vec![statement], None).unwrap();
+}
