@@ -99,6 +99,7 @@ pub mod cli;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod client;
 mod confine;
+mod detection;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod doctor;
 #[cfg_attr(not(clippy), doc(hidden))]
@@ -115,7 +116,6 @@ pub mod interrupt;
 mod parallel;
 mod preview;
 mod private_directory;
-mod project;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod quote;
 mod reader;
@@ -136,6 +136,7 @@ pub mod store;
 mod time;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod wording;
+mod workflows;
 
 use git_quorum_core::lazy_table;
 #[doc(hidden)]

@@ -8,8 +8,8 @@ use super::environment;
 use crate::client::runtime::jobs::refuse_runner;
 use crate::client::{Code, Error, Result};
 use crate::confine::Confinement;
+use crate::detection::test_variables::test_variables;
 use crate::doctor::{Finding, Status, Weight};
-use crate::project::test_variables::test_variables;
 use crate::repo::Repo;
 use crate::reviewer::isolation::{Host, secrets_of_clone};
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::client::runtime::jobs::RunOptions;
 use crate::client::{Error, Result};
-use crate::project::test_variables::test_variables;
+use crate::detection::test_variables::test_variables;
 use crate::repo::Repo;
 use crate::reviewer::isolation::Host;
 

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::environment::with_real_directory;
 use super::trial_log::names_a_test;
 use crate::client::Result;
-use crate::project::files::Project;
-use crate::project::patterns::{lines_of, matches, table, words};
+use crate::detection::files::Project;
+use crate::detection::patterns::{lines_of, matches, table, words};
 use crate::quote;
 use crate::reviewer::isolation::Host;
 

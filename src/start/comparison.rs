@@ -7,9 +7,9 @@ use super::locate::Situation;
 use super::main_branch::main_branch;
 use super::request::{Site, Start};
 use crate::client::{Answer, Result};
+use crate::detection::ci::{Ci, Coverage};
+use crate::detection::files::Tests;
 use crate::id::Oid;
-use crate::project::ci::{Ci, Coverage};
-use crate::project::files::Tests;
 use crate::repo::Repo;
 use crate::service::state::PanelHome;
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use super::request::Site;
 use crate::client::file::directory_of;
 use crate::confine::MANAGERS;
-use crate::project::test_variables::{TOOLS, tool_variables};
+use crate::detection::test_variables::{TOOLS, tool_variables};
 use crate::reviewer::network::NETWORK;
 use crate::reviewer::toolchains::manager_roots;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use crate::project::patterns::{matches, words};
+use crate::detection::patterns::{matches, words};
 use crate::service::state::PanelHome;
 use crate::service::state::directory::Tail;
 

@@ -11,11 +11,11 @@ use crate::client::{Error, Result};
 use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Head, Receipt, limits};
-use crate::project::ci::workflows::{Expectation, Occasion, Versions, Workflows};
 use crate::service::forge::requests::RequestSettings;
 use crate::service::forge::requests::reconciler::{HeadFacts, History};
 use crate::simulator::panel::{Ledger, OWNER, name};
 use crate::store::lists_authors;
+use crate::workflows::{Expectation, Occasion, Versions, Workflows};
 
 /// The text of a line that makes its tree too odd to be merged.
 pub const MALFORMED: &str = "malformed";

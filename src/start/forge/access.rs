@@ -4,8 +4,8 @@ use git_quorum_forge::{self as api, Account, Cursor, Forge, Kind, Repository, Ru
 
 use super::advice::Advice;
 use crate::client::{Code, Error};
+use crate::detection::patterns::matches;
 use crate::id::Oid;
-use crate::project::patterns::matches;
 use crate::quote;
 use crate::service::forge::code_of_api_error;
 use crate::service::forge::requests::{LABEL, STATUS};

@@ -10,7 +10,7 @@ use super::joining;
 use crate::charter::PathPattern;
 use crate::client::charter::forge::ForgeEdit;
 use crate::client::{Answer, Note, Result, Session};
-use crate::project::links::cover_targets;
+use crate::detection::links::cover_targets;
 use crate::start::document::{Document, PULL_REQUESTS};
 use crate::start::forge::branches::BranchChange;
 use crate::start::forge::connection::Connection;

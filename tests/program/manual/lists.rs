@@ -97,9 +97,9 @@ fn the_files_that_force_a_cold_build_are_listed() {
 fn the_tools_and_settings_that_reach_a_test_are_listed() {
     let managers = constants("src/confine/readable.rs", "MANAGERS");
     check_list("confinement", "toolchains", first_column(&managers));
-    let files = find_in("src/project/tool_settings.toml", r"\npaths = (.*)");
+    let files = find_in("src/detection/tool_settings.toml", r"\npaths = (.*)");
     check_list("projects", "settings of tools", strings(&files.concat()));
-    let languages = find_in("src/project/ecosystems.toml", r#"\nlanguage = "(.*)""#);
+    let languages = find_in("src/detection/ecosystems.toml", r#"\nlanguage = "(.*)""#);
     check_mentions("docs/reference/projects.md", languages);
     let caches = find_in("src/repo/warm/kept/list.toml", r#"\n\["?(\w+)"#);
     check_mentions("docs/reference/warm-checks.md", caches);

@@ -1,7 +1,7 @@
 //! What `start --show-ci` prints.
 
 use crate::cli::style::Text;
-use crate::project::ci::{CiCommand, Coverage, Purpose};
+use crate::detection::ci::{CiCommand, Coverage, Purpose};
 use crate::quote;
 
 const LEFT_OUT: [(Purpose, &str); 4] = [

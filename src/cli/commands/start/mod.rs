@@ -13,9 +13,9 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::charter::workflow::parse_names;
 use crate::client::{Code, Error, Outcome, parse_name, pasted_key};
+use crate::detection::ci::Coverage;
 use crate::hint::Hint;
 use crate::id::EntryId;
-use crate::project::ci::Coverage;
 use crate::start::{AppOptions, BranchOptions, Start, Started, show_ci, start};
 
 // The headings in the help.

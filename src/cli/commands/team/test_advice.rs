@@ -6,7 +6,7 @@ use crate::cli::run_options::host;
 use crate::client::charter::merged_lines::has_default_lines;
 use crate::client::setup::team::Team;
 use crate::client::{Result, Session};
-use crate::project::files::in_commit;
+use crate::detection::files::in_commit;
 use crate::quote;
 use crate::reviewer::installation::find_program;
 use crate::wording::options_of_check;

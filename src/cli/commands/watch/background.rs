@@ -20,7 +20,7 @@ use crate::client::runtime::watch::Watched;
 use crate::client::session::configured_member;
 use crate::client::session::watch_report::forget_end;
 use crate::client::{Answer, Code, Identity, Note, Result, Session};
-use crate::project::test_variables::test_variables;
+use crate::detection::test_variables::test_variables;
 use crate::quote;
 use crate::repo::Repo;
 use crate::reviewer::isolation::Host;

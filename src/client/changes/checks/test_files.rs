@@ -14,7 +14,7 @@ struct Convention {
     skips: &'static [&'static str],
 }
 
-/// A row for each language of `project/ecosystems.toml`, and one for the scripts of task runners.
+/// A row for each language of `detection/ecosystems.toml`, and one for the scripts of task runners.
 const CONVENTIONS: [Convention; 7] = [
     Convention {
         extensions: "js jsx mjs cjs ts tsx mts cts",

@@ -16,13 +16,13 @@ use crate::client::{Error, Result};
 use crate::consensus::Period;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Receipt, RefProposal};
-use crate::project::ci::workflows::{
-    Expectation, Occasion, Versions, Workflows, read_workflows, workflow_directory,
-};
 use crate::repo::{Carried, ObjectKind, Objects, TreeFile};
 use crate::reviewer::lock_files::{adds_packages, is_lock_file};
 use crate::store::{
     Trust, brings_merge_commit, check_binding, describe_head, merged_onto, receipt_for,
+};
+use crate::workflows::{
+    Expectation, Occasion, Versions, Workflows, read_workflows, workflow_directory,
 };
 
 /// How many answers of one kind are remembered.

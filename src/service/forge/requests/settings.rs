@@ -10,9 +10,9 @@ use serde::Deserialize;
 use crate::charter::wildcard;
 pub(crate) use crate::client::session::service::{CI_CHECK, MAINTAINER_REQUIREMENT};
 use crate::client::{Code, Error, Result};
-use crate::project::ci::workflows::Choice;
 use crate::repo::Environment;
 use crate::service::forge::identity::Identity;
+use crate::workflows::Choice;
 
 /// The name of the commit status that a panel posts.
 pub(crate) const STATUS: &str = "git-quorum";

@@ -6,9 +6,9 @@ use serde::Serialize;
 
 use super::choice::CiChoice;
 use super::survey::CiSurvey;
-use crate::project::ci::workflows::Applies;
 use crate::service::forge::requests::{CiRule, OutsideCi, STATUS};
 use crate::wording::with_commas;
+use crate::workflows::Applies;
 
 /// Which CI counts. All names are untrusted text.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]

@@ -7,9 +7,9 @@ use git_quorum_forge::{self as api, Forge, Kind};
 
 use crate::client::Result;
 use crate::id::Oid;
-use crate::project::ci::workflows::{Applies, Workflows, read_workflows};
 use crate::repo::Repo;
 use crate::service::forge::requests::STATUS;
+use crate::workflows::{Applies, Workflows, read_workflows};
 
 /// How many requests are sampled.
 const REQUESTS: usize = 5;

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use super::choice::CiChoice;
 use super::overview::CiOverview;
 use super::survey::{CiSurvey, Sample};
-use crate::project::ci::workflows::Applies;
 use crate::quote;
 use crate::service::forge::requests::{CiRule, OutsideCi};
 use crate::start::forge::advice::Advice;
 use crate::wording::{with_and, with_commas};
+use crate::workflows::Applies;
 
 /// How many names are suggested for one that matches nothing.
 const NEAREST: usize = 3;

@@ -16,11 +16,11 @@ use crate::client::changes::state::objection::signed_report;
 use crate::consensus::{ConditionKind, ConditionReport, ProposalReport, head_evidence};
 use crate::id::Oid;
 use crate::ledger::{CheckReport, Statement, limits};
-use crate::project::ci::workflows::Versions;
 use crate::service::forge::requests::settings::{CI_CHECK, CiRule};
 use crate::service::forge::requests::view::SeenRequest;
 use crate::service::state::request::CiHold;
 use crate::wording::{and_more, with_commas};
+use crate::workflows::Versions;
 
 /// How many runs a report names as passed, and as skipped.
 const NAMED: usize = 20;

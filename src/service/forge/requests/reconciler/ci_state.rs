@@ -10,10 +10,10 @@ use crate::backoff::time_between;
 use crate::charter::MemberName;
 use crate::consensus::head_of_report;
 use crate::ledger::{CheckReport, Entry, Statement};
-use crate::project::ci::workflows::{Demand, Expectation};
 use crate::service::forge::requests::settings::{CI_CHECK, CiRule, OutsideCi, STATUS};
 use crate::service::forge::requests::view::SeenCi;
 use crate::service::state::request::CiHold;
+use crate::workflows::{Demand, Expectation};
 
 /// Where the forge's CI stands for a proposal. All texts are untrusted.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::input::Input;
 use super::settings_steps;
-use crate::project::ci::workflows::{Basis, Expectation};
+use crate::workflows::{Basis, Expectation};
 
 /// After how long a run that has not started is named with the cure.
 const START_TIMEOUT: Duration = Duration::from_secs(300);

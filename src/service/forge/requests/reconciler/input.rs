@@ -10,10 +10,10 @@ use crate::client::changes::forge::attendance::Attendance;
 use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Head, Receipt};
-use crate::project::ci::workflows::{Expectation, Versions};
 use crate::service::forge::requests::settings::RequestSettings;
 use crate::service::forge::requests::view::{ForgeView, SeenRequest};
 use crate::service::forge::requests::waits::Waits;
+use crate::workflows::{Expectation, Versions};
 
 /// The ledger, the forge and one branch at one moment.
 pub(crate) struct Input<'a> {

@@ -4,7 +4,7 @@ use git_quorum_forge::{Kind, Request};
 use serde_json::Value;
 
 use super::filter::Filter;
-use crate::project::ci::yaml::texts;
+use crate::detection::ci::yaml::texts;
 
 /// A change of more paths passes every filter, because matching would hold the panel up.
 const MOST_PATHS: usize = 10_000;

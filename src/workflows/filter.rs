@@ -4,7 +4,7 @@ use git_quorum_forge::Kind;
 use regex_lite::Regex;
 use serde_json::Value;
 
-use crate::project::ci::yaml::{items, texts};
+use crate::detection::ci::yaml::{items, texts};
 
 /// A pair of lists, such as `paths` and `paths-ignore`. An empty list excludes nothing.
 #[derive(Debug)]

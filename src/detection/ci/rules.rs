@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::project::patterns::{matches, words};
+use crate::detection::patterns::{matches, words};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -7,8 +7,8 @@ use super::reader::Reader;
 use super::rules::{Rules, System};
 use super::{Ci, gitlab};
 use crate::client::Result;
-use crate::project::files::Project;
-use crate::project::patterns::{matches, table};
+use crate::detection::files::Project;
+use crate::detection::patterns::{matches, table};
 
 impl Ci {
     pub fn read(project: &Project<'_>) -> Result<Self> {

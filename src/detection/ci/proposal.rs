@@ -7,8 +7,8 @@ use super::rules::has_word;
 use super::scripts::{Runner, Script, started_by};
 use super::shell::Shell;
 use super::{Ci, Purpose};
-use crate::project::files::{Project, Tests};
-use crate::project::patterns::matches;
+use crate::detection::files::{Project, Tests};
+use crate::detection::patterns::matches;
 use crate::quote;
 
 /// How many scripts are examined. The command of a check has no room for more.

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use super::job::Job;
 use super::reader::Reader;
 use super::yaml::{items, text_at, texts};
-use crate::project::patterns::matches;
+use crate::detection::patterns::matches;
 
 /// How deep templates, references and includes may be nested. GitLab allows as many templates.
 const DEPTH: usize = 11;

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::advice::is_advice;
 use super::trigger::{Event, Firing, Occasion, Trigger};
-use crate::project::ci::yaml;
+use crate::detection::ci::yaml;
 
 /// Stands for the branch of an ordinary request, which no filter names.
 pub(super) const SOME_BRANCH: &str = "some-branch";

@@ -4,8 +4,8 @@ use git_quorum_forge::Kind;
 
 use super::files::Workflows;
 use crate::client::Result;
+use crate::detection::ci::yaml;
 use crate::id::Oid;
-use crate::project::ci::yaml;
 use crate::reader;
 use crate::repo::{ObjectKind, Objects};
 

@@ -11,8 +11,8 @@ use super::scripts::{Runner, Script, started_by};
 use super::shell::{Command, Shell};
 use super::{Ci, Purpose, Step};
 use crate::client::Bounded;
-use crate::project::files::{Project, Tests};
-use crate::project::patterns::matches;
+use crate::detection::files::{Project, Tests};
+use crate::detection::patterns::matches;
 
 /// How many scripts of the tests are looked into.
 const MOST_SCRIPTS: usize = 200;

@@ -1,5 +1,5 @@
 use super::*;
-use crate::project::files::{Project, Tests};
+use crate::detection::files::{Project, Tests};
 
 const CI: &str = ".github/workflows/ci.yml";
 const PACKAGE: (&str, &str) = (

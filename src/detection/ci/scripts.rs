@@ -6,8 +6,8 @@ use serde_json::Value;
 
 use super::shell::{file_inside, inside, join_continued_lines};
 use super::yaml::{self, items, json_at, text_at};
-use crate::project::files::Project;
-use crate::project::patterns::{matches, words};
+use crate::detection::files::Project;
+use crate::detection::patterns::{matches, words};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Runner {

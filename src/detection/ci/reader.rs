@@ -9,8 +9,8 @@ use super::rules::{Rules, System, has_word};
 use super::shell::{Command, Shell, file_inside};
 use super::yaml::{self, items, text_at, texts};
 use super::{Purpose, Step};
-use crate::project::files::Project;
-use crate::project::patterns::matches;
+use crate::detection::files::Project;
+use crate::detection::patterns::matches;
 
 /// How many bytes are read in all. A file counts each time that it is called, and with at least
 /// `LEAST_BYTES`, because a few files that call each other can stand for any number of steps.

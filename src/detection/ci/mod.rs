@@ -4,8 +4,6 @@
 //! `files.rs` turns the files of each CI system into one list of steps. `proposal.rs` chooses the
 //! project's own scripts among them, and `coverage.rs` lists what the tests leave out. Nothing here
 //! runs a command, and no line of a CI file becomes a part of the tests.
-//!
-//! `workflows/` answers another question: which workflows the forge starts for a pull request.
 
 mod coverage;
 mod files;
@@ -17,8 +15,7 @@ mod rules;
 mod scripts;
 mod shell;
 mod summary;
-pub(crate) mod workflows;
-mod yaml;
+pub(crate) mod yaml;
 
 use std::collections::{BTreeMap, BTreeSet};
 
