@@ -93,6 +93,7 @@ compile_error!("git-quorum runs only on Linux and macOS.");
 pub mod analysis;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod audit;
+mod background;
 mod backoff;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod cli;
@@ -108,6 +109,7 @@ mod file_lock;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod gate;
 mod hint;
+mod host;
 mod http;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod install;

@@ -10,8 +10,8 @@ use crate::client::{Code, Error, Result};
 use crate::confine::Confinement;
 use crate::detection::test_variables::test_variables;
 use crate::doctor::{Finding, Status, Weight};
+use crate::host::{Host, secrets_of_clone};
 use crate::repo::Repo;
-use crate::reviewer::isolation::{Host, secrets_of_clone};
 
 /// What to do where nothing holds.
 const USE_RUNNER: &str = "set quorum.runner to a command that starts its arguments in a container: git quorum try --help";

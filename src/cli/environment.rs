@@ -9,7 +9,6 @@ use std::sync::OnceLock;
 use crate::client::{Code, Error};
 use crate::interrupt::EchoGuard;
 use crate::quote;
-use crate::service::state::Home;
 use crate::signer::state::{StateError, StateRoot};
 use crate::signer::{PassphraseSource, Secret};
 
@@ -53,15 +52,15 @@ pub fn state_root() -> Result<PathBuf, StateError> {
     root.resolve()
 }
 
-/// Returns the data directory of the service, which `XDG_DATA_HOME` or `HOME` names.
-pub fn home() -> Result<Home, Error> {
+/// Returns the directory for the files of watchers and panels, which `XDG_DATA_HOME` or `HOME` names.
+pub fn data_directory() -> Result<PathBuf, Error> {
     let chosen = path_variable("XDG_DATA_HOME").filter(|path| path.is_absolute());
     let usual = path_variable("HOME").map(|home| home.join(".local/share"));
     let data = chosen.or(usual).ok_or_else(|| {
         let next = "set one of them to a directory of yours";
         Error::new(Code::BadConfig, "Neither XDG_DATA_HOME nor HOME is set.").hint(next)
     })?;
-    Ok(Home(data.join("git-quorum")))
+    Ok(data.join("git-quorum"))
 }
 
 /// Returns the path of this program at the first call. After an update has replaced the file, Linux

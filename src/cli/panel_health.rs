@@ -6,6 +6,7 @@ use serde::Serialize;
 use super::output::note_if_possible;
 use super::run_options::host;
 use super::{environment, shell};
+use crate::client::changes::attention::takeover::rival_notices;
 use crate::client::changes::attention::{Need, lost_settings};
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::session::machines::witnesses;
@@ -14,7 +15,6 @@ use crate::client::{Answer, Note, Participant, Result, Session, WriteOptions};
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::own_machine;
-use crate::service::takeover::rival_notices;
 use crate::start;
 
 /// A view, and the health of the clone's panel.

@@ -6,8 +6,8 @@ use std::time::Duration;
 use crate::client::runtime::jobs::RunOptions;
 use crate::client::{Error, Result};
 use crate::detection::test_variables::test_variables;
+use crate::host::Host;
 use crate::repo::Repo;
-use crate::reviewer::isolation::Host;
 
 /// How many seconds a command may run by default.
 pub const TIMEOUT: u64 = 3600;

@@ -31,6 +31,7 @@ pub mod overview;
 mod pasted_key;
 pub mod questions;
 mod released_paths;
+pub(crate) mod reviewer_answer;
 pub mod runtime;
 mod schema;
 pub(crate) mod session;

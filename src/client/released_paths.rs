@@ -8,7 +8,7 @@ pub use crate::client::charter::workflow as charter_workflow;
 
 /// The reader of a reviewer program's answer.
 pub mod reviewer {
-    pub use crate::reviewer::signed_text_of;
+    pub use crate::client::reviewer_answer::signed_text_of;
 }
 
 /// What a member or an observer can do.

@@ -10,10 +10,10 @@ use std::path::Path;
 use super::tool_settings::ToolSettings;
 use crate::client::Result;
 use crate::client::runtime::jobs::runner;
+use crate::host::Host;
+use crate::host::network::{NETWORK, is_proxy, without_login};
+use crate::host::toolchains::manager_roots;
 use crate::repo::Repo;
-use crate::reviewer::isolation::Host;
-use crate::reviewer::network::{NETWORK, is_proxy, without_login};
-use crate::reviewer::toolchains::manager_roots;
 
 /// The variables that lead jobs to their toolchains, and choose the encoding of file names.
 pub(crate) const TOOLS: [&str; 7] = [

@@ -11,9 +11,9 @@ use serde::Deserialize;
 use super::patterns::{lines_of, matches, table, words};
 use crate::client::Result;
 use crate::client::masking::is_name_of_secret;
+use crate::host::Host;
+use crate::host::toolchains::in_home;
 use crate::quote;
-use crate::reviewer::isolation::Host;
-use crate::reviewer::toolchains::in_home;
 
 /// Some registries have a token in the path of their address. No name is as long, in bytes.
 const TOKEN_BYTES: usize = 16;

@@ -11,10 +11,10 @@ use super::view::{Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, P
 use crate::charter::MemberName;
 use crate::client::changes::reviewing::findings::Finding;
 use crate::client::{Error, Result};
+use crate::host::Host;
 use crate::id::Oid;
 use crate::repo::Repo;
 use crate::reviewer::export::Exports;
-use crate::reviewer::isolation::Host;
 use crate::reviewer::no_result::{Lack, NoResult, Reaction, RunResult};
 use crate::reviewer::program::Program;
 use crate::reviewer::prompt::Assignment;

@@ -5,8 +5,8 @@ use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use super::answer::Answer;
 use crate::client::Error;
+use crate::client::reviewer_answer::Answer;
 
 /// Returns the schema as one line. It has the field `judgements` only if the prompt asks for them.
 pub(super) fn answer_schema(has_judgements: bool) -> Result<String, Error> {

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use super::answer::{Answer, signed_text};
 use super::material::Material;
 use super::no_result::{NoResult, RunResult};
 use super::prompt::Assignment;
@@ -10,6 +9,7 @@ use super::reading::REPEATS_DISMISSED;
 use crate::client::changes::reviewing::finding_likeness::{is_same, repeats};
 use crate::client::changes::reviewing::finding_state::TrackedFinding;
 use crate::client::changes::reviewing::findings::Finding;
+use crate::client::reviewer_answer::{Answer, signed_text};
 
 /// How many findings are compared with the files. More than these never fit into a review.
 const LOCATED: usize = 1000;
@@ -26,7 +26,7 @@ pub(super) fn conclusion(
 ) -> RunResult<(bool, String)> {
     let ids = Vec::from_iter(assignment.asked.iter().map(|it| it.id.clone()));
     if assignment.is_dispute {
-        return answer.on_dispute(&ids);
+        return Ok(answer.on_dispute(&ids)?);
     }
     if !answer.is_blocking() && ids.iter().any(|id| answer.upholds(id)) {
         let cause = "it upholds a blocking finding, and does not report it";

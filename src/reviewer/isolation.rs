@@ -1,87 +1,20 @@
-//! Decides what keeps the jobs of a panel away from keys and clone, and what they get of the user's
-//! environment.
+//! Decides what keeps the jobs of a panel away from keys and clone, and what a reviewer's home is.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use super::settings::ReviewerSettings;
 use crate::client::file::create_private_directory;
-use crate::client::runtime::jobs::{RunOptions, runner};
+use crate::client::runtime::jobs::runner;
 use crate::client::{Code, Error, Result};
 use crate::confine::Confinement;
+use crate::host::{Host, secrets_of_clone};
 use crate::repo::{Repo, runner_prefix};
 
-/// What the process provides to jobs.
-#[derive(Debug, Clone)]
-pub(crate) struct Host {
-    /// The path of this program.
-    pub program: PathBuf,
-    /// All variables of the user.
-    pub environment: Vec<(OsString, OsString)>,
-    /// The variables that every job gets, and the directory for temporary files.
-    pub options: RunOptions,
-    /// The user's sign state and passphrase file.
-    pub secrets: Vec<PathBuf>,
-    /// Whether the user lets jobs run with all of her rights.
-    pub is_unconfined: bool,
-}
-
-impl Host {
-    pub fn variable(&self, name: &str) -> Option<&OsStr> {
-        let mut variables = self.environment.iter();
-        Some(&variables.find(|(known, _)| known == name)?.1)
-    }
-
-    /// Returns whether a variable has a value that is not empty.
-    pub fn is_set(&self, name: &str) -> bool {
-        self.variable(name).is_some_and(|it| !it.is_empty())
-    }
-
-    /// Returns whether a login can open a browser that reaches this machine's loopback.
-    pub fn has_browser(&self) -> bool {
-        let is_local_mac = cfg!(target_os = "macos") && !self.is_set("SSH_CONNECTION");
-        let signs = ["BROWSER", "DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"];
-        is_local_mac || signs.iter().any(|it| self.is_set(it))
-    }
-
-    /// Sets a variable of the user, and gives it to every job.
-    pub fn set(&mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) {
-        for variables in [&mut self.environment, &mut self.options.environment] {
-            variables.retain(|(known, _)| known != name.as_ref());
-            variables.push((name.as_ref().into(), value.as_ref().into()));
-        }
-    }
-
-    /// Returns a copy in which these variables are set.
-    pub fn with<N, V>(&self, variables: impl IntoIterator<Item = (N, V)>) -> Self
-    where
-        N: AsRef<OsStr>,
-        V: AsRef<OsStr>,
-    {
-        let mut host = self.clone();
-        for (name, value) in variables {
-            host.set(name, value);
-        }
-        host
-    }
-
-    /// Returns the `HOME` of a reviewer whose own home is `own`, for its runs and for its login.
-    pub fn home_of<'a>(&'a self, reviewer: &ReviewerSettings, own: &'a Path) -> &'a Path {
-        let of_user = self.variable("HOME").map(Path::new);
-        reviewer_home(reviewer, own, of_user, cfg!(target_os = "macos"))
-    }
-
-    /// Returns the variables of a job. Each of `asked` is `NAME` or `NAME=VALUE`.
-    pub fn variables(&self, asked: &[String]) -> Vec<(OsString, OsString)> {
-        let mut variables = self.options.environment.clone();
-        for text in asked {
-            match text.split_once('=') {
-                Some((name, value)) => variables.push((name.into(), value.into())),
-                None => variables.extend(self.variable(text).map(|it| (text.into(), it.into()))),
-            }
-        }
-        variables
-    }
+/// Returns the `HOME` of a reviewer whose own home is `own`, for its runs and for its login.
+pub(crate) fn home_of<'a>(host: &'a Host, reviewer: &ReviewerSettings, own: &'a Path) -> &'a Path {
+    let of_user = host.variable("HOME").map(Path::new);
+    reviewer_home(reviewer, own, of_user, cfg!(target_os = "macos"))
 }
 
 /// macOS finds the Keychain through `HOME`, so another one would hide a login that is stored there.
@@ -95,17 +28,6 @@ fn reviewer_home<'a>(
         Some(home) if is_macos && reviewer.uses_keychain == Some(true) => home,
         _ => own,
     }
-}
-
-/// Returns the working trees, the git directory and the configured key of a clone.
-pub(crate) fn secrets_of_clone(repo: &Repo) -> Result<Vec<PathBuf>> {
-    let mut paths = vec![repo.work_dir().to_owned(), repo.git_dir().to_owned()];
-    // In a linked worktree, this is the main working tree.
-    if repo.git_dir().ends_with(".git") {
-        paths.extend(repo.git_dir().parent().map(Path::to_owned));
-    }
-    paths.extend(repo.config_path("quorum.key")?);
-    Ok(paths)
 }
 
 /// Reads variables whose values are in files.
@@ -284,23 +206,6 @@ mod tests {
             std::fs::write(&file, saved).unwrap();
             let read = read_secrets([(&"KEY".to_owned(), &file.path().to_owned())]).unwrap();
             assert_eq!(read[0].1, value);
-        }
-    }
-
-    impl Host {
-        /// Returns the host of a user who has only these variables.
-        pub(crate) fn with_variables(variables: &[(&str, &str)]) -> Self {
-            Self {
-                program: "git-quorum".into(),
-                environment: Vec::from_iter(variables.iter().map(|it| (it.0.into(), it.1.into()))),
-                options: RunOptions {
-                    environment: Vec::new(),
-                    time_limit: std::time::Duration::ZERO,
-                    scratch: std::env::temp_dir(),
-                },
-                secrets: Vec::new(),
-                is_unconfined: true,
-            }
         }
     }
 

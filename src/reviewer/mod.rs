@@ -4,7 +4,6 @@
 //! Our code derives the verdict. Anything but a well-formed answer is no result.
 
 pub(crate) mod agent_line;
-mod answer;
 mod answer_schema;
 mod briefing;
 mod conclusion;
@@ -14,12 +13,9 @@ pub(crate) mod endpoint;
 pub(crate) mod export;
 mod facts;
 mod fingerprint;
-pub(crate) mod installation;
 pub(crate) mod isolation;
 pub(crate) mod lock_files;
-mod loose_json;
 mod material;
-pub(crate) mod network;
 pub(crate) mod no_result;
 mod notebook;
 mod output;
@@ -27,14 +23,10 @@ pub(crate) mod patch_only;
 pub(crate) mod preset;
 pub(crate) mod program;
 pub(crate) mod prompt;
+mod readable_files;
 mod readable_patch;
 pub(crate) mod reading;
 pub(crate) mod rules;
 mod secrets;
 pub(crate) mod settings;
-pub(crate) mod toolchains;
 mod version;
-
-pub(crate) use answer::is_cut;
-#[doc(hidden)]
-pub use answer::signed_text_of;

@@ -1,6 +1,7 @@
 //! Why a reviewer program gave no verdict, and what follows from that.
 
 use crate::client::Error;
+use crate::client::reviewer_answer::Malformed;
 use crate::repo::RepoError;
 
 /// How many characters of a program's message stand in the status of its reviewer.
@@ -125,6 +126,12 @@ impl std::fmt::Display for NoResult {
             Some(advice) => write!(f, "\n{advice}"),
             None => Ok(()),
         }
+    }
+}
+
+impl From<Malformed> for NoResult {
+    fn from(malformed: Malformed) -> Self {
+        Self::retry(malformed.cause).with_detail(malformed.detail)
     }
 }
 

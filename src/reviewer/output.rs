@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::answer::{ANSWER_BYTES, has_answer};
-use super::loose_json::text_of;
 use super::no_result::{NoResult, Reaction};
 use super::settings::ReviewerSettings;
+use crate::client::reviewer_answer::loose_json::text_of;
+use crate::client::reviewer_answer::{ANSWER_BYTES, has_answer};
 use crate::repo::Ending;
 use crate::wording::with_commas;
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::isolation::Host;
 use super::settings::{ApiKey, ReviewerSettings};
 use crate::client::{Code, Error, Result};
+use crate::host::Host;
 use crate::wording::with_commas;
 
 pub(crate) fn presets() -> Result<BTreeMap<String, ReviewerSettings>> {

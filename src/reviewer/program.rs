@@ -8,24 +8,25 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use super::answer::{ANSWER_BYTES, Answer, one_line};
 use super::answer_schema::answer_schema;
 use super::conclusion::conclusion;
 use super::design::DesignBriefing;
 use super::export::{Export, Exports};
-use super::installation::Installation;
-use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
+use super::isolation::{Isolation, home_of, is_for_login, prepare_home, read_secrets};
 use super::material::Material;
 use super::no_result::{Lack, NoResult, RunResult, shortened};
 use super::output::Output;
 use super::prompt::{Assignment, Prompt};
+use super::readable_files::find_reviewer;
 use super::reading::Reading;
 use super::secrets::Secrets;
 use super::settings::{ApiKey, ReviewerSettings};
-use super::toolchains::toolchain_variables;
 use super::version;
 use crate::client::file::directory_of;
+use crate::client::reviewer_answer::{ANSWER_BYTES, Answer, one_line};
 use crate::client::{Error, Result};
+use crate::host::toolchains::toolchain_variables;
+use crate::host::{Host, Installation};
 use crate::id::{Digest, Oid};
 use crate::ledger::Verdict;
 use crate::quote;
@@ -116,7 +117,7 @@ impl Program {
         host: &Host,
         isolation: &Isolation,
     ) -> Result<Self> {
-        let installation = Installation::find(&settings, base, host, isolation)?;
+        let installation = find_reviewer(&settings, base, host, isolation)?;
         isolation.prefix(&installation.readable)?;
         if !isolation.allows_shell() {
             settings.remove_shell();
@@ -281,7 +282,7 @@ impl Program {
     fn workspace(&self) -> RunResult<Workspace> {
         let toolchains = self.toolchains();
         let host = self.host.with(&toolchains);
-        let found = Installation::find(&self.settings, &self.base, &host, &self.isolation);
+        let found = find_reviewer(&self.settings, &self.base, &host, &self.isolation);
         let installation = found.map_err(|it| NoResult::cannot_start().with_detail(it.message))?;
         let scratch = &self.host.options.scratch;
         Ok(Workspace::new(installation, toolchains, scratch)?)
@@ -385,7 +386,7 @@ impl Program {
         time_limit: Duration,
         stop: &AtomicBool,
     ) -> RunResult<Filtered> {
-        let home = self.host.home_of(&self.settings, &self.home);
+        let home = home_of(&self.host, &self.settings, &self.home);
         let mut environment = [&self.inherited[..], &self.environment].concat();
         if self.inherited.iter().all(|(name, _)| name != "HOME") {
             environment.push(("HOME".into(), home.into()));

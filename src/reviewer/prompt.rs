@@ -382,3 +382,17 @@ impl Prompt {
         Ok(Self { text, words })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::reviewer_answer::signed_text_of;
+
+    #[test]
+    fn a_program_may_print_the_instructions_before_its_answer() {
+        let answer = r#"{"words":["w1"],"summary":"Fine.","findings":[]}"#;
+        let output = format!("{INSTRUCTIONS}{answer}");
+        let signed = signed_text_of(output.as_bytes(), &["w1".to_owned()]);
+        assert_eq!(signed, Some((false, "checked: Fine.".to_owned())));
+    }
+}

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::answer::{finding_lines, one_line};
 use super::rules::GENERATED;
 use crate::audit::evidence_line::{EvidenceLine, ListItem};
 use crate::charter::MemberName;
@@ -10,6 +9,7 @@ use crate::client::changes::reviewing::finding_likeness::is_same_in_unchanged_fi
 use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
 use crate::client::changes::reviewing::findings::Finding;
 use crate::client::excerpt::clipped;
+use crate::client::reviewer_answer::{finding_lines, one_line};
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Review, Verdict, limits};
 

@@ -2,9 +2,9 @@
 
 use std::ffi::OsString;
 
-use super::network::proxy_secrets;
 use crate::client::masking::{SecretValues, is_name_of_secret, mask_suspected};
 use crate::client::runtime::jobs::masked;
+use crate::host::network::proxy_secrets;
 use crate::reader::to_text_lossy;
 
 /// The bytes of the shortest value that counts as an API key.

@@ -5,7 +5,8 @@ use super::request::Site;
 use crate::client::file::json_line;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::{Result, Session};
-use crate::service::panel::{Notifier, PanelEvent};
+use crate::host::Notifier;
+use crate::service::panel::PanelEvent;
 use crate::service::state::directory::append_to_log;
 
 /// Logs an event in the panel of a ledger, and waits until its command `notify` has got it.

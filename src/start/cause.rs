@@ -11,8 +11,8 @@ use super::trial_log::names_a_test;
 use crate::client::Result;
 use crate::detection::files::Project;
 use crate::detection::patterns::{lines_of, matches, table, words};
+use crate::host::Host;
 use crate::quote;
-use crate::reviewer::isolation::Host;
 
 /// The directories of a clone into which package managers install programs.
 const INSTALLED: [&str; 3] = ["node_modules/.bin", ".venv/bin", "venv/bin"];

@@ -8,11 +8,10 @@ use crate::charter::{RefName, RefPattern};
 use crate::client::Result;
 use crate::client::charter::file::parse_pattern;
 use crate::detection::files::{Project, in_commit};
+use crate::host::{Host, Installation, find_program};
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::Repo;
-use crate::reviewer::installation::{Installation, find_program};
-use crate::reviewer::isolation::Host;
 use crate::reviewer::preset::presets;
 use crate::wording::{counted, with_and};
 

@@ -19,13 +19,14 @@ use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, Result, parse_name};
 use crate::detection::patterns::lines_of;
 use crate::detection::tool_settings::ToolSettings;
+use crate::host::Words;
+use crate::host::network::is_proxy;
+use crate::host::toolchains::version_choices;
 use crate::quote;
 use crate::reader::read_text;
 use crate::reviewer::endpoint::Endpoint;
-use crate::reviewer::network::is_proxy;
 use crate::reviewer::preset::presets;
-use crate::reviewer::settings::{ReviewerSettings, Words};
-use crate::reviewer::toolchains::version_choices;
+use crate::reviewer::settings::ReviewerSettings;
 use crate::service::panel::check_settings;
 use crate::service::state::PanelHome;
 

@@ -6,8 +6,8 @@ use super::request::Site;
 use crate::client::file::directory_of;
 use crate::confine::MANAGERS;
 use crate::detection::test_variables::{TOOLS, tool_variables};
-use crate::reviewer::network::NETWORK;
-use crate::reviewer::toolchains::manager_roots;
+use crate::host::network::NETWORK;
+use crate::host::toolchains::manager_roots;
 
 /// Returns the variables that lead to her version managers from another home.
 pub(super) fn managers(site: &Site<'_>) -> Vec<(&'static str, String)> {

@@ -60,4 +60,4 @@ pub(crate) use moving::departure::finish_moves;
 pub(crate) use moving::export::export;
 pub(crate) use request::{AppOptions, BranchOptions, Person, RequestOptions, Site, Start};
 pub(crate) use running::rule_text;
-pub(crate) use stop::{Stopped, remove, stop};
+pub(crate) use stop::{remove, stop};

@@ -1,5 +1,6 @@
 //! The names that `start` gives to members and remotes.
 
+use crate::client::session::remote_choice::PANEL_REMOTE;
 use crate::client::session::service::OWNER_MEMBER;
 
 /// The person, and the author of her first clone.
@@ -7,4 +8,4 @@ pub(super) const OWNER: &str = OWNER_MEMBER;
 pub(super) const AUTHOR: &str = "author";
 
 /// The remote that leads to the service.
-pub(super) const REMOTE: &str = "quorum";
+pub(super) const REMOTE: &str = PANEL_REMOTE;

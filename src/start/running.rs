@@ -175,7 +175,7 @@ pub(crate) fn rule_text(reviewers: &[MemberName], has_check: bool) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::reviewer::isolation::Host;
+    use crate::host::Host;
     use crate::service::state::Home;
 
     #[test]

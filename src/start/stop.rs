@@ -1,10 +1,5 @@
 //! `stop`: ends the service, or takes one repository out of it.
 
-use std::path::PathBuf;
-
-use schemars::JsonSchema;
-use serde::Serialize;
-
 use super::announce::announce;
 use super::attach::detach;
 use super::instructions;
@@ -14,6 +9,7 @@ use super::main_branch::main_branch;
 use super::moving::departure::move_of_clone;
 use super::owner::require_key_or_word;
 use super::request::{Site, usage};
+use crate::background::Stopped;
 use crate::charter::RefName;
 use crate::client::runtime::events::EventKind;
 use crate::client::session::service::{PANEL_KEY, has_service};
@@ -25,22 +21,6 @@ use crate::service::forge::MirrorState;
 use crate::service::forge::requests::STATUS;
 use crate::service::state::{SignedSettings, StateFile, checks_directory, own_witness};
 use crate::store::find_ledgers;
-
-/// What has ended.
-#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct Stopped {
-    /// Whether this run has ended the service.
-    pub ended: bool,
-    /// The repositories that still have a panel.
-    pub panels: Vec<String>,
-    /// The directory of the removed panel, with its ledger, keys and logins.
-    pub kept: Option<PathBuf>,
-    /// The files from which the line for agents or the ledger's id was removed. That is not committed.
-    pub edited: Vec<String>,
-    /// The file that holds the exported panel. Absent without `--export`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub exported: Option<PathBuf>,
-}
 
 /// Ends the service of this user. Nothing lands until the next `start`.
 pub(crate) fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::background::{BackgroundWatcher, Stopped, WatchCommand};
 use crate::cli::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;
@@ -11,9 +12,9 @@ use crate::client::session::watch_report::forget_end;
 use crate::client::{Answer, Result, pinned_ledger};
 use crate::quote;
 use crate::repo::Repo;
-use crate::service::daemon::{BackgroundWatcher, Service, WatchCommand};
+use crate::service::daemon::Service;
 use crate::service::state::home::Home;
-use crate::start::{Stopped, export, remove, stop};
+use crate::start::{export, remove, stop};
 use crate::wording::with_and;
 
 /// End the watcher or the service, or undo `start`

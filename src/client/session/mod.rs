@@ -18,7 +18,7 @@ mod proposed_commit;
 pub(crate) mod published;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;
-mod remote_choice;
+pub(crate) mod remote_choice;
 mod seen;
 pub(crate) mod service;
 pub(crate) mod test_queue;

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use crate::client::changes::reviewing::findings::Finding;
+use crate::client::reviewer_answer::is_cut;
 use crate::client::{Error, NextStep};
 use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::preview::view::{Fate, Opinion, PreviewedChange, PreviewedReview};
-use crate::reviewer::is_cut;
 use crate::service::forge::requests::layout::{self, LIST_BYTES, PROBLEM_BYTES, Reported};
 use crate::service::forge::requests::markdown::{folded, limited, paragraphs, prose};
 use crate::wording::with_and;

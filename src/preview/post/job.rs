@@ -9,11 +9,11 @@ use git_quorum_forge::{Address, Kind, Request, RequestState, Token};
 use serde::Deserialize;
 
 use crate::client::{Code, Error, Result};
+use crate::host::Host;
 use crate::id::Oid;
 use crate::quote;
 use crate::reader::read_bytes;
 use crate::repo::Repo;
-use crate::reviewer::isolation::Host;
 
 /// The largest event that GitHub sends, in bytes.
 const EVENT_BYTES: usize = 25 << 20;

@@ -4,7 +4,7 @@ use serde_json::{Map, Value, json};
 
 use super::route::{Route, directory, malformed, read};
 use crate::client::Result;
-use crate::reviewer::isolation::Host;
+use crate::host::Host;
 
 /// The settings that choose an account, or name the models of a provider.
 const KEPT: [&str; 4] = [

@@ -4,7 +4,7 @@ use toml_edit::{DocumentMut, InlineTable, Value};
 
 use super::route::{Route, directory, malformed, read};
 use crate::client::Result;
-use crate::reviewer::isolation::Host;
+use crate::host::Host;
 
 /// The settings that choose a server or an account, or say where the login is.
 const KEPT: [&str; 6] = [

@@ -9,8 +9,8 @@ use regex_lite::Regex;
 
 use super::route::{directory, read};
 use crate::client::{Code, Error, Result};
+use crate::host::Host;
 use crate::quote;
-use crate::reviewer::isolation::Host;
 
 /// Patterns for the names of the settings that choose a provider.
 const CLAUDE: &str = concat!(

@@ -14,7 +14,7 @@ mod tests;
 use std::path::PathBuf;
 
 use crate::client::Result;
-use crate::reviewer::isolation::Host;
+use crate::host::Host;
 use crate::reviewer::settings::ReviewerSettings;
 pub(super) use route::Route;
 

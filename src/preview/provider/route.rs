@@ -5,9 +5,9 @@ use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 
 use crate::client::{Code, Error, Result};
+use crate::host::Host;
 use crate::quote;
 use crate::reader::{read_bytes, to_text_lossy};
-use crate::reviewer::isolation::Host;
 
 /// The largest settings file, in bytes.
 const FILE_BYTES: usize = 8 << 20;

@@ -4,19 +4,17 @@ use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::Path;
 
-use super::process::{
+use crate::background::process::{
     Daemon, START_TIME, passed_variables, response_time, silent_command, spawn_detached, wait_for,
 };
-use super::registration::{Manager, Registration};
-use super::units::Unit;
+use crate::background::{Manager, Registration, Unit, lock};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::{Code, Error, Note, Result};
+use crate::host::Host;
 use crate::http::{Token, is_silent};
 use crate::quote;
-use crate::reviewer::isolation::Host;
 use crate::service::state::home::{Address, Home};
-use crate::service::state::lock;
 
 /// How much of two programs is compared at a time.
 const BLOCK_BYTES: u64 = 128 * 1024;

@@ -10,6 +10,7 @@ use rustix::process::{Resource, getrlimit, setrlimit};
 
 use super::git_server;
 use super::supervisor::{Supervised, supervise};
+use crate::background::lock::acquire;
 use crate::client::file::create_private_directory;
 use crate::client::{Code, Context, Error, NextStep, Result};
 use crate::http::{Request, Response, Server, Token};
@@ -17,7 +18,6 @@ use crate::service::health::is_service_healthy;
 use crate::service::panel::{PanelNews, Serve, Wakers};
 use crate::service::state::StateFile;
 use crate::service::state::home::{Address, Home};
-use crate::service::state::lock::acquire;
 
 /// The ports that are tried if no earlier one is known, or if that is taken.
 const PORTS: std::ops::Range<u16> = 7878..7978;

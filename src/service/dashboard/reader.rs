@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use crate::charter::MemberName;
 use crate::client::changes::attention::Need;
+use crate::client::changes::attention::takeover;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Context, Result, Session};
 use crate::repo::Repo;
 use crate::service::health::PanelHealth;
 use crate::service::state::RunningJob;
-use crate::service::takeover;
 
 /// A ledger as it was at one moment, with what its panel said about itself then.
 pub(crate) struct Reader {

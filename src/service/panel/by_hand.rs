@@ -17,15 +17,16 @@ use crate::client::{
     Answer, Code, Context, Error, NextStep, Result, WriteOptions, Writer, parse_name,
 };
 use crate::hint::Hint;
+use crate::host::Host;
+use crate::host::network::NETWORK;
+use crate::host::toolchains::manager_roots;
 use crate::id::EntryId;
 use crate::quote;
-use crate::reviewer::isolation::{Host, Isolation};
-use crate::reviewer::network::NETWORK;
+use crate::reviewer::isolation::Isolation;
 use crate::reviewer::no_result::NoResult;
 use crate::reviewer::program::{Program, prompt_text};
 use crate::reviewer::prompt::Assignment;
 use crate::reviewer::settings::ReviewerSettings;
-use crate::reviewer::toolchains::manager_roots;
 use crate::service::state::directory::home_in;
 use crate::service::state::memory::{Memory, Record};
 

@@ -6,7 +6,8 @@ use super::settings::TesterSettings;
 use crate::client::Result;
 use crate::client::runtime::jobs::shell_command;
 use crate::confine::CACHES;
-use crate::reviewer::isolation::{Host, read_secrets};
+use crate::host::Host;
+use crate::reviewer::isolation::read_secrets;
 
 /// The variables that are `true` in a job. Turborepo and Nx would repeat a cached pass after a change
 /// of a file that the project has not declared as an input.

@@ -17,7 +17,6 @@ mod jobs;
 mod keys;
 mod main_branch;
 pub(crate) mod members;
-mod notify;
 pub(crate) mod opening;
 mod overlaps;
 pub(crate) mod planner;
@@ -44,7 +43,6 @@ mod watchdog;
 
 pub(crate) use by_hand::{ByHand, review_by_program};
 pub(crate) use executor::{LoopEnd, Panel, Polling};
-pub(crate) use notify::Notifier;
 pub(crate) use preflight::{check_settings, log_in};
 pub(crate) use proof::{Proof, Trial};
 pub(crate) use proxy_logins::ProxyLogins;

@@ -9,9 +9,10 @@ use crate::client::session::Session;
 use crate::client::{
     Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions,
 };
+use crate::host::Host;
 use crate::repo::{Environment, Repo};
 use crate::reviewer::export::Exports;
-use crate::reviewer::isolation::{Host, Isolation};
+use crate::reviewer::isolation::Isolation;
 use crate::reviewer::program::Program;
 use crate::service::forge::{Alarms, CloneState, MirrorState, RunningDriver};
 use crate::service::restore::known_clones;

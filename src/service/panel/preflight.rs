@@ -6,10 +6,10 @@ use std::process::Command;
 use super::settings::Settings;
 use crate::charter::MemberName;
 use crate::client::{Code, Error, Result};
+use crate::host::toolchains::toolchain_variables;
+use crate::host::{Host, Installation};
 use crate::repo::Repo;
-use crate::reviewer::installation::Installation;
-use crate::reviewer::isolation::{Host, Isolation, is_for_login, prepare_home};
-use crate::reviewer::toolchains::toolchain_variables;
+use crate::reviewer::isolation::{Isolation, home_of, is_for_login, prepare_home};
 use crate::service::state::directory::home_in;
 use crate::service::state::signed::SignedSettings;
 
@@ -84,7 +84,7 @@ pub(crate) fn log_in(
         announce(name);
         let mut login = Command::new(&program);
         login.args(args).current_dir(&home).envs(toolchains);
-        login.env("HOME", host.home_of(reviewer, &home));
+        login.env("HOME", home_of(&host, reviewer, &home));
         for variable in OWN_LOGIN {
             login.env_remove(variable);
         }

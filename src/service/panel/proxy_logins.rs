@@ -7,8 +7,8 @@
 use std::path::Path;
 
 use crate::client::Result;
-use crate::reviewer::isolation::Host;
-use crate::reviewer::network::{addresses_with_login, without_login};
+use crate::host::Host;
+use crate::host::network::{addresses_with_login, without_login};
 use crate::service::state::StateFile;
 
 /// The addresses with logins that a panel knows.

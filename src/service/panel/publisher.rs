@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use super::notify::Notifier;
 use super::runner::{Link, PanelEvent, PanelNews};
 use super::settings::Settings;
 use crate::client::changes::forge::request::Requests;
 use crate::client::note::Note;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::{Context, Error, Result};
-use crate::reviewer::isolation::Host;
+use crate::host::{Host, Notifier};
 use crate::service::state::directory::append_to_log;
 use crate::service::state::{HealthStatus, Readiness};
 

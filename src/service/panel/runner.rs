@@ -17,8 +17,8 @@ use crate::client::changes::forge::request::RequestView;
 use crate::client::note::Note;
 use crate::client::runtime::events::Event;
 use crate::client::{Context, Error, Result};
+use crate::host::Host;
 use crate::repo::Environment;
-use crate::reviewer::isolation::Host;
 use crate::service::state::Readiness;
 use crate::time::rfc3339_of_millis;
 

@@ -6,8 +6,8 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 use crate::client::Result;
+use crate::host::Host;
 use crate::repo::Environment;
-use crate::reviewer::isolation::Host;
 use crate::service::state::StateFile;
 
 const VARIABLE: &str = "SSH_AUTH_SOCK";

@@ -22,9 +22,10 @@ use crate::client::runtime::jobs::{
 };
 use crate::client::session::Session;
 use crate::client::{Error, Result};
+use crate::host::Host;
 use crate::id::EntryId;
 use crate::repo::{Checkout, Keeping};
-use crate::reviewer::isolation::{Host, Isolation};
+use crate::reviewer::isolation::Isolation;
 use crate::service::forge::requests::CheckedHead;
 use crate::service::state::checks_directory;
 

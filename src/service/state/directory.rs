@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use super::health::Health;
 use super::upkeep::Upkeep;
-use super::{Readiness, StateFile, lock};
+use super::{Readiness, StateFile};
+use crate::background::lock;
 use crate::charter::MemberName;
 use crate::client::file::create_private_directory;
 use crate::client::runtime::jobs::without_colors;

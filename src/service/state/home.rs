@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::{SignedSettings, StateFile, for_repair, lock};
+use super::{SignedSettings, StateFile, for_repair};
+use crate::background::lock;
 use crate::charter::{MemberName, PublicKey};
 use crate::client::{Result, public_key};
 use crate::http::{Token, origin};

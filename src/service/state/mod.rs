@@ -5,7 +5,6 @@ pub(crate) mod directory;
 mod file;
 pub(crate) mod health;
 pub(crate) mod home;
-pub(crate) mod lock;
 mod machine;
 pub(crate) mod memory;
 mod moves;

@@ -9,7 +9,7 @@ use super::ci::{self, CiChoice, CiOverview, CiSurvey};
 use crate::client::Result;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
-use crate::reviewer::isolation::Host;
+use crate::host::Host;
 use crate::service::panel::settings::Settings;
 use crate::service::state::{Home, SignedSettings, check_signature, for_repair};
 

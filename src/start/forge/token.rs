@@ -9,9 +9,9 @@ use zeroize::Zeroizing;
 use super::access::{forge_error, token_advice};
 use crate::client::file::{create_private_directory, directory_of, replace};
 use crate::client::{Code, Error, Result};
+use crate::host::find_program;
 use crate::quote;
 use crate::repo::Environment;
-use crate::reviewer::installation::find_program;
 use crate::service::forge::Identity;
 use crate::start::request::{AppOptions, Site, require_yes, usage};
 

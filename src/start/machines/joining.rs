@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::{local, operator, rules};
+use crate::background::lock;
 use crate::charter::RefName;
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::session::published::{Geneses, not_published};
@@ -12,7 +13,7 @@ use crate::client::setup::settings::remember;
 use crate::client::{Code, Error, Result};
 use crate::id::EntryId;
 use crate::repo::remove_all;
-use crate::service::state::{MachineState, lock};
+use crate::service::state::MachineState;
 use crate::start::attach::check_remote_is_free;
 use crate::start::create::ledger_refspecs;
 use crate::start::detect::forge_remote;

@@ -10,6 +10,7 @@ use super::claim::Claims;
 use super::departure::{finish_moves, leave_for_forge, move_of_clone};
 use super::export_file::{BUNDLE, Export, Header, MOVED, NewExport, path_of_copy};
 use super::lfs;
+use crate::background::Stopped;
 use crate::charter::RefName;
 use crate::client::file::remove_if_present;
 use crate::client::runtime::events::EventKind;
@@ -30,7 +31,7 @@ use crate::start::main_branch::main_branch;
 use crate::start::owner::{Owner, require_key_or_word};
 use crate::start::request::{Site, usage};
 use crate::start::running::save_settings;
-use crate::start::stop::{Stopped, names};
+use crate::start::stop::names;
 use crate::{fault, quote};
 
 /// Exports the panel of a clone. The clone then works through the forge.

@@ -110,7 +110,7 @@ fn the_names_that_matter_to_a_review_are_listed() {
     let renamed = constants(GUARDED, "OBEYED")
         + &constants("src/reviewer/export.rs", "TOOL_SETTINGS|WORD_FILE");
     check_list("reviewer-contract", "renamed files", words(&renamed));
-    let network = constants("src/reviewer/network.rs", "NETWORK");
+    let network = constants("src/host/network.rs", "NETWORK");
     check_list("reviewer-environment", "network", words(&network));
     let directories = find_in(
         "src/client/changes/checks/test_files.rs",

@@ -13,11 +13,11 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, output, progress, shell};
 use crate::client::{Code, Error, Outcome, pinned_ledger};
 use crate::hint::Hint;
+use crate::host::Host;
 use crate::preview::{
     Observer, Posting, Previewed, PreviewedChange, Selection, choose_reviewers, preview,
 };
 use crate::repo::{Environment, Repo, Scratch};
-use crate::reviewer::isolation::Host;
 use crate::wording::{counted, duration, with_and};
 use crate::{interrupt, quote};
 

@@ -2,9 +2,9 @@
 
 use git_quorum_forge::GitAddress;
 
+use crate::background::Manager;
 use crate::cli::style::Text;
 use crate::quote;
-use crate::service::daemon::Manager;
 use crate::service::forge::{DryPush, ForgeBranch};
 use crate::service::panel::Trial;
 use crate::service::state::MachineState;

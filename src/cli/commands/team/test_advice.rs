@@ -7,8 +7,8 @@ use crate::client::charter::merged_lines::has_default_lines;
 use crate::client::setup::team::Team;
 use crate::client::{Result, Session};
 use crate::detection::files::in_commit;
+use crate::host::find_program;
 use crate::quote;
-use crate::reviewer::installation::find_program;
 use crate::wording::options_of_check;
 
 /// Returns `None` if the team has tests, and has chosen its own paths or cannot merge lines.

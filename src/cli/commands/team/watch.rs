@@ -1,9 +1,9 @@
 //! `git quorum team watch`: runs `watch` for every member of a team, each in a thread.
 
+use crate::background::WatchCommand;
 use crate::cli::CommandResult;
 use crate::cli::commands::watch::{Summary, TeamEvent, WatchOptions, run_as};
 use crate::cli::table::{Data, Examples};
-use crate::service::daemon::WatchCommand;
 
 /// Vote, run the checks and land changes for the members whose keys this clone has.
 ///

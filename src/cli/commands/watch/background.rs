@@ -12,6 +12,7 @@ use serde::Serialize;
 
 use super::options::WatchOptions;
 use super::subject::{Subject, describe};
+use crate::background::{BackgroundWatcher, Manager, WatchCommand, WatcherOptions, linger_command};
 use crate::cli::output::note_if_possible;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::{host, host_with};
@@ -21,12 +22,9 @@ use crate::client::session::configured_member;
 use crate::client::session::watch_report::forget_end;
 use crate::client::{Answer, Code, Identity, Note, Result, Session};
 use crate::detection::test_variables::test_variables;
+use crate::host::Host;
 use crate::quote;
 use crate::repo::Repo;
-use crate::reviewer::isolation::Host;
-use crate::service::daemon::{
-    BackgroundWatcher, Manager, WatchCommand, WatcherOptions, linger_command,
-};
 use crate::signer::PassphraseSource;
 
 /// How often a watcher looks for a clone that is missing.
@@ -55,9 +53,9 @@ pub(super) fn start(
         check_key(&session, subject, options)?;
     }
     let host = host(false)?;
-    let home = environment::home()?;
-    let last = BackgroundWatcher::last_of(repo, &home, &host);
-    let mut watcher = BackgroundWatcher::of(repo, &home, &host);
+    let data = environment::data_directory()?;
+    let last = BackgroundWatcher::last_of(repo, &data, &host);
+    let mut watcher = BackgroundWatcher::of(repo, &data, &host);
     watcher.options = options.for_background(command);
     let is_given_alone = watcher.options.arguments.is_empty();
     let mut notes = Vec::new();
@@ -113,7 +111,7 @@ fn variables_to_record(host: &Host, repo: &Repo) -> Result<BTreeMap<String, Stri
 /// Returns the shell that has started the watcher in the background, as far as tests see it.
 pub(super) fn recorded_shell(repo: &Repo) -> Result<Host> {
     let own = host(false)?;
-    let watcher = BackgroundWatcher::of(repo, &environment::home()?, &own);
+    let watcher = BackgroundWatcher::of(repo, &environment::data_directory()?, &own);
     // The unit has all options. An earlier release recorded no variables, and passed some of its own.
     match watcher.remembered_options().map(|it| it.test_variables) {
         Ok(Some(recorded)) => {
@@ -126,7 +124,8 @@ pub(super) fn recorded_shell(repo: &Repo) -> Result<Host> {
 
 /// Makes this process the clone's watcher in the background, until the file is dropped.
 pub(super) fn claim(repo: &Repo) -> Result<File> {
-    let file = BackgroundWatcher::of(repo, &environment::home()?, &host(false)?).claim()?;
+    let file =
+        BackgroundWatcher::of(repo, &environment::data_directory()?, &host(false)?).claim()?;
     forget_end(repo);
     Ok(file)
 }

@@ -2,6 +2,7 @@
 
 use super::options::WatchOptions;
 use super::subject::Subject;
+use crate::background::WatchCommand;
 use crate::cli::commands::install::this_program;
 use crate::cli::output::note_if_possible;
 use crate::cli::{Failure, notes, shell};
@@ -10,7 +11,6 @@ use crate::client::setup::join::{Join, join};
 use crate::client::setup::team::{MemberDirectory, enrol, member_directories};
 use crate::client::{Code, Note, Session, pinned_ledger};
 use crate::repo::Repo;
-use crate::service::daemon::WatchCommand;
 
 /// Returns whom the command watches for.
 pub(super) fn join_and_find(

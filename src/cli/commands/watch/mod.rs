@@ -8,6 +8,7 @@ mod options;
 mod subject;
 mod supervisor;
 
+use crate::background::WatchCommand;
 use crate::cli::output::note_if_possible;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
@@ -18,7 +19,6 @@ use crate::client::session::watch_report::record_end;
 use crate::client::{Code, Result, Session};
 use crate::interrupt;
 use crate::repo::Repo;
-use crate::service::daemon::WatchCommand;
 pub(super) use background::Summary;
 pub(in crate::cli) use background::wait_for_clone;
 pub(super) use event::TeamEvent;

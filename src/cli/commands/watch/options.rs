@@ -4,15 +4,13 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use crate::background::{WatchCommand, WatcherOptions};
 use crate::cli::run_options::{TIMEOUT, check_options, host};
 use crate::cli::{Failure, confining};
 use crate::client::runtime::jobs::Checker;
 use crate::client::{Code, Result, WriteOptions};
+use crate::host::{Host, Notifier, Words};
 use crate::repo::Repo;
-use crate::reviewer::isolation::Host;
-use crate::reviewer::settings::Words;
-use crate::service::daemon::{WatchCommand, WatcherOptions};
-use crate::service::panel::Notifier;
 
 /// The longest pause between two syncs unless an option sets it, in seconds.
 const INTERVAL: u64 = 10;

@@ -20,10 +20,9 @@ use crate::client::runtime::shared_polls::SharedPolls;
 use crate::client::runtime::watch::{Duties, EventKind, News, Watched, watch_with_requests};
 use crate::client::setup::team::MemberDirectory;
 use crate::client::{Code, Error, Note};
+use crate::host::{Host, Notifier};
 use crate::interrupt;
 use crate::repo::Repo;
-use crate::reviewer::isolation::Host;
-use crate::service::panel::Notifier;
 use crate::store::lazily_despite_damage;
 
 /// The first pause before a member's watcher starts again.

@@ -5,6 +5,7 @@ mod lone_objector;
 mod lost_settings;
 mod need;
 mod replaced_design;
+pub(crate) mod takeover;
 
 pub(crate) use change::need_of_change;
 pub(crate) use lost_settings::lost_settings;
@@ -37,7 +38,7 @@ pub(crate) fn owner_here(session: &Session) -> Result<Option<&MemberName>> {
     })
 }
 
-/// Returns what the ledger needs from the owner. `open` has all open proposals.
+/// Returns what the ledger needs from the owner, the most urgent first. `open` has all open proposals.
 pub(crate) fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Result<Vec<Need>> {
     let Some(owner) = owner_here(session)? else {
         return Ok(Vec::new());
@@ -62,6 +63,7 @@ pub(crate) fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Resul
             steps,
         ));
     }
+    needs.sort_by_key(|need| need.kind);
     Ok(needs)
 }
 

@@ -6,8 +6,8 @@
 
 use crate::client::changes::reviewing::finding_state::Mark;
 use crate::client::changes::reviewing::findings::Finding;
+use crate::client::reviewer_answer::is_cut;
 use crate::ledger::Verdict;
-use crate::reviewer::is_cut;
 use crate::reviewer::reading::REPEATS_DISMISSED;
 
 /// What a review says about its own findings.

@@ -17,10 +17,10 @@ use crate::client::changes::reviewing::request_versions::{
     comments_of_version, reviews_of_version,
 };
 use crate::client::changes::state::objection::signed_report;
+use crate::client::reviewer_answer::is_cut;
 use crate::consensus::head_of_report;
 use crate::id::EntryId;
 use crate::ledger::{Review, Verdict};
-use crate::reviewer::is_cut;
 use crate::wording::with_and;
 
 /// A reviewer's own verdict, whatever it has signed for a maintainer since.

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
+use super::lock;
 use super::process::{
     Daemon, START_TIME, passed_variables, silent_command, spawn_detached, wait_for,
 };
@@ -18,11 +19,9 @@ use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, json_line, remove_if_present, replace};
 use crate::client::{Code, Error, Exit, Note, Result};
 use crate::hint::Hint;
+use crate::host::Host;
 use crate::quote::{self, shell_word};
 use crate::repo::{Repo, remove_all};
-use crate::reviewer::isolation::Host;
-use crate::service::state::home::Home;
-use crate::service::state::lock;
 
 /// The variables that lead to the member's key and sign state. One key must have one sign state.
 const OF_MEMBER: [&str; 5] = [
@@ -119,32 +118,33 @@ pub(crate) struct BackgroundWatcher<'a> {
 }
 
 impl<'a> BackgroundWatcher<'a> {
-    pub fn of(repo: &Repo, home: &Home, host: &'a Host) -> Self {
-        Self::at(repo.git_dir(), repo, home, host)
+    /// `data` is the user's data directory.
+    pub fn of(repo: &Repo, data: &Path, host: &'a Host) -> Self {
+        Self::at(repo.git_dir(), repo, data, host)
     }
 
     /// Returns the watcher that was started last in this clone, which may have moved since.
-    pub fn last_of(repo: &Repo, home: &Home, host: &'a Host) -> Self {
-        let own = Self::of(repo, home, host);
+    pub fn last_of(repo: &Repo, data: &Path, host: &'a Host) -> Self {
+        let own = Self::of(repo, data, host);
         // Whoever can write in the clone must not choose other options for its watcher.
         if own.is_known() {
             return own;
         }
         // Without the file, none was started. A copy must not take the watcher of its original.
         match fs::read_to_string(repo.git_dir().join(STARTED_AT)).map(PathBuf::from) {
-            Ok(former) if !former.join("HEAD").exists() => Self::at(&former, repo, home, host),
+            Ok(former) if !former.join("HEAD").exists() => Self::at(&former, repo, data, host),
             _ => own,
         }
     }
 
-    fn at(git_dir: &Path, repo: &Repo, home: &Home, host: &'a Host) -> Self {
+    fn at(git_dir: &Path, repo: &Repo, data: &Path, host: &'a Host) -> Self {
         let digest = Sha256::digest(git_dir.as_os_str().as_encoded_bytes());
         let id = String::from_iter(hex::encode(digest).chars().take(12));
         Self {
             host,
             git_dir: git_dir.to_owned(),
             tree: repo.work_dir().to_owned(),
-            directory: home.0.join("watchers").join(&id),
+            directory: data.join("watchers").join(&id),
             id,
             options: WatcherOptions::default(),
         }

@@ -14,7 +14,7 @@ use super::process::{Daemon, response_time, silent_command, wait_for};
 use super::units::{self, AGENT_SOCKET, Unit};
 use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
 use crate::client::{Code, Error, Note, Result};
-use crate::reviewer::isolation::Host;
+use crate::host::Host;
 
 /// What keeps the service running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -29,7 +29,7 @@ pub(crate) enum Manager {
 }
 
 /// A process in the background, with its unit.
-pub(super) struct Registration<'a> {
+pub(crate) struct Registration<'a> {
     daemon: &'a dyn Daemon,
     host: &'a Host,
     unit: Unit,

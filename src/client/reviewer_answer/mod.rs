@@ -1,13 +1,14 @@
 //! Reads what a reviewer program printed. All of it is untrusted.
 
+pub(crate) mod loose_json;
+
 use std::collections::BTreeSet;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
-use super::loose_json::{after_reasoning, line_number, objects, prose, repaired, truth};
-use super::no_result::{NoResult, RunResult};
+use self::loose_json::{after_reasoning, line_number, objects, prose, repaired, truth};
 use crate::client::changes::reviewing::finding_state::Mark;
 use crate::client::changes::reviewing::findings::Finding;
 use crate::client::excerpt::clipped;
@@ -15,7 +16,7 @@ use crate::quote;
 use crate::reader::to_text_lossy;
 
 /// The largest answer, in bytes.
-pub(super) const ANSWER_BYTES: usize = 1 << 20;
+pub(crate) const ANSWER_BYTES: usize = 1 << 20;
 
 /// The most bytes of findings that a review signs. The summary gets the rest of an entry's text.
 const FINDINGS_BYTES: usize = 12_000;
@@ -26,13 +27,31 @@ const PART_BYTES: usize = 1_000;
 /// How many findings a review calls fixed, and the longest reason in bytes.
 const FIXED: (usize, usize) = (25, 100);
 
+/// Why an output is no answer.
+#[derive(Debug)]
+pub(crate) struct Malformed {
+    /// The cause in our own words.
+    pub cause: String,
+    /// The message of the JSON parser, if it has one. Untrusted.
+    pub detail: String,
+}
+
+impl Malformed {
+    fn new(cause: impl Into<String>) -> Self {
+        Self {
+            cause: cause.into(),
+            detail: String::new(),
+        }
+    }
+}
+
 /// A well-formed answer.
 ///
 /// The `schemars` attributes describe what a reviewer is asked for, and the `serde` attributes what
 /// is accepted. A model writes the fields in this order, so it judges earlier findings first.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub(super) struct Answer {
+pub(crate) struct Answer {
     #[serde(alias = "judgments")]
     #[schemars(with = "Vec<Judgement>")]
     judgements: Option<Vec<Judgement>>,
@@ -79,10 +98,10 @@ impl Answer {
     /// log lines, a code fence, a tag and an introduction that ends with a colon may stand before it.
     ///
     /// Why the words choose: a program may echo the patch, and the patch may contain an answer.
-    pub fn find(output: &[u8], words: &[String]) -> RunResult<Self> {
+    pub fn find(output: &[u8], words: &[String]) -> Result<Self, Malformed> {
         if output.len() > ANSWER_BYTES {
             let cause = format!("its answer has more than {ANSWER_BYTES} bytes");
-            return Err(NoResult::retry(cause));
+            return Err(Malformed::new(cause));
         }
         let text = to_text_lossy(output);
         Self::find_in(&text, words).or_else(|failure| {
@@ -95,8 +114,8 @@ impl Answer {
         })
     }
 
-    fn find_in(text: &str, words: &[String]) -> RunResult<Self> {
-        let mut failure = NoResult::retry(match text.trim() {
+    fn find_in(text: &str, words: &[String]) -> Result<Self, Malformed> {
+        let mut failure = Malformed::new(match text.trim() {
             "" => "it printed nothing",
             _ => "it printed no JSON object with `words`, broke it, or cut it off",
         });
@@ -106,17 +125,19 @@ impl Answer {
         for (object, after) in objects(text) {
             match serde_json::from_str::<Self>(&object) {
                 Ok(answer) if !answer.repeats(words) => {
-                    failure = NoResult::retry("its answer lacks a check word");
+                    failure = Malformed::new("its answer lacks a check word");
                 }
                 Ok(answer) if found.as_ref().is_some_and(|first| *first != answer) => {
-                    return Err(NoResult::retry("it gave two different answers"));
+                    return Err(Malformed::new("it gave two different answers"));
                 }
                 Ok(answer) => (found, after_answer) = (Some(answer), after),
                 // A log line, or a finding inside an answer that is cut off.
                 Err(_) if !has_answer(&object) => {}
                 Err(error) => {
-                    failure = NoResult::retry("its answer does not have the agreed form")
-                        .with_detail(error.to_string());
+                    failure = Malformed {
+                        cause: "its answer does not have the agreed form".to_owned(),
+                        detail: error.to_string(),
+                    };
                 }
             }
         }
@@ -127,7 +148,7 @@ impl Answer {
         let is_contradicted =
             compact.contains(r#""blocking":true"#) || begins_answer(after_answer, words);
         if !answer.is_blocking() && is_contradicted {
-            return Err(NoResult::retry("it gave two different answers"));
+            return Err(Malformed::new("it gave two different answers"));
         }
         Ok(answer)
     }
@@ -192,12 +213,12 @@ impl Answer {
 
     /// Returns whether the reviewer still objects, and a line for each disputed finding. The first new
     /// blocking finding follows.
-    pub fn on_dispute(&self, ids: &[String]) -> RunResult<(bool, String)> {
+    pub fn on_dispute(&self, ids: &[String]) -> Result<(bool, String), Malformed> {
         let (mut objects, mut text) = (self.is_blocking(), String::new());
         for id in ids {
             let Some((holds, why)) = self.judgement(id).filter(|it| it.0 || !it.1.is_empty())
             else {
-                return Err(NoResult::retry("it does not judge findings, with reasons"));
+                return Err(Malformed::new("it does not judge findings, with reasons"));
             };
             objects |= holds;
             text += &if holds { Mark::Upheld } else { Mark::Refuted }.line(id, &why);
@@ -224,7 +245,7 @@ fn list<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<RawFinding>, D::Error>
 }
 
 /// Returns whether a text has the field that marks an answer, well-formed or not.
-pub(super) fn has_answer(text: &str) -> bool {
+pub(crate) fn has_answer(text: &str) -> bool {
     text.contains(r#""words""#)
 }
 
@@ -236,18 +257,18 @@ fn begins_answer(text: &str, words: &[String]) -> bool {
 }
 
 /// Returns a text as one printable line of a limited length.
-pub(super) fn one_line(text: &str) -> String {
+pub(crate) fn one_line(text: &str) -> String {
     let words: Vec<_> = text.split_whitespace().collect();
     clipped(quote::line(&words.join(" ")), PART_BYTES)
 }
 
 /// Returns the text of a review: the findings that fit, and the summary.
-pub(super) fn signed_text(findings: &[Finding], summary: &str) -> String {
+pub(crate) fn signed_text(findings: &[Finding], summary: &str) -> String {
     format!("{}checked: {}", finding_lines(findings), one_line(summary))
 }
 
 /// Returns a line for each finding that fits into a review, and one that counts the others.
-pub(super) fn finding_lines(findings: &[Finding]) -> String {
+pub(crate) fn finding_lines(findings: &[Finding]) -> String {
     let mut text = String::new();
     for (index, finding) in findings.iter().enumerate() {
         let mut printable = finding.clone();
@@ -312,7 +333,7 @@ mod tests {
         for output in [
             format!("loading\n{{\"level\":\"info\"}}\n{FINE}\ndone").into_bytes(),
             format!("Here it is:\r\n```json\r\n  {FINE}\r\n```\r\n").into_bytes(),
-            format!("{}+{FAULT:?}\n{FINE}", include_str!("prompt.md")).into_bytes(),
+            format!("+{FAULT:?}\n{FINE}").into_bytes(),
             format!("\u{feff}{FINE}\n{FINE}").into_bytes(),
             format!("Here is my review: {FINE}\nThe words were w1 and w2.").into_bytes(),
             format!("```json {FINE}```").into_bytes(),

@@ -6,8 +6,8 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use super::isolation::{Host, Isolation};
-use super::settings::{ReviewerSettings, Words};
+use super::Host;
+use super::words::Words;
 use crate::client::{Code, Error, Result};
 use crate::id::Digest;
 use crate::quote;
@@ -29,7 +29,7 @@ pub(crate) struct Installation {
     /// The first argument that is a file.
     script: Option<PathBuf>,
     /// What the program must be able to read.
-    pub(super) readable: Vec<PathBuf>,
+    pub readable: Vec<PathBuf>,
 }
 
 impl Installation {
@@ -59,44 +59,6 @@ impl Installation {
         })
     }
 
-    /// Finds the command of a reviewer, and all that it may read.
-    pub(super) fn find(
-        settings: &ReviewerSettings,
-        base: &Path,
-        host: &Host,
-        isolation: &Isolation,
-    ) -> Result<Self> {
-        let Some(words) = &settings.command else {
-            return Err(Error::internal("A reviewer has no command."));
-        };
-        let mut found = Self::of(words, base, host)?;
-        let real = found.program.canonicalize();
-        let real = real.map_err(|error| Error::file(&found.program, error))?;
-        // npm puts the parts of one program beside each other.
-        let packages = real.ancestors().filter(|it| it.ends_with("node_modules"));
-        // The installer of Codex puts its search tool beside `bin`.
-        let codex = real
-            .ancestors()
-            .find(|it| it.join("codex-package.json").is_file());
-        let package = packages.last().or(codex);
-        let directory = package.or(real.parent()).unwrap_or(&real);
-        let shared = [
-            host.variable("HOME").map(Path::new),
-            Some(&host.options.scratch),
-        ];
-        let is_own = |directory: &Path| {
-            !isolation.is_near_secret(directory)
-                && !shared.iter().flatten().any(|it| it.starts_with(directory))
-        };
-        let own = if is_own(directory) { directory } else { &real };
-        found.readable.push(own.to_owned());
-        let python = python_environment(directory).into_iter();
-        found.readable.extend(python.filter(|it| is_own(it)));
-        let extra = settings.read.iter().flatten();
-        found.readable.extend(extra.map(|path| base.join(path)));
-        Ok(found)
-    }
-
     /// Returns the words that start the program with these arguments.
     pub fn words(&self, args: impl IntoIterator<Item: Into<OsString>>) -> Vec<OsString> {
         let mut words = vec![self.program.clone().into()];
@@ -105,14 +67,14 @@ impl Installation {
     }
 
     /// Returns the name of the program, without any path of this machine.
-    pub(super) fn name(&self) -> String {
+    pub fn name(&self) -> String {
         let files = [&self.program].into_iter().chain(&self.script);
         let names = files.filter_map(|file| Some(file.file_name()?.to_string_lossy()));
         Vec::from_iter(names).join(" ")
     }
 
     /// Returns the name, and the digest of a script in place of a version.
-    pub(super) fn name_and_digest(&self) -> String {
+    pub fn name_and_digest(&self) -> String {
         let file = self.script.as_ref().unwrap_or(&self.program);
         match crate::reader::read_bytes(file, SCRIPT_BYTES) {
             Ok(bytes) => format!(
@@ -123,17 +85,6 @@ impl Installation {
             Err(_) => self.name(),
         }
     }
-}
-
-/// Returns what a program in the `bin` of a virtual environment needs. pipx and uv install into one.
-fn python_environment(bin: &Path) -> Vec<PathBuf> {
-    let settings = bin.with_file_name("pyvenv.cfg");
-    let (true, Ok(python)) = (settings.is_file(), bin.join("python").canonicalize()) else {
-        return Vec::new();
-    };
-    let libraries = [bin, python.parent().unwrap_or(bin)].map(|it| it.with_file_name("lib"));
-    let needed = [settings, python].into_iter().chain(libraries);
-    needed.filter(|it| it.exists()).collect()
 }
 
 pub(crate) fn find_program(name: &str, base: &Path, host: &Host) -> Result<PathBuf> {
@@ -188,26 +139,5 @@ mod tests {
     fn a_url_is_no_script() {
         assert!(is_script_name("review.pl"));
         assert!(!is_script_name("https://models.example.pl"));
-    }
-
-    #[test]
-    fn a_program_of_a_virtual_environment_reads_its_packages_and_its_python() {
-        let root = tempfile::tempdir().unwrap();
-        let at = |path: &str| root.path().canonicalize().unwrap().join(path);
-        for directory in ["venv/bin", "venv/lib", "python/bin", "python/lib"] {
-            std::fs::create_dir_all(at(directory)).unwrap();
-        }
-        std::fs::write(at("python/bin/python3"), "").unwrap();
-        std::os::unix::fs::symlink(at("python/bin/python3"), at("venv/bin/python")).unwrap();
-        assert!(python_environment(&at("venv/bin")).is_empty());
-
-        std::fs::write(at("venv/pyvenv.cfg"), "").unwrap();
-        let needed = [
-            "venv/pyvenv.cfg",
-            "python/bin/python3",
-            "venv/lib",
-            "python/lib",
-        ];
-        assert_eq!(python_environment(&at("venv/bin")), needed.map(at));
     }
 }

@@ -53,7 +53,7 @@ pub(crate) fn addresses_with_login(variables: &[(OsString, OsString)]) -> Vec<St
 
 /// Returns what must be masked of the proxies: each address with a login, and its password. A login
 /// without a colon is a token.
-pub(super) fn proxy_secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
+pub(crate) fn proxy_secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
     let mut secrets = Vec::new();
     for address in addresses_with_login(variables) {
         let (start, _) = address.rsplit_once('@').unwrap_or_default();
@@ -67,7 +67,7 @@ pub(super) fn proxy_secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::reviewer::isolation::Host;
+    use crate::host::Host;
 
     #[test]
     fn a_password_is_found_in_every_form_of_an_address() {

@@ -4,9 +4,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::host::Host;
 use crate::quote;
 use crate::repo::is_same_directory;
-use crate::reviewer::isolation::Host;
 
 const RUNTIME: &str = "XDG_RUNTIME_DIR";
 

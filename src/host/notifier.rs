@@ -1,4 +1,4 @@
-//! Gives each event to the command `notify` of a panel, in order, beside the loop.
+//! Gives each event to the command `notify` of a watcher or a panel, in order, beside the loop.
 
 use std::io::{Seek as _, Write as _};
 use std::path::PathBuf;
@@ -6,12 +6,12 @@ use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, SyncSender, channel, sync_channel};
 use std::time::Duration;
 
+use super::Host;
+use super::installation::Installation;
+use super::words::Words;
 use crate::client::Result;
 use crate::client::excerpt::{REASON, start_of};
 use crate::repo::{Ending, IsolatedCommand};
-use crate::reviewer::installation::Installation;
-use crate::reviewer::isolation::Host;
-use crate::reviewer::settings::Words;
 
 /// How long the command may take for one event.
 const TIME_LIMIT: Duration = Duration::from_secs(30);

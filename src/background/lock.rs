@@ -1,4 +1,4 @@
-//! The files that a process keeps locked while it runs the service, or a panel.
+//! The files that a process keeps locked while it runs a watcher, the service or a panel.
 
 use std::fs::{File, TryLockError};
 use std::io::ErrorKind;

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use super::isolation::Host;
+use super::Host;
 use crate::confine::MANAGERS;
 use crate::repo::{Ending, IsolatedCommand};
 

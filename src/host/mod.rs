@@ -1,0 +1,114 @@
+//! What this machine and the user's shell provide to the commands that we run for her: variables,
+//! toolchains, and the files of a command.
+
+mod installation;
+pub(crate) mod network;
+mod notifier;
+pub(crate) mod toolchains;
+mod words;
+
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+
+use crate::client::Result;
+use crate::client::runtime::jobs::RunOptions;
+use crate::repo::Repo;
+pub(crate) use installation::{Installation, find_program};
+pub(crate) use notifier::Notifier;
+pub(crate) use words::Words;
+
+/// What the process provides to jobs.
+#[derive(Debug, Clone)]
+pub(crate) struct Host {
+    /// The path of this program.
+    pub program: PathBuf,
+    /// All variables of the user.
+    pub environment: Vec<(OsString, OsString)>,
+    /// The variables that every job gets, and the directory for temporary files.
+    pub options: RunOptions,
+    /// The user's sign state and passphrase file.
+    pub secrets: Vec<PathBuf>,
+    /// Whether the user lets jobs run with all of her rights.
+    pub is_unconfined: bool,
+}
+
+impl Host {
+    pub fn variable(&self, name: &str) -> Option<&OsStr> {
+        let mut variables = self.environment.iter();
+        Some(&variables.find(|(known, _)| known == name)?.1)
+    }
+
+    /// Returns whether a variable has a value that is not empty.
+    pub fn is_set(&self, name: &str) -> bool {
+        self.variable(name).is_some_and(|it| !it.is_empty())
+    }
+
+    /// Returns whether a login can open a browser that reaches this machine's loopback.
+    pub fn has_browser(&self) -> bool {
+        let is_local_mac = cfg!(target_os = "macos") && !self.is_set("SSH_CONNECTION");
+        let signs = ["BROWSER", "DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"];
+        is_local_mac || signs.iter().any(|it| self.is_set(it))
+    }
+
+    /// Sets a variable of the user, and gives it to every job.
+    pub fn set(&mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) {
+        for variables in [&mut self.environment, &mut self.options.environment] {
+            variables.retain(|(known, _)| known != name.as_ref());
+            variables.push((name.as_ref().into(), value.as_ref().into()));
+        }
+    }
+
+    /// Returns a copy in which these variables are set.
+    pub fn with<N, V>(&self, variables: impl IntoIterator<Item = (N, V)>) -> Self
+    where
+        N: AsRef<OsStr>,
+        V: AsRef<OsStr>,
+    {
+        let mut host = self.clone();
+        for (name, value) in variables {
+            host.set(name, value);
+        }
+        host
+    }
+
+    /// Returns the variables of a job. Each of `asked` is `NAME` or `NAME=VALUE`.
+    pub fn variables(&self, asked: &[String]) -> Vec<(OsString, OsString)> {
+        let mut variables = self.options.environment.clone();
+        for text in asked {
+            match text.split_once('=') {
+                Some((name, value)) => variables.push((name.into(), value.into())),
+                None => variables.extend(self.variable(text).map(|it| (text.into(), it.into()))),
+            }
+        }
+        variables
+    }
+}
+
+/// Returns the working trees, the git directory and the configured key of a clone.
+pub(crate) fn secrets_of_clone(repo: &Repo) -> Result<Vec<PathBuf>> {
+    let mut paths = vec![repo.work_dir().to_owned(), repo.git_dir().to_owned()];
+    // In a linked worktree, this is the main working tree.
+    if repo.git_dir().ends_with(".git") {
+        paths.extend(repo.git_dir().parent().map(Path::to_owned));
+    }
+    paths.extend(repo.config_path("quorum.key")?);
+    Ok(paths)
+}
+
+#[cfg(test)]
+impl Host {
+    /// Returns the host of a user who has only these variables.
+    pub(crate) fn with_variables(variables: &[(&str, &str)]) -> Self {
+        Self {
+            program: "git-quorum".into(),
+            environment: Vec::from_iter(variables.iter().map(|it| (it.0.into(), it.1.into()))),
+            options: RunOptions {
+                environment: Vec::new(),
+                time_limit: std::time::Duration::ZERO,
+                scratch: std::env::temp_dir(),
+            },
+            secrets: Vec::new(),
+            is_unconfined: true,
+        }
+    }
+}
