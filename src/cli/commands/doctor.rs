@@ -1,10 +1,7 @@
 //! `git quorum doctor`: tests whether the gate holds.
 
-mod forge;
-mod guarded_files;
 mod health;
 mod machines;
-mod reviewers;
 mod text;
 
 use serde_json::json;

@@ -10,7 +10,6 @@ pub mod entry;
 pub mod event;
 pub mod fault;
 pub mod flow;
-pub mod health;
 mod judgements;
 pub mod machines;
 pub mod merges;

@@ -4,10 +4,10 @@ use maud::html;
 
 use super::board::headline;
 use super::needs::count;
-use crate::cli::dashboard::frame::Document;
-use crate::cli::dashboard::parts::{Tone, line};
-use crate::cli::dashboard::route::Links;
-use crate::cli::dashboard::source::Source;
+use crate::cli::panel::dashboard::frame::Document;
+use crate::cli::panel::dashboard::parts::{Tone, line};
+use crate::cli::panel::dashboard::route::Links;
+use crate::cli::panel::dashboard::source::Source;
 use crate::wording::counted;
 
 pub fn index(base: &str, sources: &[Source]) -> Document {

@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{Tone, ago, author, line, request, seconds};
+use crate::cli::panel::dashboard::frame::{Document, Place};
+use crate::cli::panel::dashboard::parts::{Tone, ago, author, line, request, seconds};
 use crate::cli::texts::decision_record::signers;
 use crate::client::Result;
 use crate::client::changes::forge::relayed::Relayed;

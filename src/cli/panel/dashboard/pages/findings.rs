@@ -3,8 +3,8 @@
 use maud::{Markup, html};
 
 use super::status::location;
-use crate::cli::dashboard::frame::Place;
-use crate::cli::dashboard::parts::{Tone, line, sentence};
+use crate::cli::panel::dashboard::frame::Place;
+use crate::cli::panel::dashboard::parts::{Tone, line, sentence};
 use crate::cli::texts::defects;
 use crate::client::changes::reviewing::finding_state::{FindingState, TrackedFinding};
 use crate::client::evidence::records::defects::KnownDefect;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use super::request_args::{REQUESTS, RequestArgs};
 use crate::charter::{MemberName, PublicKey};
-use crate::cli::person::at_site;
+use crate::cli::panel::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};

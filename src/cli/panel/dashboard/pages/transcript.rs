@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{line, output};
+use crate::cli::panel::dashboard::frame::{Document, Place};
+use crate::cli::panel::dashboard::parts::{line, output};
 use crate::client::Result;
 use crate::service::dashboard::Reader;
 use crate::service::dashboard::transcript::Kind;

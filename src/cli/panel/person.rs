@@ -6,8 +6,8 @@ use std::sync::{Arc, OnceLock};
 
 use zeroize::Zeroizing;
 
-use super::run_options::host;
-use super::{CommandResult, environment, progress, shell};
+use crate::cli::run_options::host;
+use crate::cli::{CommandResult, environment, progress, shell};
 use crate::client::{Code, Error, Result};
 use crate::interrupt::EchoGuard;
 use crate::quote;

@@ -7,11 +7,11 @@ use super::needs::Card;
 use super::patch::content;
 use super::remarks::remarks;
 use super::status::{label, step_words};
-use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{
+use crate::cli::panel::dashboard::frame::{Document, Place};
+use crate::cli::panel::dashboard::parts::{
     ago, author, branch, hint, line, notice, prose, request, seconds,
 };
-use crate::cli::hints;
+use crate::cli::{hints, panel};
 use crate::cli::texts::{self, decision_record};
 use crate::client::evidence::facts::DecisionFact;
 use crate::client::{NextStep, Result};
@@ -38,7 +38,7 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
                     " to " (branch(&format!("{:#}", view.subject)))
                 }
                 @if let Some(time) = change.progress.proposed { (ago(time, place.now)) }
-                @if let Some(usage) = &change.usage { span { (texts::health::usage(usage, "of reviewers")) } }
+                @if let Some(usage) = &change.usage { span { (panel::texts::usage(usage, "of reviewers")) } }
                 @if let Some(words) = texts::proposal::waits_for(view) { (line(&words)) }
             }
             (prose(&record.text))

@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::cli::dashboard::{Site, Source};
+use crate::cli::panel::dashboard::{Site, Source};
 use crate::cli::output::{note, print_one};
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use crate::charter::MemberName;
-use crate::cli::person::ask_at_terminal;
+use crate::cli::panel::person::ask_at_terminal;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, output, progress, shell};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::cli::dashboard::{Site, Source};
+use crate::cli::panel::dashboard::{Site, Source};
 use crate::cli::output::print_one;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, shell};

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use super::owner_args::OwnerArgs;
-use crate::cli::commands::request_args::{RequestArgs, list};
+use crate::cli::panel::commands::request_args::{RequestArgs, list};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::start::{BranchOptions, SettingsChange, Team, change_settings};

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::cli::CommandResult;
-use crate::cli::person::at_site;
+use crate::cli::panel::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::client::{Answer, Result};
 use crate::quote;

@@ -2,8 +2,8 @@
 
 use maud::html;
 
-use crate::cli::dashboard::frame::Document;
-use crate::cli::dashboard::parts::{hint, prose};
+use crate::cli::panel::dashboard::frame::Document;
+use crate::cli::panel::dashboard::parts::{hint, prose};
 use crate::cli::hints;
 use crate::client::Error;
 

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use crate::cli::dashboard::parts::{Tone, line};
+use crate::cli::panel::dashboard::parts::{Tone, line};
 use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::changes::reviewing::findings::Finding;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};

@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{Tone, ago, line, prose, seconds};
+use crate::cli::panel::dashboard::frame::{Document, Place};
+use crate::cli::panel::dashboard::parts::{Tone, ago, line, prose, seconds};
 use crate::cli::texts;
 use crate::client::design::DesignState;
 use crate::client::excerpt::start_of;

@@ -3,9 +3,9 @@
 use maud::{Markup, html};
 
 use crate::charter::MemberName;
-use crate::cli::dashboard::frame::Place;
-use crate::cli::dashboard::parts::{Tone, ago, branch, line, seconds};
-use crate::cli::texts::health as words;
+use crate::cli::panel::dashboard::frame::Place;
+use crate::cli::panel::dashboard::parts::{Tone, ago, branch, line, seconds};
+use crate::cli::panel::texts as words;
 use crate::cli::texts::machines::{NO_QUORUM, details, tolerance};
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::service::dashboard::board::Board;

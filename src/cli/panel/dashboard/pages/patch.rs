@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use crate::cli::dashboard::parts::{command, hint, line, prose, sentence};
+use crate::cli::panel::dashboard::parts::{command, hint, line, prose, sentence};
 use crate::cli::hints;
 use crate::cli::texts::patch::file_facts;
 use crate::client::changes::reviewing::findings::{Finding, SignedFinding};
