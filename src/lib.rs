@@ -110,12 +110,14 @@ mod file_lock;
 pub mod gate;
 mod hint;
 mod host;
+#[cfg(feature = "panel")]
 mod http;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod install;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod interrupt;
 mod parallel;
+#[cfg(feature = "panel")]
 mod preview;
 mod private_directory;
 #[cfg_attr(not(clippy), doc(hidden))]
@@ -123,21 +125,25 @@ pub mod quote;
 mod reader;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod repo;
+#[cfg(feature = "panel")]
 mod reviewer;
+#[cfg(feature = "panel")]
 mod service;
 pub mod setup;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod signer;
 // Clippy recognizes test code only by a plain `cfg(test)`.
 #[cfg(test)]
-#[cfg(feature = "ci")]
+#[cfg(all(feature = "ci", feature = "panel"))]
 mod simulator;
+#[cfg(feature = "panel")]
 mod start;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod store;
 mod time;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod wording;
+#[cfg(feature = "panel")]
 mod workflows;
 
 use git_quorum_core::lazy_table;

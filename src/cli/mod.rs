@@ -163,7 +163,7 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
     | Command::Propose(_)
     | Command::Stop(_) = command
     {
-        panel_health::finish_moves();
+        panel::finish_moves();
     }
     let news = design_news::scope_of(&command);
     let parsed = Cell::new(Some(command));

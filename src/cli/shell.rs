@@ -84,6 +84,11 @@ pub fn set_json(json: bool) {
     let _ = IS_JSON.set(json);
 }
 
+/// Returns the time by the clock that times a panel's jobs, in seconds since 1970.
+pub fn now() -> u64 {
+    (context().clock.now() / 1000).unsigned_abs()
+}
+
 /// Whether the command prints JSON.
 pub fn is_json() -> bool {
     IS_JSON.get() == Some(&true)

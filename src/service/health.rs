@@ -182,11 +182,6 @@ impl PanelHealth {
         all.filter(move |job| job.change.is_some() && ids.contains(&job.change))
     }
 
-    /// Returns whether a reviewer reads a change.
-    pub fn is_reading(&self, view: &ProposalView) -> bool {
-        self.jobs_on(view).any(|job| job.check.is_none())
-    }
-
     /// Returns what reviewers have used for a change and those that it replaces. `None` without a run.
     pub fn usage_of(&self, tally: &Tally, change: EntryId) -> Option<Usage> {
         let versions = replaced_changes(tally, change).chain([change]);

@@ -7,17 +7,15 @@ mod text;
 use serde_json::json;
 
 use self::text::{PANEL_HEALTH, Setting};
-use crate::cli::panel_health::{self, WithPanel};
+use crate::cli::panel_health::WithPanel;
 use crate::cli::reply::{reply, warn_of_debug_build, with_hint};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, confining, environment, shell};
+use crate::cli::{CommandResult, Failure, confining, panel, shell};
 use crate::client::session::identity::note_on_owner_keys;
 use crate::client::setup::doctor::{conclude, doctor};
 use crate::client::{Code, Error, Session, has_service};
 use crate::doctor::{Diagnosis, RepositoryKind, Status};
 use crate::hint::Hint;
-use crate::service::health::PanelState;
-use crate::start::note_on_mirror;
 
 /// Test that the hooks refuse what they should.
 ///
@@ -53,14 +51,14 @@ pub const DATA: Data = Data::of::<WithPanel<Diagnosis>>();
 
 pub fn run(args: DoctorArgs) -> CommandResult {
     let repo = shell::open_repo()?;
-    let panel = panel_health::read(&repo);
-    if let Some(health) = &panel
-        && let (PanelState::ServiceFrozen, Some((why, step))) =
-            (&health.state, health.state.obstacle())
+    let panel = panel::of_clone(&repo);
+    if let Some(panel) = &panel
+        && panel.is_frozen()
+        && let Some((why, step)) = panel.obstacle()
     {
         // The dry run of a push would wait for ever.
         let error = Error::new(Code::ServiceDown, format!("Nothing was tested. {why}"));
-        return Err(error.next(step).details(json!({ "panel": health })).into());
+        return Err(error.next(step).details(json!({ "panel": panel })).into());
     }
     let mut diagnosis = doctor(&repo)?.view;
     let mut notes = Vec::new();
@@ -75,23 +73,19 @@ pub fn run(args: DoctorArgs) -> CommandResult {
         diagnosis.findings.push(confining::finding(&repo)?);
     }
     if has_service(&repo)
-        && let Some(mirror) = panel.as_ref().and_then(|it| it.mirror.as_ref())
+        && let Some(panel) = &panel
     {
-        notes.extend(note_on_mirror(&repo, mirror.branch.as_str(), &mirror.url)?);
+        notes.extend(panel.note_on_mirror(&repo)?);
     }
     let mut roster = None;
     // The findings say why a ledger cannot be opened.
     if (panel.is_some() || diagnosis.kind == RepositoryKind::Clone)
         && let Ok(session) = Session::open(repo, &shell::context())
     {
-        if panel.is_some() {
-            let home = environment::home()?.panel(session.ledger());
-            diagnosis.findings.extend(reviewers::findings(&home));
-            let (_, charter) = session.charter()?;
-            diagnosis.findings.extend(guarded_files::finding(charter)?);
-            diagnosis.findings.extend(forge::examine(&session)?);
+        if let Some(panel) = &panel {
+            diagnosis.findings.extend(panel.findings(&session)?);
             notes.extend(session.notes_on_forge()?);
-            notes.extend(panel_health::note_on_update());
+            notes.extend(panel.note_on_update());
         } else if session.has_panel_elsewhere() {
             setting = Setting::PanelElsewhere;
         }
@@ -99,16 +93,16 @@ pub fn run(args: DoctorArgs) -> CommandResult {
         if let Ok((_, charter)) = session.charter() {
             notes.extend(note_on_owner_keys(charter, &shell::context()));
         }
-        roster = panel_health::roster(&session)?;
+        roster = panel::roster(&session)?;
     }
     if let Some(roster) = &roster {
         diagnosis
             .findings
-            .extend(machines::findings(roster, panel_health::now()));
+            .extend(machines::findings(roster, shell::now()));
     }
     diagnosis
         .findings
-        .extend(health::finding(panel.as_ref(), roster.as_ref()));
+        .extend(health::finding(panel.as_deref(), roster.as_ref()));
     let hint = hint_if_sound(&diagnosis, setting);
     let answer = conclude(diagnosis).notes(notes);
     let result = reply(

@@ -62,6 +62,7 @@ use std::path::PathBuf;
 
 use clap::{CommandFactory as _, Parser};
 
+use super::panel::commands::{dashboard, machines, pause, preview, serve, start};
 use super::table::{Commands as _, command_table};
 use super::{help, style};
 pub use hook::HookArgs;

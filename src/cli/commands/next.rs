@@ -11,13 +11,14 @@ use serde::Serialize;
 use crate::analysis::absences::describe_absences;
 use crate::charter::MemberName;
 use crate::cli::output::NextLine;
+use crate::cli::panel::{self, Panel};
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
-use crate::cli::{CommandResult, Failure, environment, hints, shell, texts};
-use crate::client::changes::attention::NeedKind;
+use crate::cli::{CommandResult, Failure, hints, shell, texts};
+use crate::client::changes::attention::{NeedKind, needs_in_ledger};
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::changes::reviewing::show::charter_difference;
@@ -29,8 +30,6 @@ use crate::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::quote::{self, Untrusted};
-use crate::service::attention::{attention, dismiss};
-use crate::service::health::{PanelHealth, PanelState};
 use crate::wording::counted;
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
@@ -213,13 +212,16 @@ impl Listed {
         &mut self,
         session: &Session,
         owner: &MemberName,
-        panel: Option<&PanelHealth>,
+        panel: Option<&dyn Panel>,
         limit: usize,
     ) -> Result<(), Failure> {
         let open = session.open_proposals(usize::MAX)?.shown;
-        let mut needs = Vec::from_iter(needs::takeover(session)?);
+        let mut needs = Vec::from_iter(panel::takeover(session)?);
         needs.extend(panel_health::conflicts_with_others(session, panel)?);
-        needs.extend(attention(session, &open, panel)?);
+        needs.extend(match panel {
+            Some(panel) => panel.needs(session, &open)?,
+            None => needs_in_ledger(session, &open)?,
+        });
         if self.member == *owner {
             self.tasks = Bounded::first(Vec::new(), 0);
         }
@@ -271,15 +273,15 @@ pub fn run(args: NextArgs) -> CommandResult {
     }
     let mut session = shell::open_session_to_read()?;
     let owner = configured_owner(&session.repo)?;
-    let mut panel = panel_health::read(&session.repo);
-    let is_elsewhere = panel_health::catch_up_from_forge(&mut session, panel.as_ref())?;
+    let mut panel = panel::of_clone(&session.repo);
+    let is_elsewhere = panel_health::catch_up_from_forge(&mut session, panel.as_deref())?;
     if owner.is_some() && !is_elsewhere {
-        panel_health::catch_up(&mut session, panel.as_ref())?;
+        panel_health::catch_up(&mut session, panel.as_deref())?;
     }
     if args.dismiss
-        && let Some(health) = &mut panel
+        && let Some(panel) = &mut panel
     {
-        dismiss(&session, &environment::home()?, health)?;
+        panel.dismiss_notices(&session)?;
     }
     let (limit, room) = if args.all {
         (usize::MAX, usize::MAX)
@@ -302,7 +304,7 @@ pub fn run(args: NextArgs) -> CommandResult {
     if let Some(owner) = owner {
         answer
             .view
-            .add_needs(&session, &owner, panel.as_ref(), limit)?;
+            .add_needs(&session, &owner, panel.as_deref(), limit)?;
     }
     let answer = WithPanel::answer(answer, panel);
     // People see the command beside each task.
@@ -314,19 +316,7 @@ fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
     let mut lines = vec![text_with_needs(&listed.view, room)];
     lines.extend(listed.view.dormant.map(texts::proposal::dormant));
     if let Some(panel) = &listed.panel {
-        let is_told = listed.view.for_owner.is_some() && panel.state.obstacle().is_some();
-        if panel.state != PanelState::Running && !is_told {
-            lines.push(texts::health::state(&panel.state).into());
-        }
-        // What waits for the owner is among her needs.
-        let requests = panel.work.requests.iter();
-        let held_up = requests.filter(|it| it.waits_for_colleague());
-        lines.extend(texts::request::states(
-            "pull requests that wait for somebody:",
-            held_up,
-        ));
-        let jobs = texts::health::jobs(panel, panel_health::now());
-        lines.extend(jobs.into_iter().map(Text::from));
+        lines.extend(panel.work_lines(listed.view.for_owner.is_some()));
     }
     Text::lines(lines)
 }

@@ -3,9 +3,9 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
-use crate::cli::forge_wait::await_delivery;
 use crate::cli::output::note_if_possible;
-use crate::cli::panel_health::{self, WithPanel};
+use crate::cli::panel::{self, Panel};
+use crate::cli::panel_health::WithPanel;
 use crate::cli::reply::{never, reply, with_hint};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
@@ -29,7 +29,6 @@ use crate::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOpti
 use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::repo::Repo;
-use crate::service::health::{PanelHealth, PanelState};
 use crate::wording::counted;
 
 /// How many changed files the output names.
@@ -273,14 +272,14 @@ fn run_and_wait(
             must_explain = false;
             note_if_possible(format!("The landing fails, and is tried again: {why}"));
         }
-        let panel = panel_health::read(repo);
+        let panel = panel::of_clone(repo);
         let is_reading = panel
             .as_ref()
             .is_some_and(|it| it.is_reading(&so_far.proposal));
         if so_far.may_get_findings && !is_reading {
             return ControlFlow::Break(());
         }
-        let summary = texts::progress::summary(so_far, panel.as_ref());
+        let summary = texts::progress::summary(so_far, panel.as_deref());
         if must_tell_rejection && so_far.outvotable.is_some() {
             must_tell_rejection = false;
             must_explain = false;
@@ -295,48 +294,38 @@ fn run_and_wait(
             ));
         }
         progress::say(&summary);
-        match panel.map(|health| health.state) {
-            Some(PanelState::Failed { .. } | PanelState::ServiceFrozen) if depends_on_panel => {
-                ControlFlow::Break(())
-            }
-            _ => ControlFlow::Continue(()),
+        if depends_on_panel && panel.is_some_and(|it| it.cannot_run() || it.is_frozen()) {
+            return ControlFlow::Break(());
         }
+        ControlFlow::Continue(())
     })?;
-    let delivery = await_delivery(repo, &answer.view.progress);
-    let panel = panel_health::read(repo);
+    let delivery = panel::await_delivery(repo, &answer.view.progress);
+    let panel = panel::of_clone(repo);
     let mut repair = None;
-    if let Some(health) = &panel
+    if let Some(panel) = panel.as_deref()
         && depends_on_panel
         && answer.view.progress.stage == Stage::Pending
     {
-        repair = blame_panel(&mut answer, health);
+        repair = blame_panel(&mut answer, panel);
     }
     if panel.is_none() && !depends_on_panel && answer.view.progress.stage == Stage::Pending {
         let session = Session::open(repo.clone(), writing.0)?;
         answer.notes.extend(session.note_on_panel_elsewhere()?);
     }
     // Only the panel knows which checks fail on a protected branch itself.
-    let red = panel.iter().flat_map(|health| health.work.red_checks());
-    let notes = Vec::from_iter(red.map(|it| format!("{it}\n{}", it.text)));
+    let notes = panel.as_deref().map_or_else(Vec::new, Panel::red_checks);
     let result = reply(
         WithPanel::answer(answer, panel),
-        |it| texts::progress::awaited(&it.view, it.panel.as_ref(), delivery),
-        |it| texts::progress::summary(&it.view.progress, it.panel.as_ref()),
+        |it| texts::progress::awaited(&it.view, it.panel.as_deref(), delivery),
+        |it| texts::progress::summary(&it.view.progress, it.panel.as_deref()),
     );
     with_hint(result, repair).map_err(|failure| failure.with_notes(notes).shown_as_result())
 }
 
 /// A change is not pending if its panel does not run, or fails and works on nothing. Waiting again
 /// would not help. Returns what does.
-fn blame_panel(answer: &mut Answer<Awaited>, health: &PanelHealth) -> Option<Hint> {
-    let (reason, next) = match (health.state.obstacle(), health.stuck_on()) {
-        (Some((_, step)), _) => (texts::health::state(&health.state), hints::step(&step)),
-        (None, Some(failure)) => (
-            format!("the panel fails: {failure}"),
-            Hint::words("tell the owner; `git quorum next` shows it to her"),
-        ),
-        (None, None) => return None,
-    };
+fn blame_panel(answer: &mut Answer<Awaited>, panel: &dyn Panel) -> Option<Hint> {
+    let (reason, next) = panel.stall()?;
     let progress = &mut answer.view.progress;
     (progress.stage, progress.reason) = (Stage::NeedsPerson, Some(reason));
     answer.outcome = Outcome::No(Code::NeedsPerson);

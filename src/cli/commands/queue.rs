@@ -4,7 +4,7 @@ use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, panel_health, shell, texts};
+use crate::cli::{CommandResult, panel, panel_health, shell, texts};
 use crate::client::changes::landing::queue::{Conflict, Queue, QueuedChange, queue};
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Blocker;
@@ -37,8 +37,8 @@ pub const DATA: Data = Data::of::<Queue>();
 pub fn run(args: QueueArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
     if has_service(&session.repo) {
-        let panel = panel_health::read(&session.repo);
-        panel_health::catch_up(&mut session, panel.as_ref())?;
+        let panel = panel::of_clone(&session.repo);
+        panel_health::catch_up(&mut session, panel.as_deref())?;
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
     reply(queue(&session, limit)?, text, never)

@@ -8,9 +8,9 @@ use super::next_task::NextInLoop;
 use super::trial::TrialArgs;
 use crate::charter::limits::COMMAND_BYTES;
 use crate::cli::notes::describe;
+use crate::cli::panel::{self, ProgramReview};
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::{never, reply};
-use crate::cli::run_options::host;
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
@@ -24,7 +24,6 @@ use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_comman
 use crate::client::{Writer, check_may_judge};
 use crate::ledger::{Review, Verdict};
 use crate::quote;
-use crate::service::panel::{ByHand, review_by_program};
 
 /// Approve or reject a proposal, or abstain, and push.
 ///
@@ -173,17 +172,19 @@ pub fn run(args: ReviewArgs) -> CommandResult {
 }
 
 fn judge_by_program(reviewer: &str, program: &ProgramArgs, args: JudgementArgs) -> CommandResult {
-    let (context, host) = (shell::context(), host(program.unconfined)?);
-    let panel = program.panel.as_deref().map(shell::absolute).transpose()?;
-    let paths = (shell::absolute(".".as_ref())?, panel.as_deref());
-    let request = ByHand::new(reviewer, paths, (&context, args.write.into()), &host)?;
-    let session = shell::open_session(&context)?;
+    let request = ProgramReview {
+        reviewer,
+        settings: program.panel.as_deref(),
+        is_unconfined: program.unconfined,
+        write: args.write.into(),
+        proposal: &args.id,
+    };
     if program.dry_run {
-        let prompt = request.prompt(&session, &context, &args.id)?;
+        let prompt = panel::prompt(request)?;
         let document = prompt.clone();
         return Ok(Reply::new(DryRun { prompt }, Text::default())?.with_document(document));
     }
-    let (answer, signed) = review_by_program(session, &context, (&request, &host), &args.id)?;
+    let (answer, signed) = panel::review(request)?;
     let text =
         |answer: &ProposalAnswer| text_of(answer).with(Role::Plain, quote::indented(&signed));
     reply(answer, text, never)

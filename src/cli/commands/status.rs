@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::RefName;
+use crate::cli::panel::{self, Panel};
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
@@ -19,7 +20,6 @@ use crate::client::changes::state::standing_out::{StandsOut, standing_out};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, Result, SHOWN, Session, has_service};
 use crate::hint::Rank;
-use crate::service::health::PanelHealth;
 use crate::wording::{and_more, counted, describe_threshold, duration};
 
 /// Show protected refs and open proposals, or one proposal.
@@ -101,11 +101,11 @@ pub const DATA: Data =
 pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
     let mut session = shell::open_session_to_read()?;
-    let panel = panel_health::read(&session.repo);
-    panel_health::catch_up_from_forge(&mut session, panel.as_ref())?;
+    let panel = panel::of_clone(&session.repo);
+    panel_health::catch_up_from_forge(&mut session, panel.as_deref())?;
     let is_shared = has_service(&session.repo);
     if is_shared {
-        panel_health::catch_up(&mut session, panel.as_ref())?;
+        panel_health::catch_up(&mut session, panel.as_deref())?;
     }
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;
@@ -124,7 +124,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
             .retain(|note| !matches!(note, Note::Charter(_)));
     }
     let mut lines = if is_shared && !has_trouble(&answer.view) {
-        texts::plain_status::lines(&session, &answer.view, panel.as_ref())?
+        texts::plain_status::lines(&session, &answer.view, panel.as_deref())?
     } else if args.mine {
         with_pending(
             proposals_text(&session, &answer.view, is_shared)?,
@@ -173,17 +173,17 @@ fn with_pending(text: Text, owed: &Bounded<Owed>, all: bool) -> Vec<Text> {
 
 fn reply_with_panel<V: Serialize>(
     session: &Session,
-    panel: Option<PanelHealth>,
+    panel: Option<Box<dyn Panel>>,
     mut found: Answer<V>,
     owed: Bounded<Owed>,
     forge_branches: Vec<ForgeBranchView>,
     text: Vec<Text>,
     all: bool,
 ) -> CommandResult {
-    let takeover = needs::takeover(session)?.map(ListedNeed::from);
+    let takeover = panel::takeover(session)?.map(ListedNeed::from);
     let mut lines = Vec::from_iter(takeover.as_ref().map(needs::need_lines));
     lines.extend(text);
-    let machines = panel_health::roster(session)?;
+    let machines = panel::roster(session)?;
     // The members of a panel have different jobs, so comparing them says nothing.
     let stands_out = if panel.is_some() || session.has_panel_elsewhere() {
         Vec::new()
@@ -192,14 +192,14 @@ fn reply_with_panel<V: Serialize>(
     };
     lines.extend(stands_out.iter().map(texts::standing_out::line));
     if let Some(roster) = &machines {
-        lines.push(texts::machines::lines(roster, panel_health::now()));
+        lines.push(texts::machines::lines(roster, shell::now()));
     }
     let mut repair = None;
-    if let Some(health) = &panel {
-        lines.push(texts::health::lines(health, panel_health::now(), all));
-        found.notes.extend(panel_health::note_on_update());
+    if let Some(panel) = &panel {
+        lines.push(panel.status_lines(all));
+        found.notes.extend(panel.note_on_update());
         // No step on a change works until then.
-        if let (Some(_), Some((_, step))) = (&found.next, health.state.obstacle()) {
+        if let (Some(_), Some((_, step))) = (&found.next, panel.obstacle()) {
             repair = Some(hints::step(&step).ranked(Rank::Obstacle));
         }
     }

@@ -1,21 +1,14 @@
 //! `git quorum stop`: ends the service, or undoes `start`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use crate::background::{BackgroundWatcher, Stopped, WatchCommand};
-use crate::cli::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, environment, shell};
+use crate::cli::{CommandResult, environment, panel, shell};
+use crate::client::Answer;
 use crate::client::session::watch_report::forget_end;
-use crate::client::{Answer, Result, pinned_ledger};
-use crate::quote;
-use crate::repo::Repo;
-use crate::service::daemon::Service;
-use crate::service::state::home::Home;
-use crate::start::{export, remove, stop};
-use crate::wording::with_and;
 
 /// End the watcher or the service, or undo `start`
 ///
@@ -54,24 +47,18 @@ pub const DATA: Data = Data::of::<Stopped>();
 
 pub fn run(args: StopArgs) -> CommandResult {
     if args.remove {
-        return at_site(args.owner_key.as_deref(), |site| {
-            reply(remove(site)?, removed, never)
-        });
+        return panel::remove(args.owner_key.as_deref());
     }
     if let Some(file) = &args.export {
-        let file = shell::absolute(file)?;
-        return at_site(args.owner_key.as_deref(), |site| {
-            reply(export(site, &file)?, |_: &Stopped| exported(&file), never)
-        });
+        return panel::export(args.owner_key.as_deref(), file);
     }
-    let service = Service {
-        home: &environment::home()?,
-        host: &host(false)?,
-    };
+    let data = environment::data_directory()?;
+    let host = host(false)?;
     // Outside of a repository, the command is about the service.
     if let Ok(repo) = shell::open_repo() {
-        let watcher = BackgroundWatcher::last_of(&repo, service.home, service.host);
-        if watcher.runs() || (watcher.is_known() && !has_own_panel(&repo, service.home)?) {
+        let watcher = BackgroundWatcher::last_of(&repo, &data, &host);
+        // A clone that has left its team may have a panel now.
+        if watcher.runs() || (watcher.is_known() && !panel::has_directory(&repo)?) {
             let view = Stopped {
                 ended: watcher.stop()?,
                 ..Stopped::default()
@@ -82,12 +69,7 @@ pub fn run(args: StopArgs) -> CommandResult {
             return reply(Answer::yes(view), |it| watcher_stopped(it, command), never);
         }
     }
-    reply(stop(&service)?, stopped, never)
-}
-
-/// A clone that has left its team may have a panel now.
-fn has_own_panel(repo: &Repo, home: &Home) -> Result<bool> {
-    Ok(pinned_ledger(repo)?.is_some_and(|it| home.panel(it).0.exists()))
+    panel::stop_service()
 }
 
 fn watcher_stopped(view: &Stopped, command: WatchCommand) -> String {
@@ -99,65 +81,4 @@ fn watcher_stopped(view: &Stopped, command: WatchCommand) -> String {
     format!(
         "The watcher of this clone {state}. To start it with the same options: {command} --background"
     )
-}
-
-fn stopped(view: &Stopped) -> String {
-    let mut text = String::from(if view.ended {
-        "The service has ended."
-    } else {
-        "The service was not running."
-    });
-    if !view.panels.is_empty() {
-        text += &format!(" Nothing lands in {} until: git quorum start", names(view));
-    }
-    text
-}
-
-fn exported(file: &Path) -> String {
-    let name = quote::shell_path(Path::new(file.file_name().unwrap_or_default()));
-    [
-        format!(
-            "The panel is in {}, and signs nothing here any more. The file holds its keys, so keep \
-             it secret.",
-            quote::path(file)
-        ),
-        format!(
-            "Copy it to the new machine, and run in a clone there: git quorum start --import ~/{name}"
-        ),
-        "This clone works through the forge, where the panel will publish its ledger.".to_owned(),
-        "To keep the panel here after all: git quorum start --cancel-export".to_owned(),
-    ]
-    .join("\n")
-}
-
-fn removed(view: &Stopped) -> String {
-    let mut lines = vec!["The panel is removed. This clone keeps the ledger.".to_owned()];
-    if let Some(directory) = &view.kept {
-        let panel = quote::path(directory);
-        lines.push(format!(
-            "Keys, logins and another copy of the ledger stay in {panel}"
-        ));
-        if let Ok(copies) = directory.with_file_name("../copies").canonicalize() {
-            lines.push(format!(
-                "Copies of your scripts and API keys stay in {}",
-                quote::path(copies)
-            ));
-        }
-    }
-    if !view.edited.is_empty() {
-        let files = with_and(&view.edited);
-        lines.push(format!(
-            "What `start` had committed is removed from {files}. Commit that."
-        ));
-    }
-    if view.ended {
-        lines.push("The service has ended.".to_owned());
-    } else if !view.panels.is_empty() {
-        lines.push(format!("The service still has {}.", names(view)));
-    }
-    lines.join("\n")
-}
-
-fn names(view: &Stopped) -> String {
-    with_and(view.panels.iter().map(|name| quote::line(name)))
 }

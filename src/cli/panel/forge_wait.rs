@@ -2,10 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use super::panel_health;
+use super::home::health_of;
+use crate::cli::style::Text;
 use crate::client::changes::state::progress::{Progress, Stage};
+use crate::quote;
 use crate::repo::Repo;
-use crate::service::forge::Delivery;
+use crate::service::forge::{Delivery, MirrorState};
 
 /// How long the author waits for a push. A forge that hangs delays her no longer.
 const LONGEST: Duration = Duration::from_secs(5);
@@ -13,26 +15,43 @@ const LONGEST: Duration = Duration::from_secs(5);
 /// The pause between two readings of the mirror's state.
 const INTERVAL: Duration = Duration::from_millis(100);
 
+/// Waits for the push of a landed change, and says if the forge still lacks it.
+pub fn await_delivery(repo: &Repo, progress: &Progress) -> Vec<Text> {
+    match await_push(repo, progress) {
+        None | Some((Delivery::Confirmed, _)) => Vec::new(),
+        Some((Delivery::HeldBack, mirror)) => {
+            let why = quote::continued(&mirror.describe());
+            vec![
+                format!("nobody can pull it from the forge yet, because {why}").into(),
+                "tell the owner; `git quorum next` shows her what to do".into(),
+            ]
+        }
+        Some(_) => {
+            vec!["the forge has not confirmed it yet; `git quorum status` shows when it has".into()]
+        }
+    }
+}
+
 /// Waits while the panel pushes a landed change, but not for a push that is due only later. Returns
 /// `None` unless the change has landed on a branch that a panel on this machine mirrors.
-pub fn await_delivery(repo: &Repo, progress: &Progress) -> Option<Delivery> {
+fn await_push(repo: &Repo, progress: &Progress) -> Option<(Delivery, MirrorState)> {
     let started = Instant::now();
     loop {
-        let delivery = delivery(repo, progress)?;
+        let (delivery, mirror) = delivery(repo, progress)?;
         if delivery != Delivery::UnderWay || started.elapsed() >= LONGEST {
-            return Some(delivery);
+            return Some((delivery, mirror));
         }
         std::thread::sleep(INTERVAL);
     }
 }
 
-fn delivery(repo: &Repo, progress: &Progress) -> Option<Delivery> {
+fn delivery(repo: &Repo, progress: &Progress) -> Option<(Delivery, MirrorState)> {
     let view = &progress.proposal;
     if progress.stage != Stage::Landed || view.status.is_for_forge {
         return None;
     }
     let commit = progress.commit?;
-    let mirror = panel_health::read(repo)?.mirror?;
+    let mirror = health_of(repo)?.mirror?;
     if view.subject.ref_name() != Some(&mirror.branch) {
         return None;
     }
@@ -41,4 +60,5 @@ fn delivery(repo: &Repo, progress: &Progress) -> Option<Delivery> {
     found
         .inspect_err(|error| tracing::info!(%error, "the state of the push is not known"))
         .ok()
+        .map(|delivery| (delivery, mirror))
 }

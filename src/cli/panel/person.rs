@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use zeroize::Zeroizing;
 
+use crate::cli::panel::home::home;
 use crate::cli::run_options::host;
 use crate::cli::{CommandResult, environment, progress, shell};
 use crate::client::{Code, Error, Result};
@@ -41,7 +42,7 @@ pub fn at_site(
     action(&Site {
         repo: &shell::open_repo()?,
         context: &context,
-        home: &environment::home()?,
+        home: &home()?,
         host: &host(false)?,
         person: terminal.as_ref().map(|it| it as &dyn Person),
         owner_key: owner_key.as_deref(),

@@ -3,12 +3,17 @@
 use crate::charter::MemberName;
 use crate::cli::hints;
 use crate::cli::style::{Role, Text};
+use crate::client::Bounded;
 use crate::client::changes::state::proposal::ProposalView;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::service::forge::MirrorCondition;
 use crate::service::health::{PanelHealth, PanelState};
+use crate::service::state::request::OpenRequest;
 use crate::service::state::{HealthStatus, ReviewerHealth, ReviewerState, RunningJob, Usage};
 use crate::wording::{counted, duration};
+
+/// How many pull requests [`requests`] lists.
+const LISTED: usize = 5;
 
 /// Returns the verdict on the panel, its details, and what its reviewers have used.
 /// All times in this file are in seconds since 1970.
@@ -159,4 +164,23 @@ pub fn reviewer_state(state: ReviewerState) -> &'static str {
         ReviewerState::NeedsLogin => "needs a login",
         ReviewerState::CannotStart => "cannot start",
     }
+}
+
+/// Lists the first requests, each with the words of its commit status.
+pub fn requests<'a>(heading: &str, requests: impl Iterator<Item = &'a OpenRequest>) -> Vec<Text> {
+    let Bounded { shown, more } = Bounded::first(Vec::from_iter(requests), LISTED);
+    if shown.is_empty() {
+        return Vec::new();
+    }
+    let mut lines = vec![Text::from(heading.to_owned())];
+    for request in shown {
+        let title = Untrusted(&request.title).last_field();
+        let state = quote::line(&request.sentence());
+        lines.push(Text::from(format!(
+            "#{} {title}\n    {state}",
+            request.number
+        )));
+    }
+    lines.extend(Text::left_out(more, "more on the forge"));
+    lines
 }

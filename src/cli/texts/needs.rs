@@ -3,13 +3,12 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::cli::hints;
 use crate::cli::style::{Role, Text};
-use crate::cli::{environment, hints, shell};
+use crate::client::Bounded;
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::changes::state::next::start_of;
-use crate::client::{Bounded, Result, Session};
 use crate::quote::{self, Untrusted};
-use crate::service::takeover::notice_in_clone;
 
 /// The longest title, in characters.
 const TITLE_CHARS: usize = 60;
@@ -59,13 +58,6 @@ impl ListedNeed {
     pub fn is_notice(&self) -> bool {
         self.need.is_notice()
     }
-}
-
-/// Returns the notice that `start --again` has replaced the ledger of this clone within a week.
-pub fn takeover(session: &Session) -> Result<Option<Need>> {
-    // Without a data directory, this user has no panels.
-    let home = environment::home().ok();
-    notice_in_clone(session, home.as_ref(), &shell::context())
 }
 
 pub fn lines(needs: &Bounded<ListedNeed>) -> Text {

@@ -1,8 +1,8 @@
 //! `status` in a clone of `start`: the branch and the changes, without the protocol.
 
-use super::health;
 use super::proposal::heading;
 use crate::charter::RefName;
+use crate::cli::panel::Panel;
 use crate::cli::style::Text;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::progress::{Progress, Stage};
@@ -10,11 +10,10 @@ use crate::client::design::{Design, is_design_decision};
 use crate::client::overview::Overview;
 use crate::client::{Result, Session};
 use crate::quote::{self, Untrusted};
-use crate::service::health::PanelHealth;
 use crate::wording::with_and;
 
 /// Returns the value of each branch, and two lines for each change that has not landed.
-pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) -> Result<Vec<Text>> {
+pub fn lines(session: &Session, view: &Overview, panel: Option<&dyn Panel>) -> Result<Vec<Text>> {
     let tally = &session.loaded.tally;
     let mut lines = Vec::new();
     for (name, value) in session.protected_branches()? {
@@ -49,25 +48,18 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
         if let Some(request) = &change.status.request {
             text.push_str(&format!("\n    {}", request.link_with_author()));
         }
-        let usage = panel.and_then(|it| it.usage_of(tally, change.change_id));
-        let request = panel.and_then(|it| it.work.request_of(change.id));
+        let usage = panel.and_then(|it| it.usage_text(tally, change.change_id));
         let progress = Progress::of(session, change)?;
-        let state = match request {
-            // An automatic merge can need the owner while the status is green.
-            Some(request) if !request.state.is_green() || progress.stage != Stage::NeedsPerson => {
-                quote::line(&request.sentence())
-            }
-            _ => state(&progress),
-        };
+        let on_forge = panel.and_then(|it| it.request_state(&progress));
+        let state = on_forge.unwrap_or_else(|| state(&progress));
         text.push_str(&format!("\n    {state}"));
         if let Some(usage) = usage {
-            text.push_str(&format!(" ({})", health::usage(&usage, "of reviewers")));
+            text.push_str(&format!(" ({usage})"));
         }
         lines.push(text);
     }
     if let Some(panel) = panel {
-        let requests = panel.work.unproposed_requests();
-        lines.extend(super::request::states("not under review:", requests));
+        lines.extend(panel.unproposed_lines());
     }
     if view.proposals.more + view.waiting_for_authors.more + view.lost.more > 0 {
         lines.push(Text::from("… and more: git quorum status --all"));

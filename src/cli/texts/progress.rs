@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::health::work_on;
 use crate::charter::RefName;
-use crate::cli::panel_health::now;
+use crate::cli::panel::Panel;
 use crate::cli::style::{Role, Text};
 use crate::client::changes::checks::test_result::{TestResult, TestedAs};
 use crate::client::changes::forge::relayed::Relayed;
@@ -17,8 +16,6 @@ use crate::client::runtime::propose_wait::Awaited;
 use crate::consensus::ConditionKind;
 use crate::id::EntryId;
 use crate::quote::{self, Untrusted};
-use crate::service::forge::Delivery;
-use crate::service::health::{PanelHealth, PanelState};
 use crate::wording::with_and;
 
 /// How many findings of one reviewer are printed.
@@ -30,24 +27,15 @@ const NOTES_SHOWN: usize = 5;
 /// How many uncommitted paths and newer commits are named.
 const LEFT_OUT_SHOWN: usize = 3;
 
-pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>, delivery: Option<Delivery>) -> Text {
+/// `delivery` says what the forge still lacks of a landed change.
+pub fn awaited(awaited: &Awaited, panel: Option<&dyn Panel>, delivery: Vec<Text>) -> Text {
     let role = match awaited.progress.stage {
         Stage::Landed => Role::Good,
         Stage::Pending | Stage::NeedsPerson => Role::Pending,
         _ => Role::Bad,
     };
     let mut lines = vec![Text::of(role, summary(&awaited.progress, panel))];
-    match (delivery, panel.and_then(|health| health.mirror.as_ref())) {
-        (Some(Delivery::HeldBack), Some(mirror)) => {
-            let why = quote::continued(&mirror.describe());
-            lines.push(format!("nobody can pull it from the forge yet, because {why}").into());
-            lines.push("tell the owner; `git quorum next` shows her what to do".into());
-        }
-        (None | Some(Delivery::Confirmed), _) => {}
-        (Some(_), _) => lines.push(
-            "the forge has not confirmed it yet; `git quorum status` shows when it has".into(),
-        ),
-    }
+    lines.extend(delivery);
     if let Some(outage) = &awaited.outage {
         lines.push(format!("syncs fail: {}", quote::line(&outage.reason)).into());
     }
@@ -71,7 +59,7 @@ pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>, delivery: Option<
 }
 
 /// Says how far a change has come, in a line for each fact.
-pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
+pub fn summary(progress: &Progress, panel: Option<&dyn Panel>) -> String {
     let mut lines = Vec::new();
     let mut view = &progress.proposal;
     if let Some(lower) = &progress.built_on {
@@ -125,12 +113,7 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
             ));
         }
         Stage::Pending => {
-            // The panel's other jobs do not delay a change that waits for the forge.
-            let has_turn =
-                view.status.request.is_none() || view.status.blocker == Some(Blocker::Reviews);
-            let work = panel
-                .filter(|it| has_turn || it.state != PanelState::Running)
-                .and_then(|health| work_on(health, view, now()));
+            let work = panel.and_then(|it| it.work_on(view));
             let why = match &progress.outvotable {
                 Some(it) => format!(
                     "it has a rejection ({})\n{}",

@@ -1,40 +1,13 @@
 //! What the texts about proposals and branches add if a forge merges a ref.
 
 use crate::cli::style::{Role, Text};
-use crate::client::Bounded;
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Blocker;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::quote::{self, Untrusted};
-use crate::service::state::request::OpenRequest;
 use crate::wording::{counted, with_and};
-
-/// How many requests [`states`] lists.
-const LISTED: usize = 5;
-
-/// Lists the first requests, each with the words of its commit status.
-pub(crate) fn states<'a>(
-    heading: &str,
-    requests: impl Iterator<Item = &'a OpenRequest>,
-) -> Vec<Text> {
-    let Bounded { shown, more } = Bounded::first(Vec::from_iter(requests), LISTED);
-    if shown.is_empty() {
-        return Vec::new();
-    }
-    let mut lines = vec![Text::from(heading.to_owned())];
-    for request in shown {
-        let title = Untrusted(&request.title).last_field();
-        let state = quote::line(&request.sentence());
-        lines.push(Text::from(format!(
-            "#{} {title}\n    {state}",
-            request.number
-        )));
-    }
-    lines.extend(Text::left_out(more, "more on the forge"));
-    lines
-}
 
 /// Returns an indented line with the pull request of a proposal. It is empty without a request.
 pub fn line(view: &ProposalView) -> String {

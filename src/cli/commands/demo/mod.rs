@@ -121,6 +121,7 @@ fn on_stage<T>(
 }
 
 fn run_panel(keep: bool) -> CommandResult {
+    crate::cli::panel::require()?;
     // The service runs a copy of this program.
     let program = std::env::current_exe()
         .and_then(std::fs::metadata)

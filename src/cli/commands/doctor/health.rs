@@ -2,18 +2,17 @@
 
 use super::text::PANEL_HEALTH;
 use crate::cli::hints;
+use crate::cli::panel::Panel;
 use crate::cli::texts::machines::NO_QUORUM;
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::doctor::{Finding, Status, Weight};
-use crate::service::health::PanelHealth;
-use crate::service::state::HealthStatus;
 
 /// Returns `None` for a clone without a panel, unless its ledger shows that the quorum is lost.
 pub(super) fn finding(
-    panel: Option<&PanelHealth>,
+    panel: Option<&dyn Panel>,
     roster: Option<&MachineRoster>,
 ) -> Option<Finding> {
-    let Some(health) = panel else {
+    let Some(panel) = panel else {
         if roster?.has_quorum {
             return None;
         }
@@ -23,16 +22,16 @@ pub(super) fn finding(
             Some(fix.to_owned()),
         ));
     };
-    let fix = match health.state.obstacle() {
+    let fix = match panel.obstacle() {
         Some((_, step)) => Some(hints::step(&step).text),
-        None if !health.readiness.is_failing() => None,
+        None if !panel.is_failing() => None,
         None if roster.is_some_and(|it| !it.has_quorum) => {
             Some("run `git quorum doctor` on the machines that are down".to_owned())
         }
         None => Some("git quorum next".to_owned()),
     };
-    let mut finding = needed(health.readiness.to_string(), fix);
-    if health.readiness.status == HealthStatus::Stopped {
+    let mut finding = needed(panel.verdict(), fix);
+    if panel.was_stopped() {
         finding.weight = Weight::Advised;
     }
     Some(finding)

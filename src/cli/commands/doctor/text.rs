@@ -1,8 +1,7 @@
 //! What `doctor` prints: the verdict, what was not tested, the problems, and advice.
 
-use crate::cli::panel_health::{self, WithPanel};
+use crate::cli::panel_health::WithPanel;
 use crate::cli::style::{Role, Text};
-use crate::cli::texts;
 use crate::doctor::{Diagnosis, Finding, Status, Weight};
 use crate::quote;
 use crate::wording::counted;
@@ -96,8 +95,8 @@ pub(super) fn report(found: &WithPanel<Diagnosis>, setting: Setting, all: bool) 
     };
     let mut lines =
         vec![Text::of(role, verdict(diagnosis, setting)).with(Role::Plain, setting.untested())];
-    if let Some(health) = &found.panel {
-        lines.extend(texts::health::details(health, panel_health::now(), all));
+    if let Some(panel) = &found.panel {
+        lines.extend(panel.detail_lines(all));
     }
     let problems = problems(diagnosis);
     let limit = if all { usize::MAX } else { MAX_SYMPTOMS };

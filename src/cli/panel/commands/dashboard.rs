@@ -8,10 +8,11 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::cli::panel::dashboard::{Site, Source};
 use crate::cli::output::print_one;
+use crate::cli::panel::dashboard::{Site, Source};
+use crate::cli::panel::home::home;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, Reply, environment, shell};
+use crate::cli::{CommandResult, Failure, Reply, shell};
 use crate::client::runtime::follow::follow;
 use crate::client::{Code, Context, Error, Session};
 use crate::hint::Hint;
@@ -66,7 +67,7 @@ pub fn run(args: DashboardArgs) -> CommandResult {
     let repo = shell::open_repo()?.watched(Default::default());
     if args.port == 0
         && args.panel.is_none()
-        && let Ok(home) = environment::home()
+        && let Ok(home) = home()
         && let Some(url) = dashboard_of(&repo, &home)?
     {
         return Reply::new(DashboardAddress { url: url.clone() }, url);

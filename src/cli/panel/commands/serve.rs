@@ -4,13 +4,14 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::cli::panel::dashboard::{Site, Source};
 use crate::cli::output::{note, print_one};
+use crate::cli::panel::dashboard::{Site, Source};
+use crate::cli::panel::home::home;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::event::goes_on;
 use crate::cli::texts::request::event_text;
-use crate::cli::{CommandResult, Reply, environment, notes, shell};
+use crate::cli::{CommandResult, Reply, notes, shell};
 use crate::http::{Request, Response};
 use crate::interrupt;
 use crate::quote;
@@ -91,7 +92,7 @@ pub fn run(args: ServeArgs) -> CommandResult {
     // Several threads would write one line.
     context.progress = Default::default();
     if request.files.is_empty() {
-        let home = environment::home()?;
+        let home = home()?;
         run_service(
             &context,
             (&home, &request),

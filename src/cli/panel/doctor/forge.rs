@@ -2,7 +2,7 @@
 
 use git_quorum_forge::Answer as Told;
 
-use crate::cli::environment;
+use crate::cli::panel::home::home;
 use crate::cli::run_options::host;
 use crate::client::{Result, Session};
 use crate::doctor::{Finding, Status, Weight};
@@ -15,16 +15,14 @@ use crate::wording::with_and;
 
 /// Calls the forge, and returns the findings about it. There are none in direct mode.
 pub(super) fn examine(session: &Session) -> Result<Vec<Finding>> {
-    Ok(
-        match examine_forge(session, &environment::home()?, &host(false)?) {
-            Ok(None) => Vec::new(),
-            Ok(Some(forge)) => findings(forge),
-            Err(error) => {
-                let mend = "git quorum start --token-file FILE";
-                vec![api(Status::NotTestable, error.message, mend)]
-            }
-        },
-    )
+    Ok(match examine_forge(session, &home()?, &host(false)?) {
+        Ok(None) => Vec::new(),
+        Ok(Some(forge)) => findings(forge),
+        Err(error) => {
+            let mend = "git quorum start --token-file FILE";
+            vec![api(Status::NotTestable, error.message, mend)]
+        }
+    })
 }
 
 fn findings(forge: ExaminedForge) -> Vec<Finding> {

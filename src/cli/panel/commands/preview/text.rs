@@ -1,7 +1,7 @@
 //! The report of a preview. A bar marks each line that a reviewer wrote.
 
-use crate::cli::style::{Role, Text};
 use crate::cli::panel::texts::cost;
+use crate::cli::style::{Role, Text};
 use crate::preview::{
     Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview,
 };

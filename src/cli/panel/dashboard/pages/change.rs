@@ -11,8 +11,8 @@ use crate::cli::panel::dashboard::frame::{Document, Place};
 use crate::cli::panel::dashboard::parts::{
     ago, author, branch, hint, line, notice, prose, request, seconds,
 };
-use crate::cli::{hints, panel};
 use crate::cli::texts::{self, decision_record};
+use crate::cli::{hints, panel};
 use crate::client::evidence::facts::DecisionFact;
 use crate::client::{NextStep, Result};
 use crate::id::EntryId;

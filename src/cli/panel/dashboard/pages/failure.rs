@@ -2,9 +2,9 @@
 
 use maud::html;
 
+use crate::cli::hints;
 use crate::cli::panel::dashboard::frame::Document;
 use crate::cli::panel::dashboard::parts::{hint, prose};
-use crate::cli::hints;
 use crate::client::Error;
 
 pub fn not_found() -> Document {

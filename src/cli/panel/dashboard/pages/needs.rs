@@ -3,9 +3,11 @@
 use maud::{Markup, html};
 
 use super::status::{STEPS, steps};
-use crate::cli::panel::dashboard::frame::Place;
-use crate::cli::panel::dashboard::parts::{Tone, ago, hint, line, output, prose, request, sentence};
 use crate::cli::hints;
+use crate::cli::panel::dashboard::frame::Place;
+use crate::cli::panel::dashboard::parts::{
+    Tone, ago, hint, line, output, prose, request, sentence,
+};
 use crate::client::NextStep;
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::changes::state::status::Duty;

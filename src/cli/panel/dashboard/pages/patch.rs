@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use crate::cli::panel::dashboard::parts::{command, hint, line, prose, sentence};
 use crate::cli::hints;
+use crate::cli::panel::dashboard::parts::{command, hint, line, prose, sentence};
 use crate::cli::texts::patch::file_facts;
 use crate::client::changes::reviewing::findings::{Finding, SignedFinding};
 use crate::repo::objects::patch::{Coverage, LineKind, NumberedFile, NumberedLine, visible};

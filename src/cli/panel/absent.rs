@@ -1,0 +1,144 @@
+//! The stand-in for a program without the feature `panel`.
+//!
+//! Everyday commands behave as for a user who runs no panel. Whatever needs one is refused.
+
+use std::path::Path;
+
+use super::interface::{Panel, ProgramReview};
+use crate::cli::style::Text;
+use crate::cli::{CommandResult, shell};
+use crate::client::changes::attention::Need;
+use crate::client::changes::attention::takeover::notice;
+use crate::client::changes::forge::roster::MachineRoster;
+use crate::client::changes::reviewing::response::ProposalAnswer;
+use crate::client::changes::state::progress::Progress;
+use crate::client::{Answer, Code, Error, Result, Session};
+use crate::repo::Repo;
+
+const MISSING: &str = "This build of git-quorum has no panel, so nothing was changed.";
+
+const INSTALL: &str =
+    "install it again without --no-default-features: cargo install --locked --path .";
+
+/// The JSON of a panel, which never appears here.
+pub type Health = serde_json::Value;
+
+pub fn of_clone(_: &Repo) -> Option<Box<dyn Panel>> {
+    None
+}
+
+pub fn has_directory(_: &Repo) -> Result<bool> {
+    Ok(false)
+}
+
+pub fn roster(session: &Session) -> Result<Option<MachineRoster>> {
+    let Some(charter) = session.loaded.charter() else {
+        return Ok(None);
+    };
+    Ok(MachineRoster::of(&session.loaded.tally, charter, None))
+}
+
+pub fn takeover(session: &Session) -> Result<Option<Need>> {
+    notice(session, &shell::context())
+}
+
+pub fn await_delivery(_: &Repo, _: &Progress) -> Vec<Text> {
+    Vec::new()
+}
+
+pub fn finish_moves() {}
+
+pub fn require() -> Result<()> {
+    Err(refusal())
+}
+
+pub fn prompt(_: ProgramReview<'_>) -> Result<String> {
+    Err(refusal())
+}
+
+pub fn review(_: ProgramReview<'_>) -> Result<(Answer<ProposalAnswer>, String)> {
+    Err(refusal())
+}
+
+pub fn stop_service() -> CommandResult {
+    let message = format!("No watcher was started here with --background. {MISSING}");
+    Err(Error::new(Code::Usage, message).hint(INSTALL).into())
+}
+
+pub fn remove(_: Option<&Path>) -> CommandResult {
+    Err(refusal().into())
+}
+
+pub fn export(_: Option<&Path>, _: &Path) -> CommandResult {
+    Err(refusal().into())
+}
+
+fn refusal() -> Error {
+    Error::new(Code::Usage, MISSING).hint(INSTALL)
+}
+
+pub mod commands {
+    pub use super::refused::{
+        self as dashboard, self as machines, self as pause, self as preview, self as serve,
+        self as start,
+    };
+}
+
+/// The one command that takes the place of each command of a panel.
+pub mod refused {
+    use clap::error::ErrorKind;
+    use clap::{Arg, ArgMatches, Command, Error, value_parser};
+
+    use super::{INSTALL, MISSING};
+    use crate::cli::CommandResult;
+    use crate::cli::table::{Data, Examples};
+
+    /// Takes any arguments, and then fails to parse. So nothing runs, and `--json` counts wherever
+    /// it stands, as in every error of the command line.
+    #[derive(Debug)]
+    pub enum Refused {}
+
+    pub type DashboardArgs = Refused;
+    pub type MachinesArgs = Refused;
+    pub type PauseArgs = Refused;
+    pub type PreviewArgs = Refused;
+    pub type ServeArgs = Refused;
+    pub type StartArgs = Refused;
+
+    pub const EXAMPLES: Examples = &[];
+
+    pub const DATA: Data = Data::Unspecified;
+
+    pub fn run(args: Refused) -> CommandResult {
+        match args {}
+    }
+
+    impl clap::Args for Refused {
+        fn augment_args(command: Command) -> Command {
+            let any = Arg::new("arguments")
+                .value_parser(value_parser!(std::ffi::OsString))
+                .num_args(0..)
+                .allow_hyphen_values(true)
+                .hide(true);
+            command
+                .about("Needs the panel, which this build lacks")
+                .after_help(format!("To get it, {INSTALL}"))
+                .arg(any)
+        }
+
+        fn augment_args_for_update(command: Command) -> Command {
+            Self::augment_args(command)
+        }
+    }
+
+    impl clap::FromArgMatches for Refused {
+        fn from_arg_matches(_: &ArgMatches) -> Result<Self, Error> {
+            let message = format!("{MISSING}\nTo get one, {INSTALL}");
+            Err(Error::raw(ErrorKind::InvalidSubcommand, message))
+        }
+
+        fn update_from_arg_matches(&mut self, _: &ArgMatches) -> Result<(), Error> {
+            match *self {}
+        }
+    }
+}

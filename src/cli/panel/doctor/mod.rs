@@ -1,0 +1,17 @@
+//! The findings of `doctor` that only a panel has.
+
+mod forge;
+mod guarded_files;
+mod reviewers;
+
+use super::home::home;
+use crate::client::{Result, Session};
+use crate::doctor::Finding;
+
+pub fn findings(session: &Session) -> Result<Vec<Finding>> {
+    let mut findings = reviewers::findings(&home()?.panel(session.ledger()));
+    let (_, charter) = session.charter()?;
+    findings.extend(guarded_files::finding(charter)?);
+    findings.extend(forge::examine(session)?);
+    Ok(findings)
+}
