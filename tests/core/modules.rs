@@ -22,6 +22,9 @@ const WORDS: &str = "## Groups of words";
 /// The directories that hold the top-level modules. The program re-exports the modules of the core.
 const SOURCES: [&str; 2] = ["src", "crates/core/src"];
 
+/// The top-level module that exists only in tests.
+const SIMULATOR: &str = "simulator";
+
 /// The file that keeps released paths. It may re-export from any module.
 const RELEASED_PATHS: [&str; 2] = ["client", "released_paths"];
 
@@ -187,6 +190,7 @@ impl Crate {
             let root = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory);
             let mut found = Vec::new();
             list(&root, &mut found);
+            found.retain(|file| !file.starts_with(root.join(SIMULATOR)));
             for file in found {
                 let name = file.strip_prefix(&root).unwrap().with_extension("");
                 let parts = name.iter().map(|part| part.to_str().unwrap().to_owned());
@@ -532,7 +536,7 @@ fn files_of_a_module_import_each_other_in_no_circle() {
 #[test]
 fn directories_of_the_large_modules_import_each_other_in_no_circle() {
     let program = Crate::ours();
-    let imports = ["client", "project", "service", "service/forge"]
+    let imports = ["client", "detection", "service", "service/forge"]
         .map(|module| program.imports_in_circles_of(module));
     let lines = imports.concat();
     assert!(lines.is_empty(), "\n{}\n", lines.join("\n"));
