@@ -87,9 +87,14 @@ pub(crate) fn takes_override_from(tally: &Tally, proposal: EntryId, member: &Mem
 
 /// Returns whether a proposed charter gives a member `override`, or ends objections.
 pub(crate) fn weakens_policy(tally: &Tally, proposal: EntryId) -> bool {
-    base_and_proposed(tally, proposal).is_some_and(|(before, after)| {
-        ends_objections(before, after) || new_overriders(before, after).next().is_some()
-    })
+    base_and_proposed(tally, proposal)
+        .is_some_and(|(before, after)| has_weaker_policy(before, after))
+}
+
+/// A holder's new key makes no new holder.
+fn has_weaker_policy(before: &Charter, after: &Charter) -> bool {
+    ends_objections(before, after)
+        || !new_overriders(before, after).all(|it| is_new_key_of_owner(before, after, it))
 }
 
 fn new_overriders<'a>(
@@ -334,9 +339,7 @@ pub(crate) fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<Rul
         }
     }
     changes.extend(rules.into_iter().map(RuleChange::Rule));
-    if ends_objections(before, after)
-        || !new_overriders(before, after).all(|it| is_new_key_of_owner(before, after, it))
-    {
+    if has_weaker_policy(before, after) {
         changes.push(RuleChange::Policy);
     }
     changes

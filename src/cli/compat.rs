@@ -20,8 +20,8 @@ use crate::wording::counted;
 /// Returns a report as one HTML page. A [`Report`] has no records of changes, so the page lists the
 /// decisions in their place.
 pub fn html_page(report: &Report) -> String {
-    let findings = report.findings();
     let lists = lists(report.clone());
+    let findings = report.findings(&lists.decisions);
     let mut sections = Vec::from_iter(attention::section(&findings, Severity::Note, usize::MAX));
     let authority = authority::of_all_charters(&lists);
     sections.extend(parts::closing(&lists, authority, &report.not_shown));
@@ -59,7 +59,7 @@ fn verdict(report: &Report, findings: &[AuditFinding]) -> Verdict {
         counted(report.population.entries, "signed entry")
     );
     let omitted = vec![
-        "the server's protection".to_owned(),
+        parts::verdict::THE_GATE.to_owned(),
         "the status of each commit (run `git quorum audit`)".to_owned(),
     ];
     let not_checked = parts::verdict::omissions(omitted, &Default::default(), report.pinned);

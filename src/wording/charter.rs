@@ -109,9 +109,13 @@ fn rule_changes(before: &Charter, after: &Charter) -> Vec<String> {
     let unless = |is_on| if is_on { "" } else { " no longer" };
     if old.own_approval_counts != new.own_approval_counts {
         let not = unless(new.own_approval_counts);
-        changes.push(format!(
-            "approvals from the author's own fault domain{not} count"
-        ));
+        let mut members = before.members().iter().chain(after.members());
+        let approvals = if members.any(|it| it.domain != it.name) {
+            "approvals from the author's own fault domain"
+        } else {
+            "authors' approvals of their own changes"
+        };
+        changes.push(format!("{approvals}{not} count"));
     }
     if old.allow_concentrated_domains != new.allow_concentrated_domains {
         let not = unless(new.allow_concentrated_domains);

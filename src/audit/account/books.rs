@@ -237,6 +237,12 @@ impl<'a> Books<'a> {
         protected.map(|it| it.start).collect()
     }
 
+    /// Returns when the first protection of a ref began, as members claim.
+    pub fn protected_since(&self, name: &RefName) -> Option<u64> {
+        let first = self.spans(name).into_iter().find(Span::is_protected)?;
+        date_of(first.tally, first.root)
+    }
+
     /// Returns the decisions about a ref, without those that came after a handover.
     pub(super) fn decisions(&self, name: &RefName) -> Decisions<'a> {
         let mut all: Decisions<'a> = Box::new(std::iter::empty());

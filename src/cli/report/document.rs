@@ -5,6 +5,7 @@ use std::iter::once;
 
 use crate::cli::style::{Role, Text};
 pub use crate::client::evidence::findings::kind::Severity;
+use crate::client::evidence::register::model::Question;
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote::{self, Untrusted};
@@ -115,8 +116,8 @@ pub struct Decision {
     pub author: String,
     /// In RFC 3339.
     pub time: String,
-    /// The codes of the questions that find it.
-    pub tags: Vec<(&'static str, Emphasis)>,
+    /// The questions that find it.
+    pub tags: Vec<(Question, Emphasis)>,
     pub events: Vec<Event>,
     /// For a format that can attach a file.
     pub certificate: Option<String>,
@@ -137,7 +138,9 @@ impl Decision {
         let head = Text::of(Role::Id, self.id.short())
             .with(Role::Good, "  decided")
             .with(Role::Plain, quote::line(&about));
-        Text::lines(once(head).chain(self.events.iter().map(Event::text)))
+        let events = self.events.iter().map(Event::text);
+        let remarks = self.tags.iter().map(|(it, _)| Event::remark(*it).text());
+        Text::lines(once(head).chain(events).chain(remarks))
     }
 }
 
@@ -166,6 +169,11 @@ impl Event {
             is_bad: false,
             quote: String::new(),
         }
+    }
+
+    /// Says that a question finds the proposal.
+    pub fn remark(question: Question) -> Self {
+        Self::new(format!("{}: {}", question.code(), question.meaning()))
     }
 
     pub fn bad(words: String) -> Self {

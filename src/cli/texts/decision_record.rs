@@ -12,9 +12,9 @@ use crate::client::changes::reviewing::merged::MergeFact;
 use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
 use crate::client::evidence::facts::{CheckFact, DecisionFact, ProposalFacts, ReviewFact, Signer};
 use crate::consensus::{ConditionKind, ConditionReport};
-use crate::ledger::Verdict;
+use crate::ledger::{Round, Verdict};
 use crate::quote::{self, Untrusted, indented};
-use crate::wording::{approved_by, kind_name, override_clause, with_commas};
+use crate::wording::{approved_by, kind_name, override_clause, with_and, with_commas};
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.
 pub fn lines(facts: &ProposalFacts) -> Text {
@@ -63,11 +63,7 @@ pub fn events(facts: &ProposalFacts, times: Times) -> Vec<Event> {
         events.push(Event::bad("REWRITES HISTORY".to_owned()));
     }
     for repeated in facts.distinct_reviews() {
-        events.push(review(
-            &repeated,
-            facts.is_taken_back(repeated.first),
-            times,
-        ));
+        events.push(review(facts, &repeated, times));
     }
     events.extend(exception_words(facts).into_iter().map(Event::bad));
     events.extend(facts.merges.iter().map(merge_words).map(Event::new));
@@ -209,15 +205,21 @@ pub fn signers<'a>(signers: impl IntoIterator<Item = &'a Signer>) -> String {
     with_commas(signers.into_iter().map(|signer| &signer.name))
 }
 
-fn review(repeated: &Repeated<'_, ReviewFact>, is_taken_back: bool, times: Times) -> Event {
+fn review(facts: &ProposalFacts, repeated: &Repeated<'_, ReviewFact>, times: Times) -> Event {
     let fact = repeated.first;
+    let is_taken_back = facts.is_taken_back(fact);
+    let earlier = facts.reviews.iter().take_while(|it| it.entry != fact.entry);
+    let previous = earlier.filter(|it| it.member == fact.member).last();
     let verb = match fact.verdict {
+        Verdict::Approve if previous.is_some_and(|it| it.verdict == Verdict::Approve) => {
+            "approved again"
+        }
         Verdict::Approve => "approved",
         Verdict::Reject => "REJECTED",
         Verdict::Abstain => "abstained:",
     };
     let silent = if fact.is_silent() {
-        ", without a word"
+        ", without a comment"
     } else {
         ""
     };
@@ -242,8 +244,13 @@ fn review(repeated: &Repeated<'_, ReviewFact>, is_taken_back: bool, times: Times
 fn condition_words(facts: &ProposalFacts, condition: &ConditionReport) -> String {
     let mut own = facts.counted_passes();
     own.retain(|pass| pass.by_author && condition.name.as_ref() == Some(&pass.name));
-    match own.first() {
-        Some(pass) if condition.satisfied && condition.kind == ConditionKind::Check => format!(
+    let has_passed = condition.satisfied && condition.kind == ConditionKind::Check;
+    match (own.first(), &condition.name) {
+        (None, Some(name)) if has_passed && condition.taken_back.is_empty() => format!(
+            "the check {name} has enough passes, from {}",
+            with_and(&condition.by)
+        ),
+        (Some(pass), _) if has_passed => format!(
             "check {}: satisfied on the batch by {}; AN AUTHOR COUNTED: {}",
             pass.name,
             with_commas(&condition.by),
@@ -282,11 +289,16 @@ fn check(repeated: &Repeated<'_, CheckFact>, times: Times) -> Event {
     } else {
         "FAILED"
     };
-    let by = signer(&fact.member) + &repeated.also();
+    // A person's tool signs results by itself, so the kind of the member would mislead.
+    let by = format!("{}{}", fact.member.name, repeated.also());
     let marks = check_marks(fact);
     let time = times.clause(&fact.time);
     Event {
-        words: format!("check {} {result}{marks}, says {by}{time}", fact.name).into(),
+        words: format!(
+            "the check {} {result}{marks}, signed with the key of {by}{time}",
+            fact.name
+        )
+        .into(),
         is_bad: !fact.passed,
         quote: with_evidence(&fact.text, &fact.evidence),
     }
@@ -303,16 +315,19 @@ fn agreement(decision: &DecisionFact) -> impl Iterator<Item = Event> {
         text: format!("carried by the batch {}", batch.short()),
         link: Some(Link::Decision(batch)),
     });
+    let round = match decision.round {
+        Round::FIRST => String::new(),
+        later => format!(" in round {later}"),
+    };
     let votes = format!(
-        "automatic votes of {} in round {}, {}; {} of {} were needed{}",
+        "confirmed by the automatic votes of {}{round}, {}; {} of {} were needed{}",
         signers(decision.votes.iter().map(|vote| &vote.member)),
-        decision.round,
         decision.time,
         decision.quorum,
         decision.voters,
         grounds_clause(decision)
     );
-    let charter = format!("charter in force: {}", decision.charter);
+    let charter = format!("decided under the charter {}", decision.charter.short());
     let lines = batch.into_iter().chain([votes, charter].map(Cell::from));
     lines.map(Event::new)
 }

@@ -3,6 +3,9 @@
 use crate::analysis::flow::{FlowStep, StepKind};
 use crate::wording::with_commas;
 
+/// The detail of a step that needs others than the author.
+pub const NOT_AUTHOR: &str = "the author's fault domain does not count";
+
 /// Returns who takes a step, and what they do.
 pub fn deed(step: &FlowStep) -> String {
     let members = with_commas(&step.by);
@@ -41,7 +44,7 @@ pub fn terms(step: &FlowStep) -> Vec<String> {
         StepKind::Reviews => {}
     }
     if step.not_author {
-        facts.push("the author's fault domain does not count".to_owned());
+        facts.push(NOT_AUTHOR.to_owned());
     }
     if step.objections {
         facts.push("one rejection stops the change, until it is answered or overruled".to_owned());

@@ -43,8 +43,13 @@ pub fn git_author(record: &ChangeRecord) -> Option<String> {
 
 /// Returns the name in the author line of a commit, unless it is that of a record's proposer.
 pub fn other_author(record: &ChangeRecord, author: &str) -> Option<String> {
-    let name = enclosed(author.split('<').next()?);
+    let name = name_in(author)?;
     (name != record.author && author != record.author).then_some(name)
+}
+
+/// Returns the name in the author line of a commit.
+pub fn name_in(author: &str) -> Option<String> {
+    author.split('<').next().map(enclosed)
 }
 
 /// Returns a member's words in a form that cannot end their parentheses, their item of a list or

@@ -26,6 +26,9 @@ pub(crate) struct AccountView {
     pub start: Option<Oid>,
     /// The member that recorded the start. `None` if a charter names it, or if it was inferred.
     pub start_recorded_by: Option<MemberName>,
+    /// When its protection first began, in seconds since 1970. `None` unless it has counts.
+    #[serde(skip)]
+    pub protected_since: Option<u64>,
     /// How many commits have each status, whatever the period. Absent for a tag, unless the tag or
     /// its commits were asked for.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -52,6 +55,11 @@ impl AccountView {
             is_protected: books.protects(&account.name),
             start: recorded.as_ref().map_or(inferred, |it| it.value),
             start_recorded_by: recorded.map(|it| it.source),
+            protected_since: if is_counted {
+                books.protected_since(&account.name)
+            } else {
+                None
+            },
             counts: (is_counted && account.is_whole).then_some(counts),
         }
     }

@@ -8,7 +8,7 @@ use super::earlier::EarlierLedger;
 use super::findings::kind::{FindingKind, Severity};
 use super::findings::model::{AuditFinding, Basis};
 use super::freshness::Freshness;
-use super::incidents::{Incident, Key};
+use super::incidents::{Incident, Key, Nature};
 use super::merges::branch::BranchView;
 use super::records::history::Records;
 use super::records::record::ChangeRecord;
@@ -102,6 +102,26 @@ impl Examination {
         self.findings
             .iter()
             .filter(|it| it.kind.is_about_unapproved_commits())
+    }
+
+    /// Returns the proven bypasses whose commits a ref still has. Each is a change without a record.
+    /// A ref that has only inherited the commits has no bypass of its own.
+    pub fn bypasses(&self) -> Vec<&AuditFinding> {
+        if self.is_about_named_value() {
+            return Vec::new();
+        }
+        let mut found = Vec::new();
+        for finding in &self.findings {
+            if let Basis::Incident(key, incident, _) = &finding.basis
+                && finding.severity == Severity::Breach
+                && key.nature == Nature::Bypass
+                && key.inherited_from.is_none()
+                && !incident.commits.is_empty()
+            {
+                found.push(finding);
+            }
+        }
+        found
     }
 
     /// Returns whether there are refs in direct mode, and no ledger has decided about any of them.

@@ -108,6 +108,13 @@ fn a_report_is_complete_and_names_what_is_unusual() {
         report["matrix"]
     );
 
+    // The bypass counts as a change, and its row stands before the change that ratified it.
+    let text = alice.run(&["audit"]).out;
+    assert!(text.contains("approved 3 of 4 changes"), "{text}");
+    let (_, table) = text.split_once("Changes on main").unwrap();
+    let rows = ["silent", "forced", "after"].map(|title| table.find(&format!("  {title}  ")));
+    assert!(rows[0].is_some() && rows.is_sorted(), "{table}");
+
     // A period includes both of its ends. The report counts what is outside.
     let part = alice.ok(&["audit", "--from", &silent, "--to", &silent]);
     let count = &part["population"];

@@ -103,6 +103,8 @@ fn another_command_and_a_holders_new_key_are_notes_but_no_command_is_weaker() {
     alice.ok(&["charter", "rotate", "bob", &key("new")]);
     let report = alice.ok(&["verify", "--strict"]);
     assert_eq!(kinds(&report), ["rules-changed"; 2]);
+    let decisions = alice.ok(&["audit"])["decisions"].to_string();
+    assert!(!decisions.contains("weakens-rule"), "{decisions}");
     assert!(
         report
             .to_string()

@@ -20,9 +20,10 @@ pub fn decisions(list: &[Decision], anchors: &Anchors) -> Markup {
     let with_certificates = certificates.map(String::len).sum::<usize>() <= CERTIFICATE_BYTES;
     html! {
         p id="decisions" {
-            "Open a decision to see who judged it. "
+            "Open a decision to see its approvals, tests and votes. Its certificate is a file with "
+            "the signed votes, which anybody can verify with git-quorum. "
             code { "git quorum certificate ID -o FILE" }
-            " writes the signatures of a quorum to a file that anybody can check."
+            " writes that file."
         }
         (filter(list))
         @for it in list { (decision(it, anchors, with_certificates)) }
@@ -33,7 +34,7 @@ pub fn decisions(list: &[Decision], anchors: &Anchors) -> Markup {
 fn filter(list: &[Decision]) -> Markup {
     let mut words = BTreeSet::new();
     for decision in list {
-        words.extend(decision.tags.iter().map(|(code, _)| (*code).to_owned()));
+        words.extend(decision.tags.iter().map(|(it, _)| it.meaning().to_owned()));
         words.insert(decision.author.clone());
         if !matches!(decision.subject, Subject::Question(_)) {
             words.insert(format!("{:#}", decision.subject));
@@ -58,8 +59,12 @@ fn decision(decision: &Decision, anchors: &Anchors, with_certificate: bool) -> M
                 b { (decision.number) }
                 span {
                     (said(&decision.title))
-                    @for (code, emphasis) in &decision.tags {
-                        " " i class=[(*emphasis != Emphasis::Plain).then_some("look")] { (code) }
+                    @for (question, emphasis) in &decision.tags {
+                        " " i class=[(*emphasis != Emphasis::Plain).then_some("look")] {
+                            // The filter finds the code too, as JSON and CSV have it.
+                            span hidden { (question.code()) " " }
+                            (question.meaning())
+                        }
                     }
                 }
                 (said(&format!("{:#}", decision.subject)))

@@ -39,7 +39,7 @@ pub fn page(document: &Document, is_unfolded: bool) -> String {
             body {
                 main {
                     (body::document(document, &anchors))
-                    footer { "The whole id of the ledger is " code { (document.ledger) } "." }
+                    footer { "The full id of the ledger is " code { (document.ledger) } "." }
                     details id="details" open[is_unfolded] {
                         summary { "Details: the timeline, and every review and vote" }
                         @if let Some(decisions) = decisions { (timeline::timeline(decisions)) }

@@ -148,6 +148,7 @@ pub fn timeline(decisions: &Decisions) -> Markup {
         .filter(|time| (axis.from..=axis.to).contains(time))
         .map(|time| axis.column(time))
         .collect();
+    let has = |emphasis| decisions.list.iter().any(|it| it.emphasis() == emphasis);
     let content = html! {
         figure {
             // The list of decisions says the same to readers who do not see the drawing.
@@ -164,12 +165,10 @@ pub fn timeline(decisions: &Decisions) -> Markup {
                 }
             }
             figcaption {
-                "Click a mark to see its decision. A tall mark stands for several. "
-                span class="key" { "One with an exception" } " "
-                @if decisions.list.iter().any(|it| it.emphasis() == Emphasis::Alarm) {
-                    span class="key alarm" { "After a move that nobody decided" } " "
-                }
-                @if !changes.is_empty() { span class="key line" { "A new charter" } }
+                "Each mark leads to a decision. "
+                @if has(Emphasis::Unusual) { span class="key" { "Decision with a remark that few others have" } " " }
+                @if has(Emphasis::Alarm) { span class="key alarm" { "First decision after a bypass" } " " }
+                @if !changes.is_empty() { span class="key line" { "New charter" } }
             }
         }
     };

@@ -11,6 +11,7 @@ use crate::client::evidence::register::model::{CharterPeriod, ListedDecision, Re
 use crate::client::evidence::register::panels::PanelCounts;
 use crate::client::evidence::wording::handovers::earlier_ledger;
 use crate::client::evidence::wording::phrases::day;
+use crate::client::evidence::wording::rules;
 use crate::id::EntryId;
 use crate::quote::Untrusted;
 use crate::wording::{counted, kind_name, with_and, with_commas};
@@ -49,8 +50,31 @@ pub fn of_all_charters(register: &Register) -> Option<Section> {
     table_with(rows.collect(), Vec::new())
 }
 
+/// States the earliest rules of the period, and how often they changed in it.
+pub fn first_rules(view: &Audited) -> Option<String> {
+    let ((id, charter), later) = view.authority.charters.split_first()?;
+    let period = view.register.charters.iter().find(|it| it.charter == *id)?;
+    let mut text = format!(
+        "Rules as of {}: {}.",
+        day(&period.since),
+        rules::summary(charter)
+    );
+    if !later.is_empty() {
+        let times = counted(later.len(), "time");
+        text += &format!(" The rules or the members changed {times} in this period.");
+    }
+    Some(text)
+}
+
 fn table_with(rows: Vec<Row>, lines: Vec<String>) -> Option<Section> {
-    let head = ["Since", "Quorum", "Voters", "Can override", "Other members"];
+    let head = [
+        "Since",
+        "Charter",
+        "Quorum",
+        "Voters",
+        "Can override",
+        "Other members",
+    ];
     Section::of(
         "Who had authority",
         vec![Block::Table(Table::new(&head, rows)), Block::Lines(lines)],
@@ -77,7 +101,7 @@ fn row(
     if let Some(title) = &period.title {
         let by = decisions.get(&period.charter).copied().map(adoption);
         notes.push(format!(
-            "new rules {}{}",
+            "new charter {}{}",
             Untrusted(title).quoted(),
             by.unwrap_or_default()
         ));
@@ -85,6 +109,7 @@ fn row(
     notes.extend_from_slice(&period.changes);
     let cells = [
         day(&period.since).to_owned(),
+        period.charter.short(),
         format!("{} of {}", period.quorum, period.voters),
         members(period, true),
         overriders,

@@ -8,11 +8,14 @@ use crate::cli::texts::records;
 use crate::client::Bounded;
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::findings::kind::FindingKind;
-use crate::client::evidence::records::record::ChangeRecord;
+use crate::client::evidence::findings::model::{AuditFinding, Basis};
+use crate::client::evidence::incidents::Outcome;
+use crate::client::evidence::records::{ChangeRecord, ExceptionKind};
 use crate::client::evidence::register::model::{Exception, Question};
-use crate::client::evidence::wording::labels::change_label;
+use crate::client::evidence::wording::labels::{change_label, label};
 use crate::client::evidence::wording::phrases;
-use crate::wording::{counted, with_commas};
+use crate::quote::Untrusted;
+use crate::wording::{counted, with_and, with_commas};
 
 const COLUMNS: [&str; 9] = [
     "Date",
@@ -35,7 +38,7 @@ const COUNTED: [Question; 5] = [
     Question::Convicted,
 ];
 
-/// Returns a table for each ref. It has every irregular change, and the last `limit` others.
+/// Returns a table for each ref. It has every bypass and irregular change, and the last `limit` others.
 pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usize) -> Vec<Section> {
     let mut by_ref: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for record in &examined.changes.records {
@@ -43,7 +46,9 @@ pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usiz
     }
     let counted_accounts = examined.accounts.iter().filter(|it| it.counts.is_some());
     let accounts = BTreeMap::from_iter(counted_accounts.map(|it| (&it.name, it)));
-    for name in accounts.keys() {
+    let bypasses = examined.bypasses();
+    let bypassed = bypasses.iter().flat_map(|it| &it.name);
+    for name in accounts.keys().copied().chain(bypassed) {
         by_ref.entry(name).or_default();
     }
     let asked = exceptions
@@ -72,25 +77,28 @@ pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usiz
         if !counts.is_empty() {
             summary.push(format!("The table has {}.", counts.join("; ")));
         }
-        let own = all.iter().filter(|it| it.own_approval_counted).count();
+        let own = all
+            .iter()
+            .filter(|it| it.own_approval_counted && records::stand_ins(it).is_empty())
+            .count();
         if own > 0 {
             let changes = counted(own, "change");
             summary.push(format!(
-                "For {changes}, the proposer's own approval counted."
+                "For {changes}, the author's own approval was part of the quorum."
             ));
         }
+        let mut of_ref = bypasses.clone();
+        of_ref.retain(|it| it.name.as_ref() == Some(name));
         let Bounded { shown, more } = cut(all, limit, |it| {
-            it.is_outvoted() || FindingKind::of_change(it).is_some()
+            it.is_outvoted()
+                || FindingKind::of_change(it).is_some()
+                || of_ref.iter().any(|bypass| follows(it, bypass))
         });
-        let table = Table::new(&COLUMNS, shown.iter().map(|it| row(examined, it)).collect());
+        let table = Table::new(&COLUMNS, rows(examined, &shown, of_ref));
         let blocks = vec![
             Block::Table(table),
             Block::left_out(more),
-            Block::Lines(Vec::from_iter(
-                summary
-                    .into_iter()
-                    .reduce(|one, other| format!("{one} {other}")),
-            )),
+            Block::Lines(summary),
         ];
         sections.extend(Section::of(format!("Changes on {}", name.short()), blocks));
     }
@@ -113,6 +121,60 @@ fn cut<T>(items: Vec<T>, limit: usize, must_stay: impl Fn(&T) -> bool) -> Bounde
         }
     }
     kept
+}
+
+/// Returns whether a change is the first one after a bypass.
+fn follows(record: &ChangeRecord, bypass: &AuditFinding) -> bool {
+    bypass.proposal.is_some() && [record.proposal, record.decision].contains(&bypass.proposal)
+}
+
+/// Puts each bypass before the change that follows it, or else last.
+fn rows(
+    examined: &Examination,
+    records: &[&ChangeRecord],
+    mut bypasses: Vec<&AuditFinding>,
+) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for record in records {
+        let before = bypasses.extract_if(.., |it| follows(record, it));
+        rows.extend(before.filter_map(bypass_row));
+        rows.push(row(examined, record));
+    }
+    rows.extend(bypasses.into_iter().filter_map(bypass_row));
+    rows
+}
+
+/// Shows a bypass by its last commit. Its finding lists the others.
+fn bypass_row(bypass: &AuditFinding) -> Option<Row> {
+    let Basis::Incident(_, incident, content) = &bypass.basis else {
+        return None;
+    };
+    let commit = incident.commits.first()?;
+    let head = content.commits.shown.iter().find(|it| it.commit == *commit);
+    let mut notes = Vec::new();
+    if incident.commits.len() > 1 {
+        let others = counted(incident.commits.len() - 1, "earlier commit");
+        notes.push(format!("{others} came in with it"));
+    }
+    if let Outcome::Accepted(acceptance) = &incident.outcome {
+        notes.push(format!(
+            "accepted afterwards by {}",
+            with_and(&acceptance.by)
+        ));
+    }
+    let git_author = head.and_then(|it| records::name_in(&it.author));
+    let cells = [
+        head.map_or("", |it| phrases::day(&it.time)).to_owned(),
+        commit.short(),
+        head.map_or(String::new(), |it| Untrusted(&it.title).last_field()),
+        records::NOT_RECORDED.to_owned(),
+        git_author.unwrap_or_default(),
+        "nobody".to_owned(),
+        String::new(),
+        String::new(),
+        label(bypass).to_owned(),
+    ];
+    Some(Row::new(cells).with_notes(notes))
 }
 
 fn row(examined: &Examination, record: &ChangeRecord) -> Row {
@@ -151,8 +213,17 @@ fn checks(record: &ChangeRecord) -> String {
     with_commas(records::checks(record))
 }
 
+/// Names an override apart, because it is no part of a quorum.
 fn approved_by(record: &ChangeRecord) -> String {
-    match records::approvers(record).as_slice() {
+    let mut acts = records::stand_ins(record);
+    acts.retain(|it| it.kind == ExceptionKind::Override);
+    let overriders = Vec::from_iter(acts.iter().flat_map(|it| &it.responsible));
+    let mut names = records::approvers(record);
+    names.retain(|it| !overriders.contains(&it));
+    if !overriders.is_empty() {
+        names.push(format!("override by {}", with_and(overriders)));
+    }
+    match names.as_slice() {
         [] if record.proposal.is_none() => records::NOT_RECORDED.to_owned(),
         [] => "nobody".to_owned(),
         names => with_commas(names),
@@ -173,6 +244,10 @@ fn title(record: &ChangeRecord) -> Cell {
 /// Lists the last `limit` of these changes, which no ref has.
 pub fn outside(heading: &str, changes: &[ChangeRecord], limit: usize) -> Option<Section> {
     let Bounded { shown, more } = Bounded::last(Vec::from_iter(changes), limit).map(|record| {
+        let approvers = match records::approvers(record).as_slice() {
+            [only] if *only == record.author => "only its author".to_owned(),
+            names => with_commas(names),
+        };
         let cells = [
             phrases::day(&record.time).to_owned().into(),
             record
@@ -182,12 +257,12 @@ pub fn outside(heading: &str, changes: &[ChangeRecord], limit: usize) -> Option<
             title(record),
             records::author(record).into(),
             record.name.short().to_owned().into(),
-            with_commas(records::approvers(record)).into(),
+            approvers.into(),
         ];
         Row::new(cells).with_notes(records::irregularities(record, &[], None))
     });
     let table = Table::new(
-        &["Date", "Id", "Change", "Author", "For", "Approved by"],
+        &["Date", "Id", "Change", "Author", "Meant for", "Approved by"],
         shown,
     );
     Section::of(heading, vec![Block::Table(table), Block::left_out(more)])

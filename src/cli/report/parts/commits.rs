@@ -9,6 +9,7 @@ use crate::client::evidence::wording::labels::label;
 use crate::client::evidence::wording::phrases::{OPEN, day};
 use crate::client::evidence::wording::rows;
 use crate::quote::Untrusted;
+use crate::time::rfc3339;
 use crate::wording::{counted, with_commas};
 
 /// Returns `None` for an account without counts or without commits.
@@ -17,29 +18,42 @@ pub fn summary(account: &AccountView) -> Option<String> {
     let parts = with_commas(
         counts
             .iter()
-            .map(|(status, count)| format!("{count} {}", status_words(*status))),
+            .map(|(status, count)| format!("{count} {}", origin_words(*status))),
     );
     let end = if account.is_protected {
         ""
     } else {
-        ", where its protection ended"
+        ", where its protection ended,"
     };
-    let start = match (account.start, &account.start_recorded_by) {
-        (Some(start), Some(member)) => {
-            format!(
-                " Its protection began at {}, as {member} recorded.",
-                start.short()
-            )
-        }
-        (Some(start), None) => format!(" Its protection began at {}.", start.short()),
-        (None, _) => String::new(),
-    };
-    Some(format!(
-        "{} has {} up to {}{end}: {parts}.{start}",
+    let mut text = format!(
+        "The whole history of {} up to {}{end} has {}: {parts}.",
         account.name.short(),
-        counted(counts.values().sum(), "commit"),
-        account.value?.short()
-    ))
+        account.value?.short(),
+        counted(counts.values().sum(), "commit")
+    );
+    if let Some(start) = account.start {
+        text += " Its protection began";
+        if let Some(time) = account.protected_since {
+            text += &format!(" on {}", day(&rfc3339(time)));
+        }
+        text += &format!(" at commit {}", start.short());
+        if let Some(member) = &account.start_recorded_by {
+            text += &format!(", as {member} recorded");
+        }
+        text += ".";
+    }
+    Some(text)
+}
+
+/// Says where the commits with a status come from. An override decides a change too.
+fn origin_words(status: CommitStatus) -> &'static str {
+    match status {
+        CommitStatus::Approved => "from decided changes",
+        CommitStatus::Bypass => "from a bypass",
+        CommitStatus::BeforeLedger => "from before its protection",
+        CommitStatus::Unprotected => "from a time without protection",
+        CommitStatus::Unknown => "of unknown origin",
+    }
 }
 
 fn status_words(status: CommitStatus) -> &'static str {

@@ -3,7 +3,6 @@
 use std::collections::HashSet;
 use std::iter::once;
 
-use super::details::duration;
 use crate::audit::provenance::Provenance;
 use crate::cli::report::document::{Block, Decision, Decisions, Emphasis, Event, Section};
 use crate::cli::style::Text;
@@ -34,7 +33,7 @@ pub fn section(register: &Register, changes: &Records, forge: &ForgeReport) -> O
             title: facts.title.clone(),
             author: author.unwrap_or_else(|| facts.proposer.name.to_string()),
             time: time.unwrap_or_default(),
-            tags: Vec::from_iter(questions.map(|it| (it.code(), emphasis(register, *it)))),
+            tags: Vec::from_iter(questions.map(|it| (*it, emphasis(register, *it)))),
             events: events(row, clearances.get(&id).copied()),
             certificate: row.certificate.clone(),
         });
@@ -62,7 +61,9 @@ pub fn sample(register: &Register) -> Option<Section> {
         .iter()
         .filter(|row| drawn.contains(&row.facts.proposal));
     let decisions = Text::lines(rows.flat_map(|row| {
-        once(decision_record::lines(&row.facts)).chain(remarks(row).map(|it| it.text()))
+        let remarks = row.exceptions.iter().map(|it| Event::remark(*it));
+        let events = programs(row).into_iter().map(Event::new).chain(remarks);
+        once(decision_record::lines(&row.facts)).chain(events.map(|it| it.text()))
     }));
     Section::of(
         "Sample",
@@ -89,30 +90,20 @@ fn events(row: &ListedDecision, clearance: Option<&ClearanceView>) -> Vec<Event>
     let facts = &row.facts;
     let mut events = vec![Event {
         quote: facts.text.clone(),
-        ..Event::new(format!("decision {}: {}", row.number, facts.proposal))
+        ..Event::new(format!(
+            "decision {} has the id {}",
+            row.number, facts.proposal
+        ))
     }];
     events.extend(row.problem.clone().map(Event::bad));
     events.extend(decision_record::events(facts, Times::Shown));
-    if let Some(decision) = &facts.decision {
-        let delay = duration(decision.seconds);
-        events.push(Event::new(format!("decided {delay} after the proposal")));
-    }
     if let Some(clearance) = clearance {
         events.push(Event::new(clearance_words(clearance)));
     } else if facts.subject.ref_name().is_some() {
         events.push(Event::new(move_words(row)));
     }
-    events.extend(remarks(row));
+    events.extend(programs(row).into_iter().map(Event::new));
     events
-}
-
-/// Names the reviewers' programs, and the questions that find a decision.
-fn remarks(row: &ListedDecision) -> impl Iterator<Item = Event> {
-    let mut lines = programs(row);
-    for question in &row.exceptions {
-        lines.push(format!("{}: {}", question.code(), question.meaning()));
-    }
-    lines.into_iter().map(Event::new)
 }
 
 /// Says which program each reviewer ran, and which findings it retracted.
@@ -159,7 +150,11 @@ fn clearance_words(clearance: &ClearanceView) -> String {
 fn move_words(row: &ListedDecision) -> String {
     let from = ref_value(row.facts.from);
     let to = ref_value(row.facts.to);
-    let mut words = format!("from {from} to {to}, {}", counted(row.commits, "commit"));
+    let mut words = format!(
+        "it moves {:#} from {from} to {to}, which adds {}",
+        row.facts.subject,
+        counted(row.commits, "commit")
+    );
     if row.landed == Some(false) {
         words += &format!("; {:#} does not have this change", row.facts.subject);
     }

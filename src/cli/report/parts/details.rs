@@ -1,7 +1,7 @@
 //! The protocol's details, which readers get on request: counts, lanes, steps and approvals.
 
 use super::members;
-use crate::analysis::flow::FlowStep;
+use crate::analysis::flow::StepKind;
 use crate::audit::{Backing, RefAudit};
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::texts::{flow, merges};
@@ -18,36 +18,58 @@ pub fn tables(register: &Register, table: &MergeTable, values: Vec<String>) -> V
     let sections = [
         ledger(register, values),
         members::section(&register.charters),
-        flow(&register.flow),
-        exceptions(register),
+        flow(register),
         undecided(register, table),
         approvals(table),
+        remarks(register),
     ];
     sections.into_iter().flatten().collect()
 }
 
 fn approvals(table: &MergeTable) -> Option<Section> {
+    if table.approvals.is_empty() {
+        return None;
+    }
     let rows = table.approvals.iter().map(|it| {
         Row::new([
-            it.approved.to_string(),
-            it.silent.to_string(),
             it.approver.clone(),
             it.author.clone(),
+            it.approved.to_string(),
+            it.silent.to_string(),
         ])
     });
-    let head = ["Approvals", "Without a comment", "Approver", "Author"];
-    let counts = Table::new(&head, rows.collect());
-    Section::of("Who approved whom", vec![Block::Table(counts)])
+    let head = [
+        "Approver",
+        "Author",
+        "Proposals approved",
+        "Of these, without any comment",
+    ];
+    let scope = "This counts each listed decision once for each approver, including overrides and \
+                 changes of the charter.";
+    let blocks = vec![
+        Block::Lines(vec![scope.to_owned()]),
+        Block::Table(Table::new(&head, rows.collect())),
+    ];
+    Section::of("Who approved whose proposals", blocks)
 }
 
-fn flow(steps: &[FlowStep]) -> Option<Section> {
-    let rows = steps.iter().map(|step| {
-        Row::new([step.name.to_string(), flow::deed(step)]).with_notes(flow::details(step))
-    });
-    let table = Table::new(&["Step", "What it needs"], rows.collect());
-    let caveat = "The charter in force asks for these steps. Members can also act early.";
-    let lines = Block::Lines(vec![caveat.to_owned()]);
-    Section::of("Flow", vec![lines, Block::Table(table)])
+fn flow(register: &Register) -> Option<Section> {
+    let members = &register.charters.last()?.members;
+    let has_domains = members.iter().any(|it| it.domain != it.name);
+    let mut rows = Vec::new();
+    // Tools cast the votes, so they are no condition that a reader must know.
+    for step in register.flow.iter().filter(|it| it.kind != StepKind::Votes) {
+        let mut notes = flow::details(step);
+        if !has_domains && let Some(note) = notes.iter_mut().find(|it| *it == flow::NOT_AUTHOR) {
+            "the change's author cannot be one of them".clone_into(note);
+        }
+        rows.push(Row::new([step.name.to_string(), flow::deed(step)]).with_notes(notes));
+    }
+    let table = Table::new(&["Step", "What it needs"], rows);
+    Section::of(
+        "What a change needs under the latest charter",
+        vec![Block::Table(table)],
+    )
 }
 
 /// Names the ledger, and each value of a protected ref with the decision behind it.
@@ -75,25 +97,33 @@ fn ledger(register: &Register, mut lines: Vec<String>) -> Option<Section> {
         lanes,
         ..
     } = &register.counts;
-    lines.push(format!(
-        "{} in the ledger = {listed} listed + {outside_period} outside of the period + \
-         {other_refs} about other refs",
+    let mut count = format!(
+        "the ledger has {}, and this report lists {listed}",
         counted(*decided, "decision")
-    ));
+    );
+    if *outside_period > 0 {
+        count += &format!("; outside of the period: {outside_period}");
+    }
+    if *other_refs > 0 {
+        count += &format!("; about other refs: {other_refs}");
+    }
+    lines.push(count);
     for (subject, decided, listed) in counts_by_subject(subjects) {
-        lines.push(format!("{subject}: {decided} decided, {listed} listed"));
+        lines.push(format!(
+            "decisions about {subject}: {decided} in the ledger, {listed} listed"
+        ));
     }
     if let Some(charter) = register.charters.last() {
         lines.push(format!(
-            "the charter in force protects {}",
+            "the latest charter protects {}",
             with_commas(&charter.protects)
         ));
-        lines.extend_from_slice(&charter.policy);
     }
     lines.extend(register.delays.as_ref().map(delay_words));
     lines.push(
-        "Each member numbers the entries that it signs after the ledger's first one. If another copy \
-         of the repository has a higher number, this copy lacks entries:"
+        "Each member numbers the entries that it adds after the ledger's first one. If a report from \
+         another copy of the repository shows a higher number than this table, this report lacks \
+         entries."
             .to_owned(),
     );
     let ends = lanes.iter().map(|it| {
@@ -103,20 +133,21 @@ fn ledger(register: &Register, mut lines: Vec<String>) -> Option<Section> {
             it.entry.to_string(),
         ])
     });
-    let table = Table::new(&["Member", "Number", "Last entry"], ends.collect());
+    let table = Table::new(
+        &["Member", "Number of its last entry", "Id of that entry"],
+        ends.collect(),
+    );
     Section::of("Ledger", vec![Block::Lines(lines), Block::Table(table)])
 }
 
-fn exceptions(register: &Register) -> Option<Section> {
-    let rows = register.exceptions.iter().map(|it| {
-        Row::new([
-            it.decisions.len().to_string(),
-            it.question.code().to_owned(),
-            it.text.to_owned(),
-        ])
-    });
-    let table = Table::new(&["Decisions", "Code", "Meaning"], rows.collect());
-    Section::of("Questions about each decision", vec![Block::Table(table)])
+/// Counts the decisions that each question finds, if it finds any.
+fn remarks(register: &Register) -> Option<Section> {
+    let answers = register.exceptions.iter();
+    let rows = answers
+        .filter(|it| !it.decisions.is_empty())
+        .map(|it| Row::new([it.text.to_owned(), counted(it.decisions.len(), "decision")]));
+    let table = Table::new(&["Remark", "Applies to"], rows.collect());
+    Section::of("Remarks on the decisions below", vec![Block::Table(table)])
 }
 
 fn undecided(register: &Register, table: &MergeTable) -> Option<Section> {
@@ -134,7 +165,10 @@ fn undecided(register: &Register, table: &MergeTable) -> Option<Section> {
         &["Date", "Id", "Proposal", "Author", "About", "State"],
         rows.collect(),
     );
-    Section::of("Not decided", vec![Block::Table(table)])
+    Section::of(
+        "Proposals that have not gone through",
+        vec![Block::Table(table)],
+    )
 }
 
 pub fn ref_line(audit: &RefAudit) -> String {
@@ -143,9 +177,8 @@ pub fn ref_line(audit: &RefAudit) -> String {
         Backing::Backed => {
             let by = audit.decision.map_or(String::new(), |id| id.short());
             format!(
-                "backed by decision {by} (landed: {} of {})",
-                audit.landed,
-                counted(audit.decided, "decision")
+                "the result of decision {by}; decisions that have landed on it: {} of {}",
+                audit.landed, audit.decided
             )
         }
         Backing::NothingDecided => {
@@ -169,10 +202,18 @@ pub fn ref_line(audit: &RefAudit) -> String {
 fn delay_words(delays: &Delays) -> String {
     format!(
         "time from proposal to decision, by the members' clocks: shortest {}, median {}, longest {}",
-        duration(delays.shortest),
-        duration(delays.median),
-        duration(delays.longest)
+        delay(delays.shortest),
+        delay(delays.median),
+        delay(delays.longest)
     )
+}
+
+/// Clocks differ by some seconds, so those mean nothing.
+fn delay(seconds: i64) -> String {
+    match seconds {
+        0..60 => "under a minute".to_owned(),
+        _ => duration(seconds),
+    }
 }
 
 /// A number of seconds in the largest unit that fits.
@@ -191,6 +232,8 @@ fn counts_by_subject(subjects: &[SubjectCount]) -> Vec<(String, usize, usize)> {
         if matches!(count.subject, Subject::Question(_)) {
             decided += count.decided;
             listed += count.listed;
+        } else if count.subject == Subject::Charter {
+            counts.push(("the charter".to_owned(), count.decided, count.listed));
         } else {
             counts.push((count.subject.to_string(), count.decided, count.listed));
         }
@@ -218,7 +261,7 @@ mod tests {
             });
         let counts = counts_by_subject(&subjects);
         let expected = [
-            ("charter", 2, 1),
+            ("the charter", 2, 1),
             ("refs/heads/main", 2, 1),
             ("questions", 4, 2),
         ];

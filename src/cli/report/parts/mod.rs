@@ -12,14 +12,14 @@ mod reviewers;
 pub mod verdict;
 
 use super::document::{Block, Document, Row, Section, Severity, Table};
+use super::terminal;
 use crate::client::SHOWN;
 use crate::client::evidence::records::ChangeRecord;
 use crate::client::evidence::register::Audited;
 use crate::client::evidence::register::model::Register;
 use crate::client::evidence::wording::limits::not_shown;
 use crate::client::evidence::wording::phrases::day;
-use crate::client::evidence::wording::rules;
-use crate::client::evidence::wording::terms::TERMS;
+use crate::client::evidence::wording::terms::used_in;
 use crate::id::EntryId;
 use crate::wording::counted;
 
@@ -43,12 +43,7 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
             .details
             .push(format!("Members rejected {rejected}."));
     }
-    if let Some((_, charter)) = view.authority.charters.first() {
-        let rules = rules::summary(charter);
-        verdict
-            .details
-            .push(format!("Rules when this period began: {rules}."));
-    }
+    verdict.details.extend(authority::first_rules(view));
     verdict.details.extend(verdict::not_checked(examined));
 
     let mut sections = Vec::from_iter(attention);
@@ -98,12 +93,13 @@ pub fn detailed(view: &Audited) -> Document {
     }
 }
 
-/// The same for a reader who has no manual, so it also explains its terms.
+/// The same for a reader who has no manual, so it also explains the terms that it uses.
 pub fn self_contained(view: &Audited) -> Document {
     let mut document = detailed(view);
     document.scope += " Its terms are explained at the end.";
-    let terms = TERMS.map(|it| Row::new(it.map(str::to_owned)));
-    let table = Table::new(&["Term", "Meaning"], terms.into());
+    let terms = used_in(&terminal::page(&document).plain());
+    let rows = terms.map(|it| Row::new([it.name, it.meaning].map(str::to_owned)));
+    let table = Table::new(&["Term", "Meaning"], rows.collect());
     document
         .sections
         .extend(Section::of("Terms", vec![Block::Table(table)]));

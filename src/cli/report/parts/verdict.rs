@@ -12,15 +12,18 @@ use crate::client::evidence::examination::{AuditVerdict, Examination, Extent};
 use crate::client::evidence::findings::kind::FindingKind;
 use crate::client::evidence::findings::model::{AuditFinding, Basis};
 use crate::client::evidence::freshness::Freshness;
-use crate::client::evidence::records::ChangeState;
+use crate::client::evidence::records::{ChangeState, ExceptionKind};
 use crate::client::evidence::violation::{Failure, ViolationKind};
 use crate::client::evidence::wording::findings::summary;
 use crate::client::evidence::wording::labels::{label, verdict_label};
 use crate::quote;
-use crate::wording::{counted, with_and, with_commas};
+use crate::wording::{counted, with_and, with_commas, with_or};
 
 /// How many refs a sentence names.
 const REFS_NAMED: usize = 3;
+
+/// What no report checks.
+pub const THE_GATE: &str = "whether the server is set up to refuse unapproved pushes";
 
 /// The first `limit` notes stand here, because they need no attention.
 pub fn of(examined: &Examination, limit: usize) -> Verdict {
@@ -44,19 +47,7 @@ pub fn of(examined: &Examination, limit: usize) -> Verdict {
         details
             .push("The ledger vouches for no commit before the first approved change.".to_owned());
     }
-    let overridden = examined
-        .changes
-        .records
-        .iter()
-        .filter(|it| !stand_ins(it).is_empty())
-        .count();
-    if overridden > 0 {
-        let changes = counted(overridden, "other change");
-        details.push(format!(
-            "For {changes}, an override or a maintainer took the place of reviewers, which the rules \
-             allow."
-        ));
-    }
+    details.extend(without_quorum(examined));
     details.extend(concerns(examined));
     let outvoted = examined
         .changes
@@ -98,24 +89,56 @@ fn approvals(examined: &Examination) -> String {
         Extent::Period => format!("{} in this period", refs(examined)),
     };
     let changes = Vec::from_iter(examined.arrived());
-    let total = changes.len();
+    if changes.is_empty() {
+        return format!("no approved change has landed on {place}");
+    }
+    let total = changes.len() + examined.bypasses().len();
     let approved = changes
         .iter()
         .filter(|it| it.state != ChangeState::Gap && stand_ins(it).is_empty())
         .count();
-    // What came in past the gate has no record, so these would not be all changes.
+    // Other unapproved commits are not counted, so these would not be all changes.
     let is_complete = !examined
         .findings
         .iter()
         .any(|it| it.fails() || it.kind.is_about_unapproved_commits());
     let share = match total {
-        0 => return format!("no approved change has landed on {place}"),
         _ if approved < total => format!("{approved} of {}", counted(total, "change")),
         _ if !is_complete => counted(total, "change"),
         1 => "the 1 change".to_owned(),
         _ => format!("all {total} changes"),
     };
     format!("a quorum approved {share} on {place}")
+}
+
+/// Accounts for the changes that no quorum approved, except gaps.
+fn without_quorum(examined: &Examination) -> Vec<String> {
+    let mut lines = Vec::new();
+    let mut replaced = 0;
+    let mut by = BTreeSet::new();
+    for record in &examined.changes.records {
+        let acts = stand_ins(record);
+        replaced += usize::from(!acts.is_empty());
+        by.extend(acts.iter().map(|it| match it.kind {
+            ExceptionKind::Override => "an override",
+            _ => "a maintainer",
+        }));
+    }
+    if replaced > 0 {
+        lines.push(format!(
+            "For {}, {} took the place of a quorum, which the rules allow.",
+            counted(replaced, "other change"),
+            with_or(by)
+        ));
+    }
+    let bypasses = examined.bypasses().len();
+    if bypasses > 0 {
+        lines.push(format!(
+            "{} came in without approval, by a bypass, which the rules forbid.",
+            counted(bypasses, "change")
+        ));
+    }
+    lines
 }
 
 /// Names the refs that have changes, each with the value of its account. Without any change, it
@@ -126,6 +149,8 @@ fn refs(examined: &Examination) -> String {
         all.extend(examined.values.iter().map(|it| (&it.name, it.value)));
         all.extend(examined.branches.iter().map(|it| (&it.name, it.value)));
     }
+    let bypassed = examined.bypasses().into_iter().flat_map(|it| &it.name);
+    all.extend(bypassed.map(|name| (name, None)));
     for account in examined.accounts.iter().filter(|it| it.is_protected) {
         all.entry(&account.name)
             .and_modify(|value| *value = account.value);
@@ -251,7 +276,7 @@ pub fn not_checked(examined: &Examination) -> Option<String> {
     let names = |refs: BTreeSet<&RefName>| {
         quote::first_few(refs.iter().map(|it| it.short().to_owned()), REFS_NAMED)
     };
-    let mut omitted = vec!["the server's protection".to_owned()];
+    let mut omitted = vec![THE_GATE.to_owned()];
     if !own.is_empty() {
         omitted.push(format!("your local {}", names(own)));
     }

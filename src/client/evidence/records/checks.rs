@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::testimony::Testimony;
 use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
-use crate::charter::{Charter, MemberName};
+use crate::charter::{MemberName, Threshold};
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::earlier_failures::failures_elsewhere;
 use crate::client::evidence::facts::{CheckFact, ProposalFacts};
@@ -91,13 +91,18 @@ pub(crate) enum AuthorsPass {
 
 impl AuthorsPass {
     /// Returns the worse kind if there are several such passes, and `None` if there are none.
-    pub(super) fn of(facts: &ProposalFacts, charter: &Charter) -> Option<Self> {
+    /// `has_command` says whether the charter named a command for the check of a pass.
+    pub(crate) fn of(
+        facts: &ProposalFacts,
+        has_command: impl Fn(&CheckFact) -> bool,
+    ) -> Option<Self> {
+        let f = Threshold::of(facts.decision.as_ref()?.voters).f;
         let passes = facts.counted_passes();
         let mut worst = None;
         for own in passes.iter().filter(|it| it.by_author) {
-            let has_run = !own.by_hand && command_of(charter, &own.name).is_some();
+            let has_run = !own.by_hand && has_command(own);
             let testers = passes.iter().filter(|it| it.name == own.name).count();
-            let kind = if has_run && testers > charter.threshold().f {
+            let kind = if has_run && testers > f {
                 Self::Routine
             } else {
                 Self::Irregular

@@ -132,7 +132,10 @@ fn amendments(testimony: &Testimony<'_>) -> Vec<ChangeException> {
     let Testimony { tally, facts, .. } = *testimony;
     let mut found = Vec::new();
     for fact in &facts.overrides {
-        let text = format!("{} approved in place of the reviewers", fact.member);
+        let text = format!(
+            "{} approved it by an override, in place of a quorum",
+            fact.member
+        );
         found.push(
             ChangeException::new(Kind::Override, text)
                 .by([&fact.member])

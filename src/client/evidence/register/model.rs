@@ -176,16 +176,16 @@ impl Question {
     /// What is true of the decisions that the question finds.
     pub fn meaning(self) -> &'static str {
         match self {
-            Self::OwnDomainOnly => "approved only by the author's own fault domain",
+            Self::OwnDomainOnly => "approved by nobody independent of the author",
             Self::AgentsOnly => "approved by agents only",
-            Self::OneDomainOnly => "approved by members of one fault domain only",
-            Self::NoReviewText => "approved without any text or evidence",
+            Self::OneDomainOnly => "approved by fewer than two independent members",
+            Self::NoReviewText => "approved without any comment or evidence",
             Self::Objection => "decided although a member rejected it",
             Self::TakenBack => "decided although a member retracted its approval",
-            Self::PassedByHand => "a check passed by hand, without the command of the charter",
-            Self::CheckedByAuthor => "its author counted as a tester, in a batch",
+            Self::PassedByHand => "a check was marked as passed without a run of its command",
+            Self::CheckedByAuthor => "tested together with other changes, also by its own author",
             Self::RemovedLater => "approved or voted for by a member that was removed later",
-            Self::Convicted => "approved or voted for by a member that broke the rules",
+            Self::Convicted => "approved or voted for by a member that provably broke the rules",
             Self::Rewrite => "replaces history",
             Self::NotCompared => "its commits differ from what was decided, or are not here",
             Self::UnexplainedStart => "builds on a commit that came in without a decision",

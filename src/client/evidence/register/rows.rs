@@ -133,7 +133,7 @@ impl<'a> RowMaker<'a> {
         if self.unexplained.contains(&id) {
             exceptions.push(Question::UnexplainedStart);
         }
-        if !weakenings(self.tally, id).is_empty() {
+        if weakenings(self.tally, id).iter().any(|it| !it.is_new_key) {
             exceptions.push(Question::WeakensRule);
         }
         if weakens_policy(self.tally, id) {

@@ -7,9 +7,9 @@ use crate::client::evidence::register::model::{Question, Register};
 /// What the report cannot show, whatever it lists.
 const NOT_SHOWN: [&str; 4] = [
     "An approval shows that a key signed. It does not show who held the key, or read the change.",
-    "Nothing proves the times, branches, co-authors and test logs that members name, or who is a person.",
-    "A server can hide entries from a clone. Only a comparison with another copy shows that.",
-    "The report omits unprotected branches, and a bypass that was undone or approved before members saw it.",
+    "Nothing proves the times, test results, branch names and co-authors that members state, or that a member is a person.",
+    "A server can withhold entries of the ledger. Only a comparison with another copy would show that.",
+    "The report omits unprotected branches. It would not show a bypass that was undone or approved before members saw it.",
 ];
 
 /// The caveat that the report adds if nobody vouched for the ledger id.

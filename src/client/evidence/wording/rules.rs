@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::audit::weakening::RuleChange;
 use crate::charter::{Charter, Condition, RefName};
+use crate::client::changes::checks::by_hand::command_of;
 use crate::client::evidence::findings::model::CharterOverride;
 use crate::quote::{Untrusted, first_few};
 use crate::wording::{charter_changes, with_and, with_or};
@@ -33,7 +34,7 @@ pub fn summary(charter: &Charter) -> String {
     if charter.policy().objections {
         parts.push("one rejection stops it".to_owned());
     }
-    let checks = rules.checks.iter().map(check);
+    let checks = rules.checks.iter().map(|it| check(charter, it));
     let requirements = rules.requirements.iter().map(|it| requirement(charter, it));
     parts.extend(checks.chain(requirements).take(NAMED));
     let conditions = rules.checks.len() + rules.requirements.len();
@@ -50,8 +51,12 @@ pub fn summary(charter: &Charter) -> String {
     parts.join("; ")
 }
 
-fn check(rule: &Condition) -> String {
-    format!("the check \"{}\" must pass for {}", rule.name, scope(rule))
+fn check(charter: &Charter, rule: &Condition) -> String {
+    let mut text = format!("the check \"{}\"", rule.name);
+    if let Some(command) = command_of(charter, &rule.name) {
+        text += &format!(", which runs the command {},", Untrusted(command).quoted());
+    }
+    format!("{text} must pass for {}", scope(rule))
 }
 
 fn requirement(charter: &Charter, rule: &Condition) -> String {
@@ -72,7 +77,7 @@ fn scope(rule: &Condition) -> &'static str {
     if rule.charter {
         "changes of the rules"
     } else if rule.paths.is_empty() && rule.refs.is_empty() {
-        "every change"
+        "every such change"
     } else {
         "some changes"
     }

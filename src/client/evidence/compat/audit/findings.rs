@@ -1,16 +1,19 @@
 //! What a [`Report`] shows by itself, without records of changes and accounts of commits.
 
 use super::report::{Question, Report};
+use crate::client::evidence::facts::{CheckFact, ProposalFacts};
 use crate::client::evidence::findings::kind::FindingKind;
 use crate::client::evidence::findings::ledger;
 use crate::client::evidence::findings::model::{AuditFinding, Basis};
+use crate::client::evidence::records::checks::AuthorsPass;
+use crate::client::evidence::register::model::ListedDecision;
 use crate::client::evidence::violation::Failure;
 use crate::client::evidence::wording::phrases::{content_lines, outcome};
+use crate::consensus::Subject;
 
 /// The questions that stand in for the findings about changes and charters.
-const EXCEPTIONS: [Question; 9] = [
+const EXCEPTIONS: [Question; 8] = [
     Question::NotCompared,
-    Question::CheckedByAuthor,
     Question::WeakensRule,
     Question::WeakensPolicy,
     Question::Rewrite,
@@ -21,8 +24,8 @@ const EXCEPTIONS: [Question; 9] = [
 ];
 
 impl Report {
-    /// Returns the findings, the most serious first.
-    pub(crate) fn findings(&self) -> Vec<AuditFinding> {
+    /// Returns the findings, the most serious first. `decisions` are those of this report.
+    pub(crate) fn findings(&self, decisions: &[ListedDecision]) -> Vec<AuditFinding> {
         let mut findings = Vec::new();
         for violation in &self.violations {
             let details = violation.content.iter().flat_map(content_lines).collect();
@@ -43,18 +46,50 @@ impl Report {
             });
         }
         findings.extend(self.faults.iter().map(|it| ledger::of_fault(&it.fault)));
-        for row in &self.decisions {
-            let questions = row.exceptions.iter().filter(|it| EXCEPTIONS.contains(it));
+        for row in decisions {
+            let questions = row
+                .exceptions
+                .iter()
+                .filter(|it| self.is_exception(**it, &row.facts));
             let details = Vec::from_iter(questions.map(|it| it.meaning().to_owned()));
             if !details.is_empty() {
-                let text = format!("\"{}\" by {}", row.dossier.title, row.dossier.proposer.name);
+                let text = format!("\"{}\" by {}", row.facts.title, row.facts.proposer.name);
                 findings.push(AuditFinding {
-                    proposal: Some(row.dossier.proposal),
+                    proposal: Some(row.facts.proposal),
                     ..AuditFinding::new(FindingKind::Exception, Basis::Reported(text, details))
                 });
             }
         }
         findings.sort_by_key(|it| it.severity);
         findings
+    }
+
+    /// Returns whether `audit` would make more than a note of a question that finds a decision.
+    fn is_exception(&self, question: Question, facts: &ProposalFacts) -> bool {
+        match question {
+            Question::CheckedByAuthor => {
+                AuthorsPass::of(facts, |it| self.has_command(it)) != Some(AuthorsPass::Routine)
+            }
+            Question::Overridden if facts.subject == Subject::Charter => {
+                !self.is_overridden_by_owners(facts)
+            }
+            _ => EXCEPTIONS.contains(&question),
+        }
+    }
+
+    /// A report has only the commands of the latest charter. A pass without a log ran none.
+    fn has_command(&self, pass: &CheckFact) -> bool {
+        let mut steps = self.flow.iter();
+        pass.log.is_some() && steps.any(|it| it.name == pass.name.as_str() && it.run.is_some())
+    }
+
+    /// Returns whether none of the members that overrode a proposal had a vote.
+    fn is_overridden_by_owners(&self, facts: &ProposalFacts) -> bool {
+        let in_force = facts.decision.as_ref().map(|it| it.charter);
+        let Some(charter) = self.charters.iter().find(|it| Some(it.charter) == in_force) else {
+            return false;
+        };
+        let mut voters = charter.members.iter().filter(|it| it.vote);
+        !voters.any(|voter| facts.overrides.iter().any(|it| it.member == voter.name))
     }
 }
