@@ -98,7 +98,11 @@ pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usiz
         let blocks = vec![
             Block::Table(table),
             Block::left_out(more),
-            Block::Lines(summary),
+            Block::Lines(Vec::from_iter(
+                summary
+                    .into_iter()
+                    .reduce(|one, other| format!("{one} {other}")),
+            )),
         ];
         sections.extend(Section::of(format!("Changes on {}", name.short()), blocks));
     }
