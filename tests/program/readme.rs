@@ -5,7 +5,7 @@ use std::fs;
 
 use testutils::fixtures::released::released;
 use testutils::needs::has_time;
-use testutils::session::{Step, compare, page, run_steps, session_of_readme, steps};
+use testutils::session::{Shell, Step, compare, page, paste_steps, run_steps, session_on, steps};
 use testutils::test_dir::TestDir;
 
 /// The pages that continue the tutorial. Pages in one row continue each other.
@@ -42,14 +42,21 @@ fn the_tutorial_and_the_pages_after_it_run_as_written_and_answer_as_shown() {
 }
 
 #[test]
-#[cfg_attr(not(has_python), ignore = "Python is not installed")]
-fn the_story_of_the_readme_runs_as_written_and_prints_what_its_first_screen_shows() {
-    let copy = format!(
-        "cp '{}/examples/agent.py' examples",
-        env!("CARGO_MANIFEST_DIR")
-    );
-    let output = run_story(&page("README.md"), &copy);
-    let first_screen = session_of_readme("$ git push");
+fn the_story_of_the_readme_can_be_pasted_into_bash() {
+    paste_readme(Shell::Bash);
+}
+
+#[test]
+#[cfg_attr(not(has_zsh), ignore = "zsh is not installed")]
+fn the_story_of_the_readme_can_be_pasted_into_zsh() {
+    paste_readme(Shell::Zsh);
+}
+
+/// Plays the README's story, which must also print what the first screen shows.
+fn paste_readme(shell: Shell) {
+    let all = story(&page("README.md"), "touch code");
+    let output = paste_steps(shell, TestDir::new().path(), &all);
+    let first_screen = session_on("README.md", "$ git push");
     let shown = first_screen.lines().filter(|line| !line.starts_with("$ "));
     compare(
         &Vec::from_iter(shown.map(str::to_owned)),
@@ -73,29 +80,26 @@ fn the_story_and_the_agent_of_0_8_0_work_unchanged() {
 fn run_released_story(release: &str) {
     let readme = fs::read_to_string(released(release, "readme.txt")).unwrap();
     let programs = released(release, "programs.tgz");
-    run_story(
-        &readme,
-        &format!("tar -xozf '{}' examples/agent.py", programs.display()),
-    );
+    let get_agent = format!("tar -xozf '{}' examples/agent.py", programs.display());
+    run_steps(TestDir::new().path(), &story(&readme, &get_agent));
 }
 
-/// Runs the story of a README in a small project, and returns its output. `get_agent` is a command
-/// that writes `examples/agent.py`.
-fn run_story(readme: &str, get_agent: &str) -> String {
+/// Returns the steps of a README's story, in a small project whose files `fill` writes. The story
+/// must find the demo's program by itself, so it is taken off the `PATH`.
+fn story(readme: &str, fill: &str) -> Vec<Step> {
     let (_, rest) = readme.split_once("\n## Try it").unwrap();
     let (story, _) = rest.split_once("\n## ").unwrap();
     // The story has commands that are refused, so only the output shows whether it works.
     let mut all = vec![command(&format!(
         "git init -q -b main project && cd project
-         mkdir examples && {get_agent}
+         {fill}
          git add . && git commit -qm Begin
-         # The story must find the demo's program by itself.
          mkdir target && ln -s \"${{PATH%%:*}}\" target/debug && PATH=${{PATH#*:}}
          set +e"
     ))];
     all.extend(steps(story));
     all.push(command("wait"));
-    run_steps(TestDir::new().path(), &all)
+    all
 }
 
 fn command(script: &str) -> Step {

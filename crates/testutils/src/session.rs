@@ -26,27 +26,55 @@ pub struct Outcome {
     pub succeeded: bool,
 }
 
+/// A shell into which readers paste commands.
+#[derive(Clone, Copy)]
+pub enum Shell {
+    Bash,
+    Zsh,
+}
+
 /// Returns the text of a page.
 pub fn page(path: &str) -> String {
     fs::read_to_string(crate::project_root().join(path)).unwrap()
 }
 
-/// Returns the `console` block of the README whose first line begins with `start`.
-pub fn session_of_readme(start: &str) -> String {
-    let readme = page("README.md");
-    let mut blocks = readme.split("```console\n");
+/// Returns the `console` block of a page whose first line begins with `start`.
+pub fn session_on(path: &str, start: &str) -> String {
+    let text = page(path);
+    let mut blocks = text.split("```console\n");
     let block = blocks.find(|it| it.starts_with(start)).unwrap();
     block.split_once("```").unwrap().0.to_owned()
 }
 
 /// Runs a script as a reader would: in the directory, with the program on the `PATH`.
 pub fn run(directory: &Path, script: &str) -> Outcome {
+    let mut sh = Command::new("sh");
+    sh.args(["-euc", &format!("exec 2>&1\n{script}")]);
+    run_as_reader(sh, directory)
+}
+
+/// Pastes commands at the prompt of a shell with its default settings. Unlike [`run`], this goes on
+/// after a command has failed.
+pub fn paste(shell: Shell, directory: &Path, commands: &str) -> Outcome {
+    // Without job control and a line editor, the shell leaves the terminal of the tests alone.
+    let (program, options) = match shell {
+        Shell::Bash => ("bash", "--norc --noediting +m -i"),
+        Shell::Zsh => ("zsh", "-f +Z +m +o promptsp +o promptcr -i"),
+    };
+    let input = directory.join("pasted");
+    fs::write(&input, format!("PS1= PS2=\nexec 2>&1\n{commands}")).unwrap();
+    let mut command = Command::new(program);
+    command.args(options.split(' '));
+    command.stdin(fs::File::open(input).unwrap());
+    run_as_reader(command, directory)
+}
+
+fn run_as_reader(mut shell: Command, directory: &Path) -> Outcome {
     let config = directory.join("gitconfig");
     fs::write(&config, "[user]\nname = Test\nemail = test@example.org\n").unwrap();
     let binary = Path::new(crate::program());
     let programs = binary.parent().unwrap().display();
-    let output = Command::new("sh")
-        .args(["-euc", &format!("exec 2>&1\n{script}")])
+    let output = shell
         .current_dir(directory)
         .env_clear()
         .env(
@@ -65,7 +93,7 @@ pub fn run(directory: &Path, script: &str) -> Outcome {
 }
 
 /// Reads the blocks of a page: its `sh` blocks are commands, its `text` blocks are answers. Leaves
-/// out `console` blocks, which show commands that need a forge.
+/// out `shell` and `console` blocks, which are no part of its story.
 pub fn blocks(page: &str) -> Vec<Block> {
     let mut blocks = Vec::new();
     let mut lines = page.lines();
@@ -77,8 +105,8 @@ pub fn blocks(page: &str) -> Vec<Block> {
         blocks.push(match fence {
             "```sh" => Block::Commands(block.join("\n")),
             "```text" => Block::Answer(block.into_iter().map(str::to_owned).collect()),
-            "```console" => continue,
-            _ => panic!("{fence}: the page has sh, text and console blocks only"),
+            "```shell" | "```console" => continue,
+            _ => panic!("{fence}: the page has sh, text, shell and console blocks only"),
         });
     }
     blocks
@@ -105,12 +133,21 @@ pub fn steps(page: &str) -> Vec<Step> {
 /// Runs all steps in one shell, as a reader copies them, and compares each answer. Returns all
 /// that they printed.
 pub fn run_steps(directory: &Path, steps: &[Step]) -> String {
+    play(steps, |script| run(directory, script))
+}
+
+/// Like [`run_steps`], but pastes the steps at the prompt of this shell.
+pub fn paste_steps(shell: Shell, directory: &Path, steps: &[Step]) -> String {
+    play(steps, |script| paste(shell, directory, script))
+}
+
+fn play(steps: &[Step], shell: impl FnOnce(&str) -> Outcome) -> String {
     let separator = "=== the next block";
     let script: String = steps
         .iter()
         .map(|step| format!("echo '{separator}'\n{}\n", step.script))
         .collect();
-    let outcome = run(directory, &script);
+    let outcome = shell(&script);
     assert!(outcome.succeeded, "{}", outcome.output);
     let outputs = outcome.output.split(separator).skip(1);
     for (step, output) in steps.iter().zip(outputs) {

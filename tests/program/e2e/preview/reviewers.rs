@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use testutils::schema::Schema;
-use testutils::session::{compare, session_of_readme};
+use testutils::session::{compare, session_on};
 
 use super::{Project, each};
 
@@ -10,7 +10,7 @@ use super::{Project, each};
 const AS_CODEX: &str = r#"while [ "$1" != -o ]; do shift; done; printf %s "$answer" >"$2""#;
 
 #[test]
-fn the_preview_of_the_readme_runs_as_written() {
+fn the_preview_of_the_manual_runs_as_written() {
     let project = Project::new();
     // Codex gets no files, so its stand-in knows the line.
     let in_cart = r#"finding='{"blocking":true,"file":"cart.py","line":3,"what":"It rounds before it sums."}'
@@ -26,7 +26,10 @@ fn the_preview_of_the_readme_runs_as_written() {
         project.seat.git(&["add", "."]);
         project.seat.git(&["commit", "-qm", title]);
     }
-    let session = session_of_readme("$ git quorum preview");
+    let session = session_on(
+        "docs/getting-started/preview.md",
+        "$ git quorum preview main",
+    );
     let (line, shown) = session.split_once('\n').unwrap();
     let run = project.seat.run(&Vec::from_iter(line.split(' ').skip(3)));
     let shown = Vec::from_iter(shown.lines().map(str::to_owned));

@@ -2,14 +2,14 @@
 
 use testutils::fixtures::solo::terminal::{converse, install_codex};
 use testutils::fixtures::solo::{REVIEWER, Solo};
-use testutils::session::{compare, session_of_readme};
+use testutils::session::{compare, session_on};
 
 #[test]
 #[cfg_attr(
     not(all(has_script, has_landlock)),
     ignore = "needs script and Landlock"
 )]
-fn the_session_of_the_readme_runs_as_written() {
+fn the_session_of_the_manual_runs_as_written() {
     let solo = Solo::unstarted();
     solo.app.commit("Makefile", ".PHONY: test\ntest:\n\ttrue\n");
     let objector = REVIEWER
@@ -24,7 +24,7 @@ fn the_session_of_the_readme_runs_as_written() {
     solo.world
         .script("bin/claude.sh", &REVIEWER.replace("+bug", "no such text"));
 
-    let session = session_of_readme("$ git quorum start --reviewer");
+    let session = session_on("docs/getting-started/one-person.md", "$ git quorum start");
     let steps = Vec::from_iter(session.trim_start_matches("$ ").split("agent$ "));
     assert_eq!(steps.len(), 3);
     for (number, step) in steps.into_iter().enumerate() {
