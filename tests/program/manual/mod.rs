@@ -1,8 +1,9 @@
-//! Checks the manual as a whole: its links and the pages that come from the program.
+//! Checks the manual as a whole: its links, its commands, and the pages that come from the program.
 
 mod generated;
 mod links;
 mod lists;
+mod pasting;
 mod roff;
 
 use std::fs;

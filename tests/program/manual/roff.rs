@@ -106,15 +106,16 @@ pub fn table<'a>(heading: &str, items: impl Iterator<Item = (&'a str, &'a str)>)
     format!("| {heading} | meaning |\n| --- | --- |\n{rows}\n")
 }
 
-/// Returns a section of examples as a block of commented commands.
+/// Returns a section of examples, each as a sentence and a block of commands.
 pub fn examples(section: &str) -> String {
-    let mut block = String::new();
+    let mut text = String::new();
     for example in section.split(".PP\n") {
         let (what, commands) = example.split_once(".nf\n").expect("a command follows");
-        block += &format!("# {}\n", plain(what));
+        text += &format!("{}\n\n```sh\n", markdown(what));
         for line in commands.lines().filter(|line| !line.starts_with('.')) {
-            block += &format!("{}\n", plain(line));
+            text += &format!("{}\n", plain(line));
         }
+        text += "```\n\n";
     }
-    format!("```sh\n{block}```\n\n")
+    text
 }
