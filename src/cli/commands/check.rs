@@ -27,7 +27,7 @@ use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::reviewing::review::note_on_renewal;
 use crate::client::changes::state::status::Blocker;
 use crate::client::file::digest_and_size;
-use crate::client::runtime::jobs::{CheckCommand, RunLog, SecondOpinion, charter_command};
+use crate::client::runtime::jobs::{CheckCommand, RunLog, RunOptions, SecondOpinion};
 use crate::client::{Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
 use crate::confine::Confinement;
 use crate::consensus::{ConditionKind, ConditionReport};
@@ -187,13 +187,18 @@ pub fn run(args: CheckArgs) -> CommandResult {
     // The writer holds the lock of the key, which others need while the command runs.
     drop(writer);
     let session = shell::open_session(&context)?;
-    let confinement = confining::if_asked(
-        args.confine,
-        &host(false)?,
-        &session.repo,
-        options.key.as_deref(),
-    )?;
-    if let Err(error) = run_command(&args, &session, confinement.as_ref(), &mut report) {
+    let host = host(false)?;
+    let confinement =
+        confining::if_asked(args.confine, &host, &session.repo, options.key.as_deref())?;
+    let run_options = check_options(&host, &session.repo, &args.environment, args.timeout)?;
+    let ran = run_command(
+        &args,
+        &session,
+        &run_options,
+        confinement.as_ref(),
+        &mut report,
+    );
+    if let Err(error) = ran {
         if args.command.is_empty() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
             let mut writer = Writer::open(session, &context, &options)?;
             announce_no_result(&mut writer, report.proposal, &name, &error)?;
@@ -231,23 +236,18 @@ fn failure(answer: &ProposalAnswer, name: &MemberName) -> String {
 fn run_command(
     args: &CheckArgs,
     session: &Session,
+    options: &RunOptions,
     confinement: Option<&Confinement>,
     report: &mut CheckReport,
 ) -> Result<(), Error> {
-    let options = check_options(
-        &host(false)?,
-        &session.repo,
-        &args.environment,
-        args.timeout,
-    )?;
     let is_of_charter = args.command.is_empty();
     let unconfined = if is_of_charter {
-        charter_command(session, report.proposal, &report.name, &options)?
+        CheckCommand::of_charter(session, report.proposal, &report.name, options)?
     } else {
-        options.request(&session.repo, &args.command)?
+        CheckCommand::new(options.request(&session.repo, &args.command)?)
     };
-    let request = options.confine(unconfined, confinement)?;
-    let prepared = prepare_check(session, report.proposal, &request.scratch)?;
+    let command = unconfined.confined(options, confinement)?;
+    let prepared = prepare_check(session, report.proposal, &command.request.scratch)?;
     if !args.incomplete {
         check_whole(session, report.proposal, &prepared)?;
     }
@@ -266,11 +266,10 @@ fn run_command(
     }
     let mut log = args.log.as_deref().map(create).transpose()?;
     let log_name = format!("{}.{}", report.proposal.short(), report.name);
-    let mut run_log = RunLog::create(&session.repo, &log_name, &request.environment)?;
+    let mut run_log = RunLog::create(&session.repo, &log_name, &command.request.environment)?;
     let mut failed = None;
     let mut quoted = QuotedOutput::default();
     let second_opinion = SecondOpinion::on(session, report.proposal, &report.name)?;
-    let command = CheckCommand::new(&session.repo, request);
     let never_stop = AtomicBool::new(false);
     let mut outcome = command.run(prepared, &never_stop, &mut |piece: &[u8]| {
         run_log.write(piece);

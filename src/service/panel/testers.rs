@@ -331,10 +331,11 @@ impl Testers {
         is_approved: bool,
     ) -> Result<(CheckCommand, Option<CacheCopy>)> {
         let (tester, options, words) = self.invocation(session, name, check)?;
-        let mut request = options.request_with_cache(&session.repo, &words, is_approved)?;
+        let mut command = options.command_with_cache(&session.repo, &words, is_approved)?;
+        command.files = tester.files.clone();
         if self.is_confined(name) {
             let prefix = self.isolation.prefix(&tester.read)?;
-            request.command.splice(..0, prefix);
+            command.request.command.splice(..0, prefix);
         }
         let mut cache = None;
         // Only a copy can be pruned while other jobs run.
@@ -342,16 +343,9 @@ impl Testers {
         if self.is_confined(name) || is_pruned {
             let copy = self.caches.new_copy(check)?;
             let variable = ("XDG_CACHE_HOME".into(), copy.path().into());
-            request.environment.push(variable);
+            command.request.environment.push(variable);
             cache = Some(copy);
         }
-        let files = tester.files.clone();
-        Ok((
-            CheckCommand {
-                files,
-                ..CheckCommand::new(&session.repo, request)
-            },
-            cache,
-        ))
+        Ok((command, cache))
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::check_run::{
     CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
 };
-use super::command::{CheckCommand, RunOptions, charter_command, runner};
+use super::command::{CheckCommand, RunOptions, runner};
 use super::confined::describe_exposure;
 use super::job::Job;
 use super::log::Logs;
@@ -219,10 +219,9 @@ impl Checker {
         let session = writer.session();
         let proposal = check.0;
         let name = &check.1;
-        let request = charter_command(session, proposal, name, &self.options)?;
-        let confined = self.options.confine(request, self.confinement.as_ref())?;
+        let command = CheckCommand::of_charter(session, proposal, name, &self.options)?
+            .confined(&self.options, self.confinement.as_ref())?;
         let logs = Logs::of(&session.repo);
-        let command = CheckCommand::new(&session.repo, confined);
         let run = CheckRun::on_proposal(session, proposal, name, command, &logs)?;
         let text = describe_run(name, run.log.path());
         // Any member can propose a command that never ends, and that must hold nobody back.

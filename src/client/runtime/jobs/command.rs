@@ -47,19 +47,21 @@ impl RunOptions {
     }
 
     /// The same as [`RunOptions::request`], with a cache that stays.
-    pub(crate) fn request_with_cache(
+    pub(crate) fn command_with_cache(
         &self,
         repo: &Repo,
         words: &[OsString],
         is_approved: bool,
-    ) -> Result<IsolatedCommand> {
-        let caches = lasting_cache(repo, is_approved)?;
-        std::fs::create_dir_all(&caches).map_err(|error| Error::file(&caches, error))?;
+    ) -> Result<CheckCommand> {
+        let cache = lasting_cache(repo, is_approved)?;
+        std::fs::create_dir_all(&cache).map_err(|error| Error::file(&cache, error))?;
         let mut request = self.request(repo, words)?;
-        request
-            .environment
-            .insert(0, ("XDG_CACHE_HOME".into(), caches.into()));
-        Ok(request)
+        let variable = ("XDG_CACHE_HOME".into(), cache.clone().into());
+        request.environment.insert(0, variable);
+        Ok(CheckCommand {
+            cache: Some(cache),
+            ..CheckCommand::new(request)
+        })
     }
 }
 
@@ -82,17 +84,33 @@ pub(crate) struct CheckCommand {
 }
 
 impl CheckCommand {
-    pub fn new(repo: &Repo, request: IsolatedCommand) -> Self {
-        // If the clone can have no caches, the request has none of them either.
-        let cache = [true, false]
-            .into_iter()
-            .filter_map(|is_approved| lasting_cache(repo, is_approved).ok())
-            .find(|cache| request.environment.iter().any(|(_, value)| value == cache));
+    /// Returns a command without a cache and without further files.
+    pub fn new(request: IsolatedCommand) -> Self {
         Self {
             request,
             files: ExtraFiles::default(),
-            cache,
+            cache: None,
         }
+    }
+
+    /// Returns the command that the charter in force names for a check.
+    pub fn of_charter(
+        session: &Session,
+        proposal: EntryId,
+        name: &MemberName,
+        options: &RunOptions,
+    ) -> Result<Self> {
+        let Some(line) = command_of(session.charter()?.1, name) else {
+            let message = format!(
+                "The charter names no command for {name}. Give a command, --pass or --fail."
+            );
+            return Err(Error::new(Code::Usage, message).next(NextStep::Check {
+                proposal,
+                name: name.clone(),
+            }));
+        };
+        let is_approved = session.loaded.tally.is_reviewed(proposal);
+        options.command_with_cache(&session.repo, &shell_command(line), is_approved)
     }
 
     /// Runs the command on prepared files. `output` receives what it prints. A run that fills the disk
@@ -185,16 +203,7 @@ pub fn charter_command(
     name: &MemberName,
     options: &RunOptions,
 ) -> Result<IsolatedCommand> {
-    let Some(line) = command_of(session.charter()?.1, name) else {
-        let message =
-            format!("The charter names no command for {name}. Give a command, --pass or --fail.");
-        return Err(Error::new(Code::Usage, message).next(NextStep::Check {
-            proposal,
-            name: name.clone(),
-        }));
-    };
-    let is_approved = session.loaded.tally.is_reviewed(proposal);
-    options.request_with_cache(&session.repo, &shell_command(line), is_approved)
+    Ok(CheckCommand::of_charter(session, proposal, name, options)?.request)
 }
 
 /// The further runs that come before a failure of the charter's command is signed.
@@ -265,5 +274,12 @@ pub fn confirm_failure(
     request: &IsolatedCommand,
     stop: &AtomicBool,
 ) -> Result<()> {
-    CheckCommand::new(repo, request.clone()).confirm_failure(repo, before, stop)
+    let mut command = CheckCommand::new(request.clone());
+    // A request of `charter_command` names its cache only in a variable. If the clone can have no
+    // caches, the request has none either.
+    command.cache = [true, false]
+        .into_iter()
+        .filter_map(|is_approved| lasting_cache(repo, is_approved).ok())
+        .find(|cache| request.environment.iter().any(|(_, value)| value == cache));
+    command.confirm_failure(repo, before, stop)
 }

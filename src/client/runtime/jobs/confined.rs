@@ -1,23 +1,20 @@
 //! Puts a command on proposed files into confinement.
 
-use super::command::{RunOptions, runner};
+use super::command::{CheckCommand, RunOptions, runner};
 use crate::client::Code;
 use crate::client::error::{Error, Result};
 use crate::confine::Confinement;
 use crate::repo::{IsolatedCommand, Repo};
 
 impl RunOptions {
-    /// Returns a request of these options in confinement, or unchanged without one.
+    /// Returns a request of these options in confinement.
     ///
     /// Run the request on prepared files, because it may write its `HOME` and `TMPDIR`.
-    pub(crate) fn confine(
+    pub(super) fn confine(
         &self,
         request: IsolatedCommand,
-        confinement: Option<&Confinement>,
+        confinement: &Confinement,
     ) -> Result<IsolatedCommand> {
-        let Some(confinement) = confinement else {
-            return Ok(request);
-        };
         let prefix = confinement
             .prefix(&[], &[])
             .map_err(|error| Error::new(Code::NoCommand, error.to_string()))?;
@@ -26,6 +23,20 @@ impl RunOptions {
             // This drops the lasting cache, through which one change would reach the next.
             environment: self.environment.clone(),
             ..request
+        })
+    }
+}
+
+impl CheckCommand {
+    /// Returns a command of these options in confinement, or unchanged without one.
+    pub fn confined(self, options: &RunOptions, confinement: Option<&Confinement>) -> Result<Self> {
+        let Some(confinement) = confinement else {
+            return Ok(self);
+        };
+        Ok(Self {
+            request: options.confine(self.request, confinement)?,
+            files: self.files,
+            cache: None,
         })
     }
 }

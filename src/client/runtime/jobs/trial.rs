@@ -174,10 +174,7 @@ pub(crate) fn try_confined(
     if !trial.incomplete {
         refuse_lacking(session, id, &prepared.lacking)?;
     }
-    let request = options.confine(
-        options.request(&session.repo, &trial.command)?,
-        Some(confinement),
-    )?;
+    let request = options.confine(options.request(&session.repo, &trial.command)?, confinement)?;
     let outcome = outcome_of(&request, prepared.run(&request, output))?;
     let view = Tried {
         id,
