@@ -292,16 +292,12 @@ pub(crate) fn is_stuck_on_its_base(tally: &Tally, change: EntryId) -> bool {
 fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Result<Vec<EntryId>> {
     let tally = writer.workspace().tally();
     let unsettled = tally.unsettled().map(|proposal| proposal.id);
-    let mut due = own_in_order(
+    let mut behind = own_in_order(
         writer,
         unsettled.filter(|id| tally.first_version(*id) == *id),
     );
-    due.retain(|id| tally.slot_for_renewal(*id).is_some() && !tally.is_reviewed(*id));
-    if writer.workspace().has_panel() || are_too_many(writer.workspace(), &due)? {
-        due.retain(|id| {
-            !can_stay_behind(writer.workspace(), *id) || is_stuck_on_its_base(tally, *id)
-        });
-    }
+    behind.retain(|id| tally.slot_for_renewal(*id).is_some() && !tally.is_reviewed(*id));
+    let mut due = worth_renewing(writer.workspace(), behind)?;
     due.sort_by_cached_key(|id| {
         tally
             .proposal(tally.current_version(*id))
@@ -346,21 +342,37 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
     Ok(made)
 }
 
-/// Returns whether more than a few of these changes could be renewed.
-fn are_too_many(workspace: &impl Merges, changes: &[EntryId]) -> Result<bool> {
+/// Selects among an author's unapproved changes: all if they are few, and otherwise those that must
+/// not stay behind.
+fn worth_renewing(workspace: &impl Merges, mut changes: Vec<EntryId>) -> Result<Vec<EntryId>> {
+    if !workspace.has_panel()
+        && let Some(few) = only_a_few(workspace, &changes)?
+    {
+        return Ok(few);
+    }
+    changes.retain(|id| {
+        !can_stay_behind(workspace, *id) || is_stuck_on_its_base(workspace.tally(), *id)
+    });
+    Ok(changes)
+}
+
+/// Returns a few of these changes, among which are all that can be renewed. `None` if too many can.
+fn only_a_few(workspace: &impl Merges, changes: &[EntryId]) -> Result<Option<Vec<EntryId>>> {
     if changes.len() <= UNREVIEWED_RENEWALS {
-        return Ok(false);
+        return Ok(Some(changes.to_vec()));
     }
-    let mut renewable = 0;
+    let mut renewable = Vec::new();
     for &id in changes {
-        if let Some(slot) = workspace.tally().slot_for_renewal(id) {
-            renewable += usize::from(workspace.can_renew(id, &slot)?);
+        if let Some(slot) = workspace.tally().slot_for_renewal(id)
+            && workspace.can_renew(id, &slot)?
+        {
+            renewable.push(id);
         }
-        if renewable > UNREVIEWED_RENEWALS {
-            return Ok(true);
+        if renewable.len() > UNREVIEWED_RENEWALS {
+            return Ok(None);
         }
     }
-    Ok(false)
+    Ok(Some(renewable))
 }
 
 /// Renews a change that has stayed behind, because the member wants to check it now.

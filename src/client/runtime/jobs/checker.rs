@@ -13,7 +13,7 @@ use super::confined::describe_exposure;
 use super::job::Job;
 use super::log::Logs;
 use super::neighbours::Neighbours;
-use super::schedule::{Attempt, Schedule, Tester, is_approved};
+use super::schedule::{Attempt, Schedule, Tester, is_approved, keeps_its_place};
 use super::turns::Turns;
 use crate::backoff::Backoff;
 use crate::client::changes::checks::check::{CheckOutcome, check};
@@ -292,12 +292,17 @@ impl Checker {
         });
         self.bound
             .retain(|id| tally.state(*id) == Some(State::Open));
+        let running = self.run.as_ref().map(|run| run.attempt.id.proposal);
+        // Most ticks come during such a run. They need neither the settings nor the file of turns.
+        if keeps_its_place(tally, running) {
+            self.is_waiting = false;
+            return Ok(None);
+        }
         let is_isolated = match &self.confinement {
             // Through the socket of systemd or Docker, code could start outside the confinement.
             Some(confinement) => confinement.holds().sockets,
             None => runner(&session.repo)?.is_some(),
         };
-        let running = self.run.as_ref().map(|run| run.attempt.id.proposal);
         let mut machine = Machine {
             checker: self,
             session,

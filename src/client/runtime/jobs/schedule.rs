@@ -104,7 +104,7 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
         running: Option<EntryId>,
     ) -> Result<Option<CheckOf>> {
         let tally = self.tally;
-        if running.is_some_and(|id| is_approved(tally, id)) {
+        if keeps_its_place(tally, running) {
             return Ok(None);
         }
         self.turns.begin_look(|change| can_go_on(tally, change));
@@ -246,6 +246,11 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
 /// Returns whether a quorum approves a proposal.
 pub(crate) fn is_approved(tally: &Tally, id: EntryId) -> bool {
     tally.report(id).is_some_and(|report| report.has_quorum())
+}
+
+/// Returns whether a proposal is `running` whose place no other one can take.
+pub(super) fn keeps_its_place(tally: &Tally, running: Option<EntryId>) -> bool {
+    running.is_some_and(|id| is_approved(tally, id))
 }
 
 fn is_worth_a_run(tally: &Tally, member: &MemberName, id: EntryId) -> bool {
