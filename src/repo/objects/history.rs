@@ -65,14 +65,9 @@ impl Objects {
     /// Returns the author and the title of a commit.
     pub fn commit_head(&self, commit: Oid) -> Result<CommitHead, RepoError> {
         let text = CommitText::read(self, commit)?;
-        // The time and the time zone follow the address.
-        let author = match text.header("author").unwrap_or_default().rsplit_once('>') {
-            Some((person, _time)) => format!("{person}>"),
-            None => String::new(),
-        };
         let title = text.message.lines().find(|line| !line.trim().is_empty());
         Ok(CommitHead {
-            author,
+            author: text.author(),
             title: title.unwrap_or_default().to_owned(),
         })
     }
@@ -94,9 +89,19 @@ pub(crate) struct CommitText {
 
 impl CommitText {
     pub fn read(objects: &Objects, commit: Oid) -> Result<Self, RepoError> {
-        let text = Self::parse(&objects.expect(commit, ObjectKind::Commit)?);
-        if text.header("encoding").is_none() {
-            return Ok(text);
+        let stored = Self::as_stored(objects, commit)?;
+        Ok(stored.decoded(objects, commit)?.unwrap_or(stored))
+    }
+
+    /// Reads a commit without decoding it.
+    pub fn as_stored(objects: &Objects, commit: Oid) -> Result<Self, RepoError> {
+        Ok(Self::parse(&objects.expect(commit, ObjectKind::Commit)?))
+    }
+
+    /// Returns how Git decodes this stored text of `commit`. `None` if it names no encoding.
+    pub fn decoded(&self, objects: &Objects, commit: Oid) -> Result<Option<Self>, RepoError> {
+        if self.header("encoding").is_none() {
+            return Ok(None);
         }
         // Git knows every encoding that it can show.
         let format = "--format=author %an <%ae> %ad%ncommitter %cn <%ce> %cd%n%n%B";
@@ -105,7 +110,7 @@ impl CommitText {
             .args(["--max-count=1", "--encoding=UTF-8", "--date=raw", format])
             .arg(commit.to_string())
             .run()?;
-        Ok(Self::parse(&output.stdout))
+        Ok(Some(Self::parse(&output.stdout)))
     }
 
     /// Splits a commit or a tag, without decoding it.
@@ -115,6 +120,15 @@ impl CommitText {
         Self {
             headers: headers.to_owned(),
             message: message.to_owned(),
+        }
+    }
+
+    /// Returns the name and address of the author.
+    pub fn author(&self) -> String {
+        // The time and the time zone follow the address.
+        match self.header("author").unwrap_or_default().rsplit_once('>') {
+            Some((person, _time)) => format!("{person}>"),
+            None => String::new(),
         }
     }
 

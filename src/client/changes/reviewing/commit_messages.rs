@@ -7,7 +7,7 @@ use crate::client::Result;
 use crate::client::list::Bounded;
 use crate::id::Oid;
 use crate::repo::objects::history::CommitText;
-use crate::repo::{Ancestry, ObjectKind, Objects};
+use crate::repo::{Ancestry, Objects};
 
 /// A commit, with what its author claims.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -32,11 +32,14 @@ pub(super) fn commit_messages(
     let (commits, more) = Ancestry::new(objects).latest_new(to, from, limit)?;
     let mut shown = Vec::new();
     for commit in commits.into_iter().rev() {
+        let stored = CommitText::as_stored(objects, commit)?;
+        let decoded = stored.decoded(objects, commit)?;
+        let text = decoded.as_ref().unwrap_or(&stored);
         shown.push(CommitMessage {
             commit,
-            author: objects.commit_head(commit)?.author,
+            author: text.author(),
             is_merge: objects.parents(commit)?.len() > 1,
-            message: whole_message(objects, commit)?,
+            message: whole_message(&text.message, &stored.message),
         });
     }
     Ok(Bounded { shown, more })
@@ -44,15 +47,11 @@ pub(super) fn commit_messages(
 
 /// Returns a message as Git decodes it. An encoding can hide text, so the stored bytes follow if they
 /// have other ASCII characters than that.
-fn whole_message(objects: &Objects, commit: Oid) -> Result<String> {
-    let decoded = CommitText::read(objects, commit)?.message;
-    let stored = CommitText::parse(&objects.expect(commit, ObjectKind::Commit)?).message;
-    if ascii_of(&decoded).eq(ascii_of(&stored)) {
-        return Ok(decoded);
+fn whole_message(decoded: &str, stored: &str) -> String {
+    if ascii_of(decoded).eq(ascii_of(stored)) {
+        return decoded.to_owned();
     }
-    Ok(format!(
-        "{decoded}\n(as stored, before decoding:)\n{stored}"
-    ))
+    format!("{decoded}\n(as stored, before decoding:)\n{stored}")
 }
 
 fn ascii_of(text: &str) -> impl Iterator<Item = u8> {
