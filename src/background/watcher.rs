@@ -21,7 +21,7 @@ use crate::client::{Code, Error, Exit, Note, Result};
 use crate::hint::Hint;
 use crate::host::Host;
 use crate::quote::{self, shell_word};
-use crate::repo::{Repo, remove_all};
+use crate::repo::{QUORUM_DIR, Repo, remove_all};
 
 /// The variables that lead to the member's key and sign state. One key must have one sign state.
 const OF_MEMBER: [&str; 5] = [
@@ -51,7 +51,7 @@ const OF_GIT: [&str; 12] = [
 ];
 
 /// The file in which a clone keeps where its git directory was when its watcher started.
-const STARTED_AT: &str = "quorum/watcher-path";
+const STARTED_AT: &str = "watcher-path";
 
 /// A wrong option, a clone or member that is gone, and a newer ledger do not pass with time.
 const FINAL_STATUSES: [u8; 4] = [
@@ -131,7 +131,7 @@ impl<'a> BackgroundWatcher<'a> {
             return own;
         }
         // Without the file, none was started. A copy must not take the watcher of its original.
-        match fs::read_to_string(repo.git_dir().join(STARTED_AT)).map(PathBuf::from) {
+        match fs::read_to_string(repo.quorum_dir().join(STARTED_AT)).map(PathBuf::from) {
             Ok(former) if !former.join("HEAD").exists() => Self::at(&former, repo, data, host),
             _ => own,
         }
@@ -183,7 +183,7 @@ impl<'a> BackgroundWatcher<'a> {
             last.stop()?;
             remove_all(&last.directory).map_err(|error| Error::file(&last.directory, error))?;
         }
-        let record = self.git_dir.join(STARTED_AT);
+        let record = self.git_dir.join(QUORUM_DIR).join(STARTED_AT);
         // A watcher also works in a clone that cannot take this record, until that is moved.
         let _ = replace(&record, self.git_dir.as_os_str().as_encoded_bytes());
         let registration = Registration::of(self);

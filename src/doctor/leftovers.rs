@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use super::findings::{Findings, Status, Weight, Wording};
 use crate::quote::shell_path;
-use crate::repo::{Damage, Repo, RepoError, git_processes_in, list_directory, locks_in};
+use crate::repo::{
+    Damage, QUORUM_DIR, Repo, RepoError, git_processes_in, list_directory, locks_in,
+};
 use crate::wording::{duration, with_commas};
 
 /// The most files that a finding names. The next examination names the rest.
@@ -120,7 +122,7 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
 }
 
 fn unused_files_in(git_dir: &Path) -> Result<Vec<Leftover>, RepoError> {
-    let mut files = matching(&git_dir.join("quorum"), is_our_temporary_file)?;
+    let mut files = matching(&git_dir.join(QUORUM_DIR), is_our_temporary_file)?;
     // The next push removes them. They only stay where nobody pushes.
     files.retain(|it| it.age >= ABANDONED);
     let objects = git_dir.join("objects");
@@ -232,7 +234,7 @@ mod tests {
         };
         assert_eq!(statuses(), [Status::Proven, Status::Proven]);
         // Permissions do not stop root, but nobody can list a file.
-        fs::write(repo.git_dir().join("quorum"), "").unwrap();
+        fs::write(repo.quorum_dir(), "").unwrap();
         assert_eq!(statuses(), [Status::Proven, Status::NotTestable]);
         fs::remove_dir_all(repo.git_dir().join("refs")).unwrap();
         fs::write(repo.git_dir().join("refs"), "").unwrap();

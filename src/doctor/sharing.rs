@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use super::findings::{Findings, Status, Weight, Wording};
 use crate::quote::shell_path;
-use crate::repo::{Repo, RepoError, Sharing};
+use crate::repo::{QUORUM_DIR, Repo, RepoError, Sharing};
 use crate::wording::and_more;
 
 /// How many paths a finding names.
@@ -119,7 +119,7 @@ fn needed_paths(git_dir: &Path) -> Vec<NeededPath> {
         let below = paths_below(&git_dir.join(directory)).into_iter();
         found.extend(below.filter(|path| path.is_dir()).map(written));
     }
-    let ours = paths_below(&git_dir.join("quorum")).into_iter();
+    let ours = paths_below(&git_dir.join(QUORUM_DIR)).into_iter();
     found.extend(ours.map(written));
     for path in paths_below(&git_dir.join("hooks")) {
         let is_sample = path.extension().is_some_and(|end| end == "sample");

@@ -16,7 +16,7 @@ use super::commands::Push;
 use super::links::Links;
 use super::ref_values::RefValues;
 use crate::id::Digest;
-use crate::repo::{OpenedRepo, RefEdit, Repo};
+use crate::repo::{OpenedRepo, QUORUM_DIR, RefEdit, Repo};
 
 /// The start of each file. A program of another version ignores the file.
 const HEADER: &str = concat!("git-quorum push ", env!("CARGO_PKG_VERSION"), " form 2\n");
@@ -101,7 +101,7 @@ impl HandOver {
 }
 
 fn directory(git_dir: &Path) -> PathBuf {
-    git_dir.join("quorum")
+    git_dir.join(QUORUM_DIR)
 }
 
 /// Returns the digest that binds a file's content to the commands of a push.
@@ -178,7 +178,7 @@ mod tests {
             assert_eq!(take(7, &other), None, "{other:?}");
         }
 
-        let path = repo.git_dir().join("quorum").join("push-7");
+        let path = repo.quorum_dir().join("push-7");
         handed.save(&repo, 7, &own);
         let old = std::time::SystemTime::now() - 2 * ABANDONED;
         let file = fs::File::options().write(true).open(&path).unwrap();

@@ -51,7 +51,7 @@ impl GateLock {
 
 fn open(repo: &Repo) -> Result<File, Refusal> {
     let sharing = repo.sharing().map_err(unreadable)?;
-    let path = repo.git_dir().join("quorum").join("gate.lock");
+    let path = repo.quorum_dir().join("gate.lock");
     sharing.open(&path).map_err(failed)
 }
 

@@ -32,7 +32,7 @@ pub struct Arrival {
 
 /// Returns the path of the log. Each line has time, pusher, ref, code and reason, between tabs.
 pub fn log_path(repo: &Repo) -> PathBuf {
-    repo.git_dir().join("quorum").join("shadow.log")
+    repo.quorum_dir().join("shadow.log")
 }
 
 /// Records the refs of a push that the gate would refuse. Returns messages for the pusher.

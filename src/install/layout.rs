@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::repo::{Repo, RepoError, Sharing, is_same_directory};
+use crate::repo::{QUORUM_DIR, Repo, RepoError, Sharing, is_same_directory};
 
 /// The hooks of a clone, with their scripts.
 pub(super) const CLONE_HOOKS: [(&str, &str); 3] = [
@@ -52,7 +52,7 @@ impl InstallLayout {
 
     /// Our own directory. Caches and timers are in it too.
     pub fn directory(&self) -> PathBuf {
-        self.git_dir.join("quorum")
+        self.git_dir.join(QUORUM_DIR)
     }
 
     /// Our own hooks directory, for hooks that are not in the repository's hooks directory.

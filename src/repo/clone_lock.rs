@@ -25,7 +25,7 @@ pub(crate) struct CloneLock {
 impl Repo {
     /// Opens the lock of this name, which all worktrees share. Does not acquire it.
     pub(crate) fn clone_lock(&self, name: &str) -> CloneLock {
-        let path = self.git_dir().join("quorum").join(name);
+        let path = self.quorum_dir().join(name);
         CloneLock {
             repo: self.clone(),
             // The work itself reports why nothing can be written.

@@ -106,6 +106,7 @@ pub(crate) use root_cause::{git_output_behind, is_past_deadline, obstacle_behind
 pub use settings::hooks::HOOKS_PATH;
 pub(crate) use settings::hooks_off::HOOK_EVENTS;
 pub use sharing::{FileKind, Sharing};
+pub(crate) use sharing::{QUORUM_DIR, STACKS_DIR};
 pub(crate) use snapshot::UntrackedFile;
 pub use text::{clean_text, is_unprintable};
 pub(crate) use warm::{Checkout, Keeping, WarmDirectory, Warmth, prune_cache};

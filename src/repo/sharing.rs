@@ -7,7 +7,7 @@
 use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
 
@@ -15,8 +15,11 @@ use super::{Repo, RepoError};
 
 const KEY: &str = "core.sharedRepository";
 
-/// The directories of our own files, directly inside a git directory.
-const OURS: [&str; 2] = ["quorum", "quorum-stacks"];
+/// The directory of our own files, directly inside a git directory.
+pub(crate) const QUORUM_DIR: &str = "quorum";
+
+/// The directory of the files of stacks, beside [`QUORUM_DIR`].
+pub(crate) const STACKS_DIR: &str = "quorum-stacks";
 
 /// The permissions of files that the program creates in a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,6 +42,11 @@ pub enum FileKind {
 }
 
 impl Repo {
+    /// Returns the directory of our own files that all worktrees share. It may not exist yet.
+    pub(crate) fn quorum_dir(&self) -> PathBuf {
+        self.git_dir().join(QUORUM_DIR)
+    }
+
     /// Returns the permissions for files that the program creates in this repository.
     pub fn sharing(&self) -> Result<Sharing, RepoError> {
         Ok(self
@@ -139,7 +147,9 @@ impl Sharing {
     /// The same for a directory of our own files, but never creates the git directory around it. If
     /// that was just moved, a new one in its place would swallow it when somebody moves it back.
     pub(crate) fn create_own_folder(self, directory: &Path) -> io::Result<()> {
-        self.create_up_to(directory, |it| OURS.iter().any(|name| it.ends_with(name)))
+        self.create_up_to(directory, |it| {
+            it.ends_with(QUORUM_DIR) || it.ends_with(STACKS_DIR)
+        })
     }
 
     fn create_up_to(self, directory: &Path, is_top: fn(&Path) -> bool) -> io::Result<()> {

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use crate::fault;
 use crate::id::Digest;
-use crate::repo::{FileKind, Repo, Sharing};
+use crate::repo::{FileKind, QUORUM_DIR, Repo, Sharing};
 
 /// The first line of the file. A program of another version ignores the file, because its checks
 /// may differ.
@@ -68,7 +68,7 @@ struct CachedDigests {
 impl VerifiedCache {
     /// Opens the cache of this git directory. `trust` limits how it is used.
     pub(super) fn open(git_dir: &Path, trust: Trust) -> Self {
-        let path = git_dir.join("quorum").join("verified");
+        let path = git_dir.join(QUORUM_DIR).join("verified");
         Self {
             path,
             trust,

@@ -27,7 +27,7 @@ use crate::fault;
 use crate::file_lock::Lock;
 use crate::id::{EntryId, Oid};
 use crate::lazy_table::{Extent, Layer, TableReader, TableWriter, Tables};
-use crate::repo::{FileKind, Repo, Sharing};
+use crate::repo::{FileKind, QUORUM_DIR, Repo, Sharing};
 
 /// The first line of the head. A program of another version ignores the snapshot, because its rules
 /// or layout may differ. Increase the number at the end when either changes between two versions.
@@ -85,11 +85,11 @@ struct StoredLayer {
 }
 
 fn head_path(git_dir: &Path) -> PathBuf {
-    git_dir.join("quorum").join("snapshot")
+    git_dir.join(QUORUM_DIR).join("snapshot")
 }
 
 fn layers_directory(git_dir: &Path) -> PathBuf {
-    git_dir.join("quorum").join("layers")
+    git_dir.join(QUORUM_DIR).join("layers")
 }
 
 /// Returns the part of a head after its checksum, and the checksum. Returns `None` if the head is

@@ -28,7 +28,7 @@ pub(crate) struct Notebook(PathBuf);
 
 impl Notebook {
     pub fn of(repo: &Repo, ledger: EntryId) -> Self {
-        Self(repo.git_dir().join(format!("quorum/seen/{ledger}")))
+        Self(repo.quorum_dir().join(format!("seen/{ledger}")))
     }
 
     pub fn directory(&self) -> &Path {

@@ -170,7 +170,7 @@ struct CacheFile<'a> {
 impl<'a> CacheFile<'a> {
     fn new(sources: Sources<'a>, kind: &str, trust: Trust) -> Self {
         let Period { name, root, .. } = sources.period;
-        let directory = sources.objects.repo().git_dir().join("quorum/walks");
+        let directory = sources.objects.repo().quorum_dir().join("walks");
         let branch = Digest::of(name.as_str().as_bytes());
         Self {
             objects: sources.objects,

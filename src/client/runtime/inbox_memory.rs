@@ -91,5 +91,5 @@ impl InboxMemory {
 
 fn path(session: &Session, member: &MemberName) -> PathBuf {
     let name = format!("inbox-{member}");
-    session.repo.git_dir().join("quorum").join(name)
+    session.repo.quorum_dir().join(name)
 }

@@ -24,7 +24,7 @@ impl Session {
         // Whoever has moved a ref meanwhile has not stopped the next attempt.
         let mut failures = results.into_iter().filter_map(Result::err);
         let failure = failures.find(|it| it.code != Code::RefMoved);
-        let mark = self.repo.git_dir().join("quorum").join("upkeep-failed");
+        let mark = self.repo.quorum_dir().join("upkeep-failed");
         match failure {
             None => {
                 // The mark is nearly always absent. One that stays only hides a note.

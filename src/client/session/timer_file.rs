@@ -45,7 +45,7 @@ pub(crate) struct TimerFile {
 impl TimerFile {
     /// Reads the timers of one member. A file that cannot be read counts as empty.
     pub fn open(repo: &Repo, ledger: EntryId, member: &MemberName) -> Result<(Self, Timers)> {
-        let path = repo.git_dir().join("quorum").join("timers.json");
+        let path = repo.quorum_dir().join("timers.json");
         let file = Self {
             path,
             sharing: repo.sharing()?,

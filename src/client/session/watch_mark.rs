@@ -23,7 +23,7 @@ pub(super) fn file_of(repo: &Repo, stem: &str, member: Option<&MemberName>) -> P
         Some(member) => format!("{stem}-{member}"),
         None => format!("{stem}_observer"),
     };
-    repo.git_dir().join("quorum").join(name)
+    repo.quorum_dir().join(name)
 }
 
 fn path(repo: &Repo, member: Option<&MemberName>, mark: Mark) -> PathBuf {

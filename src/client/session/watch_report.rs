@@ -40,7 +40,7 @@ fn path(repo: &Repo, member: Option<&MemberName>) -> PathBuf {
 }
 
 fn path_of_end(repo: &Repo) -> PathBuf {
-    repo.git_dir().join("quorum").join("watcher-ended")
+    repo.quorum_dir().join("watcher-ended")
 }
 
 /// Records why the clone's watcher in the background has ended.

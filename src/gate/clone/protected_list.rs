@@ -18,7 +18,7 @@ use crate::repo::Repo;
 const UNDER_WAY: Duration = Duration::from_secs(2);
 
 fn directory(repo: &Repo) -> PathBuf {
-    repo.git_dir().join("quorum")
+    repo.quorum_dir()
 }
 
 /// The file that says that the list may be out of date.

@@ -54,6 +54,6 @@ impl Repo {
     }
 
     fn digests_path(&self) -> PathBuf {
-        self.git_dir().join("quorum").join("digests")
+        self.quorum_dir().join("digests")
     }
 }

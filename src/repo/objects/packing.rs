@@ -17,7 +17,7 @@ impl Repo {
     /// Packs the objects when `git fetch` would start its maintenance. That itself would also prune
     /// objects and lock refs.
     pub(crate) fn pack_if_due(&self) -> Result<(), RepoError> {
-        let mark = self.git_dir().join("quorum").join("packing-failed");
+        let mark = self.quorum_dir().join("packing-failed");
         let failed = mark.metadata().and_then(|it| it.modified());
         if failed.is_ok_and(|time| time.elapsed().is_ok_and(|since| since < REST))
             || !self.needs_packing()?

@@ -10,10 +10,10 @@ use crate::client::session::Session;
 use crate::client::session::service::{service_remote, with_limits_for};
 use crate::client::{Error, Result};
 use crate::id::EntryId;
-use crate::repo::Repo;
+use crate::repo::{QUORUM_DIR, Repo};
 
 fn path_in(repo: &Repo) -> PathBuf {
-    repo.worktree_git_dir().join("quorum").join("line")
+    repo.worktree_git_dir().join(QUORUM_DIR).join("line")
 }
 
 /// Returns the queue as this working tree of a service last heard it. `None` without a

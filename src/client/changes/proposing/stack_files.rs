@@ -17,7 +17,7 @@ use crate::client::error::{Error, Result};
 use crate::client::file::{directory_of, json_line, remove_if_present};
 use crate::client::session::Session;
 use crate::id::{Digest, EntryId, Oid};
-use crate::repo::{FileKind, RefEdit, Sharing};
+use crate::repo::{FileKind, RefEdit, STACKS_DIR, Sharing};
 
 /// The directories of records that wait, of those that do not, and of the sources of commits.
 const WAITING: &str = "waiting";
@@ -125,7 +125,7 @@ pub(crate) struct StackFiles<'a> {
 
 impl<'a> StackFiles<'a> {
     pub fn of(session: &'a Session) -> Self {
-        let all = session.repo.git_dir().join("quorum-stacks");
+        let all = session.repo.git_dir().join(STACKS_DIR);
         let root = all.join(session.ledger().to_string());
         Self { session, root }
     }

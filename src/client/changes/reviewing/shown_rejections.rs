@@ -39,10 +39,7 @@ pub(crate) struct ShownRejections<'a> {
 
 impl<'a> ShownRejections<'a> {
     pub fn to(member: &MemberName, repo: &'a Repo) -> Self {
-        let path = repo
-            .git_dir()
-            .join("quorum")
-            .join(format!("shown-{member}"));
+        let path = repo.quorum_dir().join(format!("shown-{member}"));
         Self { repo, path }
     }
 

@@ -68,7 +68,7 @@ pub fn record_owed<'a>(
     clock: &dyn Clock,
     proposals: impl IntoIterator<Item = &'a ProposalView>,
 ) -> Bounded<Owed> {
-    let path = session.repo.git_dir().join("quorum").join("owed.json");
+    let path = session.repo.quorum_dir().join("owed.json");
     // The file is a cache. If it is missing or damaged, every wait starts now.
     let stored = std::fs::read(&path).unwrap_or_default();
     let pairs: Vec<(PendingAction, u64)> = serde_json::from_slice(&stored).unwrap_or_default();
