@@ -25,8 +25,10 @@ pub(super) fn is_recorded(name: &str) -> bool {
 pub(super) fn variables(site: &Site<'_>) -> Vec<(&'static str, String)> {
     let mut variables = tool_variables(site.host);
     if let Some((_, path)) = variables.iter_mut().find(|(name, _)| *name == "PATH") {
-        let is_outside = |it: &&str| it.starts_with('/') && !is_in_clone(site, Path::new(it));
-        *path = Vec::from_iter(path.split(':').filter(is_outside)).join(":");
+        let outside = path
+            .split(':')
+            .filter(|it| it.starts_with('/') && !is_in_clone(site, Path::new(it)));
+        *path = Vec::from_iter(outside).join(":");
     }
     variables
 }

@@ -6,22 +6,27 @@
 /// The commands of this program in a text.
 pub fn commands_in(text: &str) -> Vec<String> {
     let text = &text.replace("git --git-dir=. ", "git ");
-    let starts = text.match_indices("git quorum ").map(|(at, _)| at);
-    let command = |at: usize| {
-        let rest = &text[at..];
-        let end = if text[..at].ends_with('`') {
+    let mut commands = Vec::new();
+    for (start, _) in text.match_indices("git quorum ") {
+        let (before, rest) = text.split_at(start);
+        let end = if before.ends_with('`') {
             rest.find('`')
         } else {
-            let ends = ["; ", ", ", " && ", " (", "`"];
-            let line_ends = rest.match_indices('\n').map(|(at, _)| at);
-            // A backslash continues a command on the next line.
-            let line_end = line_ends.filter(|at| !rest[..*at].ends_with('\\')).min();
-            let clause_ends = ends.iter().filter_map(|end| rest.find(end));
-            clause_ends.chain(line_end).min()
+            end_of_clause(rest)
         };
-        rest[..end.unwrap_or(rest.len())].to_owned()
-    };
-    starts.map(command).collect()
+        commands.push(rest[..end.unwrap_or(rest.len())].to_owned());
+    }
+    commands
+}
+
+/// Returns where the command ends with which a text begins. `None` if it fills the text.
+fn end_of_clause(text: &str) -> Option<usize> {
+    let line_ends = text.match_indices('\n').map(|(at, _)| at);
+    // A backslash continues a command on the next line.
+    let line_end = line_ends.filter(|at| !text[..*at].ends_with('\\')).min();
+    let separators = ["; ", ", ", " && ", " (", "`"];
+    let clause_ends = separators.iter().filter_map(|it| text.find(it));
+    clause_ends.chain(line_end).min()
 }
 
 /// Returns the arguments of a line that begins with `git quorum`, with examples for its words in
@@ -37,7 +42,9 @@ pub fn arguments_of(line: &str) -> Option<Vec<String>> {
 /// Words that a shell would pass to a program. Ends at the first operator, such as `&&` or `>`.
 /// Returns `None` if a quote stays open.
 fn shell_words(line: &str) -> Option<Vec<String>> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut words = Vec::new();
+    let mut word: Option<String> = None;
+    let mut quote = None;
     let mut chars = line.chars().peekable();
     while let Some(c) = chars.next() {
         match (quote, c) {

@@ -60,9 +60,7 @@ pub fn run(args: CommentArgs) -> CommandResult {
 }
 
 fn commented_text(answer: &ProposalAnswer) -> Text {
-    let (id, title) = (
-        answer.proposal.change_id.short(),
-        Untrusted(&answer.proposal.title).quoted(),
-    );
+    let id = answer.proposal.change_id.short();
+    let title = Untrusted(&answer.proposal.title).quoted();
     Text::from(format!("commented on {id} {title}"))
 }

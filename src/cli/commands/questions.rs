@@ -66,7 +66,8 @@ fn question_text(question: &QuestionView) -> Text {
     let title = Untrusted(&question.title).last_field();
     text.push_str(&format!("  {}: {title}", question.slug));
     if let Some(answer) = &question.settled_by {
-        let (id, title) = (answer.id.short(), Untrusted(&answer.answer).last_field());
+        let id = answer.id.short();
+        let title = Untrusted(&answer.answer).last_field();
         text.push_str(&format!(
             "\n    ANSWER: {title}\n    decided as {id}, for another question called {}",
             question.slug

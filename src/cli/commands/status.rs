@@ -199,7 +199,9 @@ fn reply_with_panel<V: Serialize>(
         lines.push(panel.status_lines(all));
         found.notes.extend(panel.note_on_update());
         // No step on a change works until then.
-        if let (Some(_), Some((_, step))) = (&found.next, panel.obstacle()) {
+        if found.next.is_some()
+            && let Some((_, step)) = panel.obstacle()
+        {
             repair = Some(hints::step(&step).ranked(Rank::Obstacle));
         }
     }

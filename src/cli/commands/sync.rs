@@ -62,10 +62,8 @@ fn synced_text(synced: &Synced, lost: Vec<Text>, is_alone: bool) -> Text {
     };
     let mut lines = vec![Text::from(head)];
     for renewal in &synced.renewed {
-        let (id, title) = (
-            renewal.change_id.short(),
-            Untrusted(&renewal.title).quoted(),
-        );
+        let id = renewal.change_id.short();
+        let title = Untrusted(&renewal.title).quoted();
         let line = if renewal.parts.is_empty() {
             format!("renewed on the latest decision: {id} {title}")
         } else {

@@ -80,7 +80,8 @@ pub fn statement_text(member: &MemberName, statement: &Statement) -> String {
             )
         }
         Statement::ProposeAnswer(s) => {
-            let (question, text) = (s.question.short(), Untrusted(&s.text).barred());
+            let question = s.question.short();
+            let text = Untrusted(&s.text).barred();
             format!(
                 "proposes the answer to question {question}: {}{text}",
                 Untrusted(&s.title).last_field()

@@ -39,8 +39,9 @@ fn is_http(before: &str) -> bool {
 
 /// Returns what stands before the `@` of a host. `text` follows the `://` of an address.
 fn login_at_start(text: &str) -> Option<&str> {
-    let is_end = |letter: char| letter.is_whitespace() || matches!(letter, '"' | '`');
-    let address = text.split(is_end).next()?;
+    let address = text
+        .split(|it: char| it.is_whitespace() || matches!(it, '"' | '`'))
+        .next()?;
     let authority = address.split(['/', '?', '#']).next()?;
     if let Some((login, _)) = authority.rsplit_once('@') {
         return Some(login);

@@ -57,9 +57,11 @@ impl SecretValues {
         let mut values = Vec::new();
         for (name, value) in variables {
             let name = name.to_string_lossy();
-            let is_public = |it: &&str| name == *it || (it.ends_with('_') && name.starts_with(it));
+            let is_public = PUBLIC
+                .iter()
+                .any(|it| name == *it || (it.ends_with('_') && name.starts_with(it)));
             let is_location = Path::new(value).is_absolute() && Path::new(value).exists();
-            if PUBLIC.iter().any(is_public) || is_location {
+            if is_public || is_location {
                 continue;
             }
             for line in value.to_string_lossy().lines().map(str::trim) {

@@ -36,9 +36,12 @@ impl Session {
             return Ok(Vec::new());
         }
         let mut warnings = Vec::from_iter(self.warning_on_dates(change.from, to)?);
-        let (Some(from), true) = (change.from, name.as_str().starts_with("refs/heads/")) else {
+        let Some(from) = change.from else {
             return Ok(warnings);
         };
+        if !name.as_str().starts_with("refs/heads/") {
+            return Ok(warnings);
+        }
         warnings.extend(Borrowed::find(self, name, &[from], to)?.map(|it| it.to_string()));
         if let Some((path, attribute)) = objects.converted_on_checkout(from, to)? {
             warnings.push(format!(

@@ -74,13 +74,13 @@ impl Merger<'_> {
             Some(head) if is_checked_out => format!("The branch {}", RefName::shorten(&head)),
             _ => format!("The commit {}", commit.short()),
         };
-        let (listed, name) = (quote::paths(paths), RefName::shorten(self.name.as_str()));
+        let listed = quote::paths(paths);
+        let name = RefName::shorten(self.name.as_str());
         let subjects = repo.subjects_of_conflict(commit, onto, paths)?;
-        let quoted = |subject: &String| Untrusted(subject).quoted();
         let other = match subjects.as_slice() {
             [] => name.to_owned(),
-            [only] => format!("{} on {name}", quoted(only)),
-            [first, ..] => format!("{name}, since {} landed", quoted(first)),
+            [only] => format!("{} on {name}", Untrusted(only).quoted()),
+            [first, ..] => format!("{name}, since {} landed", Untrusted(first).quoted()),
         };
         let mut message = format!("{own} conflicts in {listed} with {other}.");
         let unmergeable = unmergeable_recipe(session.loaded.objects(), onto, paths)?;

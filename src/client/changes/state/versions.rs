@@ -113,12 +113,18 @@ pub(crate) fn versions_with_same_edits(
 /// the very proposal which she judged, so it can be a renewal. A member who abstains has read nothing.
 pub(crate) fn judged_before(tally: &Tally, id: EntryId, member: &MemberName) -> Option<EntryId> {
     let new = tally.ref_change(id)?;
-    // A version that only creates the ref may have had no patch.
-    let is_comparable =
-        |old: &RefProposal| old.name == new.name && old.from.is_some() == new.from.is_some();
     replaced_changes(tally, id)
-        .filter(|old| tally.ref_change(*old).is_some_and(is_comparable))
+        .filter(|old| {
+            tally
+                .ref_change(*old)
+                .is_some_and(|old| are_comparable(old, new))
+        })
         .find_map(|old| judged_version(tally, old, member))
+}
+
+fn are_comparable(old: &RefProposal, new: &RefProposal) -> bool {
+    // A version that only creates the ref may have had no patch.
+    old.name == new.name && old.from.is_some() == new.from.is_some()
 }
 
 fn judged_version(tally: &Tally, change: EntryId, member: &MemberName) -> Option<EntryId> {
