@@ -1,4 +1,4 @@
-# What .ci/run and .ci/full share. They source this file in the root of the repository.
+# What the scripts of CI share. A script that sets its own trap on EXIT calls `clean_up` in it.
 
 # Holds the programs that CI installs, and the builds that use other toolchains.
 cache=${QUORUM_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/git-quorum-ci}
@@ -18,6 +18,19 @@ everything=(--locked --workspace "${features[@]}")
 # The slowest stories, which .ci/run leaves to .ci/full. The simulators and the main
 # stories of `cargo test` cover their subjects in every run.
 slowest_stories=(e2e::{panel,solo}:: growth::{daily::other_charters,refill}:: released::{export,machines,panel}:: requests::)
+
+# install_packages PACKAGE...: installs those of Debian's packages that are missing.
+install_packages() {
+    local package status absent=()
+    for package; do
+        status=$(dpkg-query --show --showformat '${db:Status-Status}' "$package" 2>/dev/null) || true
+        [ "$status" = installed ] || absent+=("$package")
+    done
+    if [ "${#absent[@]}" -gt 0 ]; then
+        apt-get update -qq
+        DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${absent[@]}"
+    fi
+}
 
 # Prints the tests that this kernel cannot run, because its Landlock does not block socket files.
 # No script can install a kernel, so CI names these tests and skips them.
