@@ -194,6 +194,46 @@ fn a_change_that_has_stayed_behind_is_renewed_for_whoever_checks_it() {
 }
 
 #[test]
+fn only_the_waiver_of_an_owner_leaves_a_change_behind() {
+    let team = Team::with_options(&FOUR[..1], &["--history", "linear", "--check", "true"]);
+    let alice = &team.seats[0];
+    let key = team.world.key("owner");
+    for command in [
+        &format!(
+            "add-member owner {}.pub --kind human --no-vote --role tester",
+            key.display()
+        ),
+        "set --override owner",
+        // A change that needs a check without a command would not stay behind.
+        "require-check docs --member owner --path /docs/",
+    ] {
+        alice.works(&format!("git quorum charter {command}"));
+    }
+    let behind = Vec::from_iter((0..6).map(|number| {
+        alice.git(&["checkout", "-q", "--detach", "origin/main"]);
+        alice.commit(&format!("behind{number}"), "x");
+        id(&alice.ok(&["propose", "--no-approve"]))
+    }));
+    alice.propose("first");
+    watch(alice);
+    let owner = team.world.seat("owner", team.server.to_str().unwrap());
+    owner.join("owner");
+    // Returns how many reports each version of a change has.
+    let reports = |change: &str| {
+        let tally = team.world.load(&team.server).tally;
+        let versions = tally.versions(change.parse().unwrap());
+        Vec::from_iter(versions.map(|it| tally.check_results(it).len()))
+    };
+
+    owner.ok(&["check", &behind[0], "tests", "--pass"]);
+    assert_eq!(reports(&behind[0]), [1]);
+
+    // Without a command there is nothing to waive, so her pass is like that of any member.
+    owner.no(6, "SUPERSEDED", &["check", &behind[1], "docs", "--pass"]);
+    assert_eq!(reports(&behind[1]), [0, 0]);
+}
+
+#[test]
 fn abandoned_conflicts_do_not_make_another_change_stay_behind() {
     let team = Team::with_options(&FOUR[..2], &["--history", "linear"]);
     let [alice, bob] = &team.seats[..] else {
