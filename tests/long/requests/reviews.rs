@@ -108,7 +108,7 @@ fn drafts_and_forks_wait_for_the_label_which_covers_one_head_of_a_fork() {
     hosted.wait_for_words(&draft_head, "add the label");
     hosted.wait_for_words(&first, "add the label");
     assert_eq!(runs(&hosted), before);
-    let state = format!("#{draft} WIP: a sketch\n    A maintainer must add the label");
+    let state = format!("#{draft} \"WIP: a sketch\"\n    A maintainer must add the label");
     for command in ["status", "next"] {
         hosted
             .solo

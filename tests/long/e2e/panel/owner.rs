@@ -126,13 +126,12 @@ fn dispute(panel: &Panel, change: &str, blocker: &str) {
     panel.ann.ok(&["comment", change, "-m", "That is wrong."]);
 }
 
-/// Returns the lines of the whole audit that have these words.
-fn audit_lines(panel: &Panel, words: &str) -> String {
-    let mut audit = panel
-        .world
-        .command(env!("CARGO_BIN_EXE_git-quorum"), &panel.ann.dir);
-    let text = String::from_utf8(audit.args(["audit", "--all"]).output().unwrap().stdout).unwrap();
-    text.lines().filter(|line| line.contains(words)).collect()
+/// Returns the decisions that the audit lists under a question.
+fn exceptions(panel: &Panel, question: &str) -> Vec<String> {
+    let report = panel.ann.ok(&["audit"]);
+    let mut all = report["exceptions"].as_array().unwrap().iter();
+    let found = all.find(|it| it["question"] == question).unwrap();
+    serde_json::from_value(found["decisions"].clone()).unwrap()
 }
 
 fn read_health(panel: &Panel) -> Value {
@@ -274,11 +273,11 @@ fn each_command_of_the_owner_lands_its_change(reviewers: usize) {
     dispute(&panel, &waived, "failed-check");
     settle(&panel, "waive", "disputes");
 
-    let overrides = audit_lines(&panel, "overridden");
+    let overrides = exceptions(&panel, "overridden");
     for change in [disputed, version, large, charter] {
-        assert!(overrides.contains(&change[..12]), "{overrides}");
+        assert!(overrides.contains(&change), "{overrides:?}");
     }
-    assert!(audit_lines(&panel, "passed-by-hand").contains(&waived[..12]));
+    assert!(exceptions(&panel, "passed-by-hand").contains(&waived));
 }
 
 #[test]
