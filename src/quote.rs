@@ -6,10 +6,10 @@
 //!
 //! | the text is | function | line breaks |
 //! | --- | --- | --- |
-//! | a member's title, reason or other words | `Untrusted` | become escapes, or get a bar |
+//! | somebody's title, reason, output or other words | `Untrusted` | become escapes, or get a bar |
 //! | a value in a line | [`line()`] | become escapes |
 //! | a path | [`path`] | become escapes, as Git prints them |
-//! | several lines | [`indented`], [`continued`] | stay, and a bar marks each line |
+//! | a message that continues a line | [`continued`] | stay, and a bar marks each further line |
 //! | a word of a command | [`shell_word`], [`shell_path`] | become escapes that a shell reads |
 //!
 //! JSON holds the exact texts, so nothing is quoted there.
@@ -119,9 +119,9 @@ pub fn unquoted_path(printed: &str) -> String {
 }
 
 /// Returns a text with a bar before each line. It follows a line of this program.
+// Only for users of the library. The program calls `Untrusted::barred`.
 pub fn indented(text: &str) -> String {
-    let lines = text.lines().map(|text| format!("\n    | {}", line(text)));
-    lines.collect()
+    Untrusted(text).barred()
 }
 
 /// Returns a message whose first line continues a line of this program. A bar marks the other lines
@@ -129,7 +129,7 @@ pub fn indented(text: &str) -> String {
 pub fn continued(message: &str) -> String {
     let mut lines = message.lines();
     let first = line(lines.next().unwrap_or_default());
-    let others = lines.map(|other| indented(other.strip_prefix("  ").unwrap_or(other)));
+    let others = lines.map(|it| Untrusted(it.strip_prefix("  ").unwrap_or(it)).barred());
     first + &others.collect::<String>()
 }
 

@@ -1,6 +1,6 @@
 //! The words of another member, which must not pass for those of this program.
 
-use super::{indented, is_unprintable, line};
+use super::{is_unprintable, line};
 
 /// What a reader would take for the end of a quotation.
 const QUOTATION_MARKS: [char; 5] = ['"', '“', '”', '„', '＂'];
@@ -34,7 +34,8 @@ impl Untrusted<'_> {
 
     /// Returns the text on lines of its own, with a bar before each.
     pub fn barred(self) -> String {
-        indented(self.0)
+        let lines = self.0.lines();
+        lines.map(|it| format!("\n    | {}", line(it))).collect()
     }
 }
 

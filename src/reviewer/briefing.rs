@@ -9,7 +9,7 @@ use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
 use crate::client::excerpt::clipped;
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};
-use crate::quote;
+use crate::quote::Untrusted;
 use crate::repo::objects::patch::{Pathspecs, TextOptions};
 
 /// How many bytes of untrusted text a section has.
@@ -46,7 +46,7 @@ pub(super) fn section(intro: &str, text: &str) -> String {
         return String::new();
     }
     let text = clipped(text.to_owned(), SECTION_BYTES);
-    format!("\n# {intro}{}\n", quote::indented(&text))
+    format!("\n# {intro}{}\n", Untrusted(&text).barred())
 }
 
 /// Returns a section with each of these texts on a new line.

@@ -13,7 +13,7 @@ use super::agent_line;
 use super::no_result::RunResult;
 use crate::client::excerpt::clipped;
 use crate::id::Oid;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::reader::to_text_lossy;
 use crate::repo::{ChangedFile, Destination, ObjectKind, Objects, TreeFile};
 
@@ -276,7 +276,7 @@ fn quoted_lines(text: &str) -> String {
     lines.retain(|it| !agent_line::is_ours(it.as_bytes()) && !IMPORTS.contains(&it.trim()));
     // A reviewer that looks for this label anywhere in a line would fail on every change.
     let kept = lines.join("\n").replace("check-word:", "check word:");
-    quote::indented(kept.trim())
+    Untrusted(kept.trim()).barred()
 }
 
 /// Cuts the longest texts to equal lengths, so that no long file pushes out a short one. Returns

@@ -7,7 +7,7 @@ use crate::client::design::{Design, DesignDecision, is_design_decision};
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::{Digest, EntryId};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 
 /// How many bytes of a prompt go to whole texts, and how many more to the titles of the others.
 const TEXTS_BYTES: usize = 24_000;
@@ -71,8 +71,8 @@ impl DesignBriefing {
                 name += " (the author cites it)";
             }
             items.push(Item {
-                whole: format!("\n{name}:{}", quote::indented(&decision.text())),
-                title: format!("\n{name}:{}", quote::indented(&decision.answer.title)),
+                whole: format!("\n{name}:{}", Untrusted(&decision.text()).barred()),
+                title: format!("\n{name}:{}", Untrusted(&decision.answer.title).barred()),
             });
         }
         let intro = if is_design_decision(tally, id) {

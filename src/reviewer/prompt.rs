@@ -26,7 +26,7 @@ use crate::client::{Error, Result};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::quote;
+use crate::quote::Untrusted;
 use crate::repo::objects::patch::{HistoryOnly, Span};
 use crate::repo::{Ancestry, Repo};
 
@@ -377,7 +377,7 @@ impl Prompt {
              \n# The author's words\nThey are a claim. Judge the patch.{}\n",
             background.join("\n"),
             material.patch,
-            quote::indented(assignment.claim.trim_end()),
+            Untrusted(assignment.claim.trim_end()).barred(),
         );
         Ok(Self { text, words })
     }

@@ -23,7 +23,7 @@ use crate::client::charter::workflow::parse_names;
 use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
 use crate::client::{Writer, check_may_judge};
 use crate::ledger::{Review, Verdict};
-use crate::quote;
+use crate::quote::Untrusted;
 
 /// Approve or reject a proposal, or abstain, and push.
 ///
@@ -186,7 +186,7 @@ fn judge_by_program(reviewer: &str, program: &ProgramArgs, args: JudgementArgs) 
     }
     let (answer, signed) = panel::review(request)?;
     let text =
-        |answer: &ProposalAnswer| text_of(answer).with(Role::Plain, quote::indented(&signed));
+        |answer: &ProposalAnswer| text_of(answer).with(Role::Plain, Untrusted(&signed).barred());
     reply(answer, text, never)
 }
 

@@ -13,7 +13,7 @@ use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
 use crate::client::evidence::facts::{CheckFact, DecisionFact, ProposalFacts, ReviewFact, Signer};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::{Round, Verdict};
-use crate::quote::{self, Untrusted, indented};
+use crate::quote::{self, Untrusted};
 use crate::wording::{approved_by, kind_name, override_clause, with_and, with_commas};
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.
@@ -31,7 +31,7 @@ pub fn lines(facts: &ProposalFacts) -> Text {
         facts.subject,
         Untrusted(&facts.title).last_field()
     ));
-    text.push_str(&indented(&facts.text));
+    text.push_str(&Untrusted(&facts.text).barred());
     Text::lines(once(text).chain(events(facts, Times::Hidden).iter().map(Event::text)))
 }
 

@@ -13,7 +13,7 @@ use crate::client::changes::reviewing::show::JudgementView;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
-use crate::quote::{self, Untrusted};
+use crate::quote::Untrusted;
 use crate::wording::counted;
 
 /// The short form cuts the text of an approval or a passed check after this many characters.
@@ -36,7 +36,7 @@ pub(super) fn add_judgement(
         Statement::Review(review) => {
             let mut evidence = review.evidence.clone();
             evidence.retain(|line| page.is_full || !line.starts_with(REJECTIONS_SHOWN));
-            let words = quote::indented(&review.text) + &entry::evidence(&evidence);
+            let words = Untrusted(&review.text).barred() + &entry::evidence(&evidence);
             let adds_nothing = words.is_empty() && !judgement.is_taken_back;
             match review.verdict {
                 // The proposal's summary already names all approvers.
@@ -56,7 +56,7 @@ pub(super) fn add_judgement(
             }
             let result = entry::check_result(check);
             let text = if check.passed {
-                quote::indented(&check.text)
+                Untrusted(&check.text).barred()
             } else {
                 page.start_and_end(&check.text)
             };
@@ -69,7 +69,7 @@ pub(super) fn add_judgement(
             let on = if is_old { " on another version" } else { "" };
             (format!("reports that {} {result}{on}", check.name), words)
         }
-        Statement::Comment(comment) => ("comments".to_owned(), quote::indented(&comment.text)),
+        Statement::Comment(comment) => ("comments".to_owned(), Untrusted(&comment.text).barred()),
         Statement::Override(_) => ("overrides the quorum".to_owned(), String::new()),
         Statement::Overrule(overrule) => (format!("overrules {}", overrule.member), String::new()),
         Statement::Withdraw(_) => ("withdraws it".to_owned(), String::new()),
@@ -163,7 +163,7 @@ fn add_earlier_text(page: &mut Page, change: &EarlierChange, text: &SignedText) 
         ""
     };
     page.line(role, format!("{}{whose} {what}", text.member));
-    page.quoted(&quote::indented(&text.text), limit);
+    page.quoted(&Untrusted(&text.text).barred(), limit);
 }
 
 fn relation(change: &EarlierChange) -> String {

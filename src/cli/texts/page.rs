@@ -1,7 +1,7 @@
 //! The lines of a view while it is written: sections of our own lines, and quoted text that may be cut.
 
 use crate::cli::style::{Role, Text};
-use crate::quote;
+use crate::quote::Untrusted;
 
 /// The short form cuts a comment or the report of a check after this many characters.
 pub(super) const TEXT_CHARS: usize = 800;
@@ -64,7 +64,7 @@ impl Page {
     /// Quotes the text of a failure. The short form has its first line and its last ones, because
     /// the text ends with the end of a log.
     pub fn start_and_end(&mut self, text: &str) -> String {
-        let whole = quote::indented(text);
+        let whole = Untrusted(text).barred();
         let Some((first, rest)) = text.split_once('\n') else {
             return whole;
         };
@@ -72,10 +72,10 @@ impl Page {
             return whole;
         }
         self.is_cut = true;
-        let start = quote::indented(first) + "\n    | …";
+        let start = Untrusted(first).barred() + "\n    | …";
         let mut end = String::new();
         for line in rest.lines().rev() {
-            let longer = quote::indented(line) + &end;
+            let longer = Untrusted(line).barred() + &end;
             if !end.is_empty() && start.chars().count() + longer.chars().count() > TEXT_CHARS {
                 break;
             }

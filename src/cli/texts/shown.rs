@@ -139,7 +139,7 @@ fn add_authors_words(page: &mut Page, about: &AboutProposal, description: &str) 
         Some(_) => REASON_CHARS,
         None => usize::MAX,
     };
-    page.quoted(&quote::indented(description), limit);
+    page.quoted(&Untrusted(description).barred(), limit);
     page.lines(question::cited(&about.because));
 }
 
@@ -150,7 +150,7 @@ fn add_commits(page: &mut Page, material: &ReviewMaterial, said_above: Option<&s
     }
     if let Some(message) = &material.tag_message {
         page.line(Role::Plain, "the tag's message");
-        page.quoted(&quote::indented(message), REASON_CHARS);
+        page.quoted(&Untrusted(message).barred(), REASON_CHARS);
     }
     if material.commits.more > 0 {
         page.line(
@@ -169,9 +169,9 @@ fn add_commits(page: &mut Page, material: &ReviewMaterial, said_above: Option<&s
         }
         page.line(Role::Id, name);
         if page.is_full {
-            page.lines(quote::indented(&format!("Author: {}", commit.author)));
+            page.lines(Untrusted(&format!("Author: {}", commit.author)).barred());
         }
-        page.quoted(&quote::indented(message), REASON_CHARS);
+        page.quoted(&Untrusted(message).barred(), REASON_CHARS);
     }
 }
 
@@ -228,7 +228,7 @@ fn add_warnings(page: &mut Page, material: &ReviewMaterial) {
 fn add_facts(page: &mut Page, material: &ReviewMaterial) {
     for (heading, items) in material.facts_about_files() {
         page.line(Role::Pending, heading);
-        page.quoted(&quote::indented(&items.join("\n")), REASON_CHARS);
+        page.quoted(&Untrusted(&items.join("\n")).barred(), REASON_CHARS);
     }
     for failure in &material.facts.earlier_failures {
         page.line(Role::Pending, "an earlier version failed a check");

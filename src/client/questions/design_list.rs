@@ -13,7 +13,7 @@ use crate::client::excerpt::clipped;
 use crate::client::{Answer, Bounded, Code, Error, Result, Session};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::time::rfc3339;
 
 /// How many bytes of an excerpt go to titles, and how many more to whole texts. With the open
@@ -149,7 +149,7 @@ impl Session {
             if titles_bytes > TITLES_BYTES && !shown.is_empty() {
                 break;
             }
-            let bytes = quote::indented(&view.text).len();
+            let bytes = Untrusted(&view.text).barred().len();
             if texts_bytes + bytes <= TEXTS_BYTES {
                 texts_bytes += bytes;
             } else if view.text != *title {

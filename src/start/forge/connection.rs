@@ -18,7 +18,7 @@ use crate::charter::RefName;
 use crate::client::charter::file::parse_pattern;
 use crate::client::{Code, Error, Note, Result};
 use crate::id::{EntryId, Oid};
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::repo::{Expect, Login, RefPush, Repo};
 use crate::service::forge::GitLogin;
 use crate::service::panel::settings::Settings;
@@ -356,7 +356,7 @@ fn lacking(address: &Address, access: &Access, problems: &[String]) -> Error {
         "The {} does not suffice for {}, so nothing was changed:{}",
         access.login_name(),
         quote::line(&address.web_url()),
-        quote::indented(&problems.join("\n"))
+        Untrusted(&problems.join("\n")).barred()
     );
     Error::new(Code::AccessDenied, message).hint(access.login_advice())
 }

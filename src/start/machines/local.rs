@@ -13,7 +13,7 @@ use crate::charter::{AccountId, Charter, MemberName};
 use crate::client::session::machines::witnesses;
 use crate::client::{Error, Note, Result, Session, parse_name};
 use crate::id::EntryId;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::service::panel::team_settings::{replace_shared, settings_in_effect, shared_part};
 use crate::service::restore::Gap;
 use crate::service::state::{
@@ -281,7 +281,7 @@ impl Run<'_> {
         let message = format!(
             "Undo this edit of {}, because the setting belongs to the whole team:{}",
             quote::path(self.panel.settings()),
-            quote::indented(&edits.join("\n"))
+            Untrusted(&edits.join("\n")).barred()
         );
         Err(usage(message, CHANGE_FOR_ALL))
     }

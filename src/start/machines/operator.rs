@@ -2,7 +2,7 @@
 
 use crate::charter::Charter;
 use crate::client::{Code, Error, Result};
-use crate::quote;
+use crate::quote::Untrusted;
 use crate::service::state::PanelHome;
 use crate::signer::{PassphraseSource, Signer};
 use crate::start::charter::key_in;
@@ -26,7 +26,7 @@ pub(crate) fn confirm(
     if !site.has_owner() {
         let message = format!(
             "Only a person may change this machine, and there is no terminal to ask her:{}",
-            quote::indented(&plan.join("\n"))
+            Untrusted(&plan.join("\n")).barred()
         );
         let next = format!("ask her to run this on her terminal: {}", site.command_line);
         return Err(Error::new(Code::NotConfirmed, message).hint(next));

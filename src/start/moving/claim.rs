@@ -13,6 +13,7 @@ use crate::client::{Code, Error, Result, parse_name, public_key};
 use crate::consensus::dsse_encoding;
 use crate::host::Host;
 use crate::id::{LedgerNonce, Oid};
+use crate::quote::Untrusted;
 use crate::repo::{Environment, Expect, ObjectKind, PushReport, RefPush, Repo, TransportError};
 use crate::service::forge::{GitLogin, find_rival, unknown_lanes};
 use crate::service::panel::settings::Settings;
@@ -213,7 +214,7 @@ fn not_reached(error: TransportError) -> Error {
 fn refused(report: &PushReport) -> Error {
     let message = format!(
         "The forge refuses a ref below {PREFIX}, which a move needs.{}",
-        quote::indented(&report.remote_lines.join("\n"))
+        Untrusted(&report.remote_lines.join("\n")).barred()
     );
     let next = "let the panel push such refs there, and repeat the command";
     Error::new(Code::Refused, message).hint(next)

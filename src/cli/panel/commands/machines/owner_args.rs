@@ -7,7 +7,7 @@ use crate::cli::CommandResult;
 use crate::cli::panel::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::client::{Answer, Result};
-use crate::quote;
+use crate::quote::Untrusted;
 use crate::start::{Site, Team};
 use crate::wording::with_and;
 
@@ -43,7 +43,7 @@ fn text(team: &Team) -> String {
             team.f
         ),
     };
-    let settings = quote::indented(team.settings.trim());
+    let settings = Untrusted(team.settings.trim()).barred();
     format!(
         "{machines}\nVersion {} of the team's settings:{settings}",
         team.settings_version

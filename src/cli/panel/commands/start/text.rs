@@ -4,7 +4,7 @@ use git_quorum_forge::GitAddress;
 
 use crate::background::Manager;
 use crate::cli::style::Text;
-use crate::quote;
+use crate::quote::{self, Untrusted};
 use crate::service::forge::{DryPush, ForgeBranch};
 use crate::service::panel::Trial;
 use crate::service::state::MachineState;
@@ -33,7 +33,7 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
         lines.push(format!("{}.", reason.describe(reviewer)));
     }
     if !view.output.is_empty() {
-        let end = quote::indented(&view.output.join("\n"));
+        let end = Untrusted(&view.output.join("\n")).barred();
         let command = quote::line(view.check.as_deref().unwrap_or_default());
         lines.push(format!(
             "Make sure that these are the right tests. `{command}` ends with:{end}"
@@ -230,7 +230,7 @@ fn mirror(view: &Started) -> Vec<String> {
             lines
         }
         DryPush::Denied { words } => {
-            let words = quote::indented(words.trim_end());
+            let words = Untrusted(words.trim_end()).barred();
             let mut lines = vec![format!(
                 "Nothing reaches the forge, because the service may not push to {forge}:{words}"
             )];
@@ -242,7 +242,7 @@ fn mirror(view: &Started) -> Vec<String> {
             lines
         }
         DryPush::Failed { words } => {
-            let words = quote::indented(words.trim_end());
+            let words = Untrusted(words.trim_end()).barred();
             let later = if has_requests {
                 "The service reviews its requests".to_owned()
             } else {
@@ -260,7 +260,7 @@ pub(super) fn failures(view: &Started) -> String {
     let mut lines = Vec::new();
     for (name, trial) in &view.tried.checks {
         if let Trial::Failed { words } = trial {
-            let words = quote::indented(words.trim_end());
+            let words = Untrusted(words.trim_end()).barred();
             lines.push(format!("The check {name} fails on {}:{words}", view.branch));
             if let Some(command) = &view.check
                 && view.tried.checks.len() == 1
@@ -277,21 +277,23 @@ pub(super) fn failures(view: &Started) -> String {
     }
     match (&view.cause, &view.first_error) {
         (Some(cause), _) => lines.push(cause.why.clone()),
-        (None, Some(error)) => lines.push(format!("Its first error is:{}", quote::indented(error))),
+        (None, Some(error)) => {
+            lines.push(format!("Its first error is:{}", Untrusted(error).barred()))
+        }
         (None, None) => {}
     }
     for (name, trial) in &view.tried.reviewers {
         if let Trial::Failed { words } | Trial::NeedsLogin { words } = trial {
             lines.push(format!(
                 "{name} gave no result:{}",
-                quote::indented(words.trim_end())
+                Untrusted(words.trim_end()).barred()
             ));
         }
     }
     if let Some(why) = &view.failure {
         lines.push(format!(
             "The service cannot run the panel:{}",
-            quote::indented(why)
+            Untrusted(why).barred()
         ));
     }
     if view.untried {
