@@ -216,26 +216,22 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         return Err(stopped_halfway().into());
     }
     let session = Session::open(repo, &context)?;
-    let (mut answer, writer) = with_proposer(session, &context, &write, |writer| {
-        let submitted = match &head {
-            Some(head) => propose_branch(
-                writer,
-                &context,
-                head,
-                &request,
-                &options,
-                NewCommits::Stack,
-            ),
-            None => submit(writer, &context, &request, &options),
-        };
-        submitted?.answer(writer)
+    let (submitted, mut writer) = with_proposer(session, &context, &write, |writer| match &head {
+        Some(head) => propose_branch(
+            writer,
+            &context,
+            head,
+            &request,
+            &options,
+            NewCommits::Stack,
+        ),
+        None => submit(writer, &context, &request, &options),
     })?;
     if let Some(owner) = owner {
-        let proposal = owner.sign(answer.view.id, request.text.as_deref())?;
-        // The override has changed the proposal, so the answer is made again.
-        let next = writer.session().next_step(&proposal, Some(writer.member()));
-        answer = answer.map(|view| Proposed { proposal, ..view }).next(next);
+        owner.sign(submitted.id, request.text.as_deref())?;
+        writer.workspace_mut().session.reload()?;
     }
+    let mut answer = submitted.answer(&writer)?;
     // Reviews of others wait while a member waits for her own change. Scripts keep `wait`.
     let mut own_loop = None;
     if let Some(NextStep::OthersReview(_) | NextStep::OthersCheck(_) | NextStep::OthersSync(_)) =

@@ -245,7 +245,7 @@ pub(crate) fn submit(
         approve(writer, id)?;
     }
     writer.finish(&[])?;
-    let mut answer = Proposed::answer(writer, id, existing.is_some())?;
+    let mut answer = Proposed::answer(writer, id, existing.is_some(), None)?;
     answer.view.changes = changes;
     Ok(answer)
 }

@@ -223,7 +223,7 @@ pub(crate) fn withdraw_question_because(
         }
     };
     writer.finish(&[])?;
-    Ok(ProposalAnswer::of(writer, id)?.next(None))
+    ProposalAnswer::with_step(writer, id, |_| None)
 }
 
 /// Proposes the answer to a question, approves the proposal, and pushes. The same proposal again
@@ -240,20 +240,24 @@ pub fn propose_answer(writer: &mut Writer, request: &ProposeAnswer) -> Result<An
         approve(writer, id)?;
     }
     writer.finish(&[])?;
-    let answer = Proposed::answer(writer, id, existing.is_some())?;
+    Proposed::answer(writer, id, existing.is_some(), step_in_panel(writer, id)?)
+}
+
+/// Returns who approves an answer that a panel's programs do not judge. `None` in a team.
+fn step_in_panel(writer: &Writer, id: EntryId) -> Result<Option<NextStep>> {
     if is_for_owner(writer)? {
-        return Ok(answer.next(NextStep::AskOwner(id)));
+        return Ok(Some(NextStep::AskOwner(id)));
     }
     let session = writer.session();
-    if session.is_author_of_panel() && session.loaded.tally.state(id) == Some(State::Open) {
-        return Ok(answer.next(NextStep::Do(format!(
-            "reviewer programs judge no answer, so approve it yourself: git quorum approve {} --as {} \
-             --override -m WHY",
-            id.short(),
-            writer.member()
-        ))));
+    if !session.is_author_of_panel() || session.loaded.tally.state(id) != Some(State::Open) {
+        return Ok(None);
     }
-    Ok(answer)
+    Ok(Some(NextStep::Do(format!(
+        "reviewer programs judge no answer, so approve it yourself: git quorum approve {} --as {} \
+         --override -m WHY",
+        id.short(),
+        writer.member()
+    ))))
 }
 
 /// The next answer to a question, and its slot. Fails if it repeats the last decided answer.

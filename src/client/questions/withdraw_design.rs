@@ -91,20 +91,22 @@ fn repeal(writer: &mut Writer, topic: MemberName, reason: &str) -> Result<Answer
     seen.mark(find_decision(&writer.session().loaded.tally, id).as_slice())?;
     approve(writer, id)?;
     writer.finish(&[])?;
-    let answer = ProposalAnswer::of(writer, id)?;
-    if !writer.session().is_author_of_panel() || answer.view.proposal.is_done() {
-        return Ok(answer);
-    }
-    let next = if is_owner {
-        format!(
-            "reviewer programs leave this to you: git quorum approve {} --as {} --override -m WHY",
-            id.short(),
-            writer.member()
-        )
-    } else {
-        "go on without waiting; the design decision ends when reviewers approve this".to_owned()
-    };
-    Ok(answer.next(NextStep::Do(next)))
+    ProposalAnswer::with_step(writer, id, |repeal| {
+        let session = writer.session();
+        if !session.is_author_of_panel() || repeal.is_done() {
+            return session.next_step(repeal, Some(writer.member()));
+        }
+        let next = if is_owner {
+            format!(
+                "reviewer programs leave this to you: git quorum approve {} --as {} --override -m WHY",
+                id.short(),
+                writer.member()
+            )
+        } else {
+            "go on without waiting; the design decision ends when reviewers approve this".to_owned()
+        };
+        Some(NextStep::Do(next))
+    })
 }
 
 fn pending_repeal(writer: &Writer, topic: &MemberName) -> Option<EntryId> {

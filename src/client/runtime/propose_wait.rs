@@ -96,7 +96,11 @@ pub(crate) fn propose_and_wait(
     }
     let mut repetitions = 0;
     let mut all_warnings = Vec::new();
-    let mut answer = loop {
+    let Followed {
+        mut view,
+        mut notes,
+        step,
+    } = loop {
         let left = || order.timeout.saturating_sub(started.elapsed());
         let limited = with_deadlines(&pinned, left());
         let Proposal {
@@ -130,40 +134,46 @@ pub(crate) fn propose_and_wait(
             has_synced,
             ..LoopOptions::default()
         };
-        let mut answer = follow(repo, (context, write), (id, waiting), &mut report)?;
-        known.mark(&mut answer.view.progress.results);
+        let mut followed = follow(repo, (context, write), (id, waiting), &mut report)?;
+        known.mark(&mut followed.view.progress.results);
         let may_repeat = head.is_some() && order.request.replaces.is_none();
-        if !answer.view.progress.is_repeatable
+        if !followed.view.progress.is_repeatable
             || !may_repeat
             || repetitions == REPETITIONS
             || left().is_zero()
         {
-            break answer;
+            break followed;
         }
         repetitions += 1;
     };
-    answer.view.warnings = all_warnings;
+    view.warnings = all_warnings;
     let session = Session::open(repo.clone(), context)?;
     if let Some(head) = &head {
-        answer.view.newer_commits = newer_commits(&session, head, answer.view.id)?;
+        view.newer_commits = newer_commits(&session, head, view.id)?;
     }
-    if is_checked_out && let Some(head) = &head {
-        catch_up(&session, head, &mut answer.view)?;
+    match &head {
+        Some(head) if is_checked_out => catch_up(&session, head, &mut view)?,
+        _ => view.progress.is_checked_out = false,
     }
-    if answer.view.progress.stage == Stage::Landed {
-        if answer.view.newer_commits.is_some() {
-            answer.next = Some(NextStep::ProposeAndWait);
-        }
+    let has_landed = view.progress.stage == Stage::Landed;
+    if has_landed {
         // The author's next branch begins there.
-        answer = answer.notes(session.follow_landings()?);
-        let tags = tags_left(&session, answer.view.id, head.as_ref())?;
-        answer = answer.notes(tags);
+        notes.extend(session.follow_landings()?);
+        notes.extend(tags_left(&session, view.id, head.as_ref())?);
     }
-    if !is_checked_out {
-        answer.view.progress.is_checked_out = false;
-        answer.next = answer.next.map(|step| away_from_head(step, head.as_ref()));
-    }
-    Ok(answer)
+    let on_branch = match view.newer_commits {
+        Some(_) if has_landed => Some(NextStep::ProposeAndWait),
+        _ => step,
+    };
+    let next = match on_branch {
+        Some(step) if !is_checked_out => Some(away_from_head(step, head.as_ref())),
+        step => step,
+    };
+    let answer = match view.progress.stage.code() {
+        Some(code) => Answer::no(code, view),
+        None => Answer::yes(view),
+    };
+    Ok(answer.next(next).notes(notes))
 }
 
 /// Replaces a step that would act on `HEAD`, after something else was proposed.
@@ -260,13 +270,21 @@ fn advise(session: &Session, head: &Head, error: Error) -> Error {
     error
 }
 
+/// How the wait for a change has ended.
+struct Followed {
+    view: Awaited,
+    notes: Vec<Note>,
+    /// What the change needs next, whatever has happened to its branch meanwhile.
+    step: Option<NextStep>,
+}
+
 /// Ticks until a change is no longer pending, or until the time is over.
 fn follow(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     (id, plan): (EntryId, LoopOptions),
     report: &mut impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
-) -> Result<Answer<Awaited>> {
+) -> Result<Followed> {
     let mut member = CloneNode::open(repo, context, write, plan)?;
     if !has_service(repo) {
         member.plan.lander = Some(Lander::of_member());
@@ -313,7 +331,7 @@ fn follow(
                 return Ok(ControlFlow::Continue(()));
             }
         }
-        let (code, next) = (progress.stage.code(), progress.next(session));
+        let next = progress.next(session);
         let mut notes = match progress.outvotable {
             // The result itself tells the author her choice.
             Some(_) => Vec::new(),
@@ -328,10 +346,6 @@ fn follow(
             warnings: Vec::new(),
             outage: step.outage,
         };
-        let answer = match code {
-            Some(code) => Answer::no(code, view),
-            None => Answer::yes(view),
-        };
         notes.extend(step.member.daily_notes(step.member.name.as_ref()));
         if let Some(why) = &step.not_landed {
             notes.push(Note::ToDo(format!(
@@ -339,7 +353,11 @@ fn follow(
                 quote::continued(why)
             )));
         }
-        Ok(ControlFlow::Break(answer.next(next).notes(notes)))
+        Ok(ControlFlow::Break(Followed {
+            view,
+            notes,
+            step: next,
+        }))
     })
 }
 

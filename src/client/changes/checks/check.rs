@@ -10,6 +10,7 @@ use crate::client::changes::reviewing::last_word::check_may_still_count;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::reviewing::review::{check_not_superseded, check_objects};
 use crate::client::changes::reviewing::withdrawn::check_not_withdrawn;
+use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Blocker;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -63,19 +64,23 @@ pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<P
     statements.push(Statement::Check(report));
     writer.append(statements, None)?;
     writer.finish(&[])?;
-    let mut answer = ProposalAnswer::of(writer, id)?;
-    // Whoever reports a failure must not read that a review is the next step.
-    if !passed && let Some(NextStep::Review(change) | NextStep::OthersReview(change)) = answer.next
-    {
-        let proposal = &answer.view.proposal;
-        answer.next = Some(match proposal.status.blocker {
-            Some(Blocker::FailedCheck) => writer
-                .session()
-                .after_objection(proposal, Some(writer.member())),
-            _ => NextStep::OthersCheck(change),
-        });
+    if passed {
+        return ProposalAnswer::of(writer, id);
     }
-    Ok(answer)
+    ProposalAnswer::with_step(writer, id, |it| step_after_failure(writer, it))
+}
+
+/// Whoever reports a failure must not read that a review is the next step.
+fn step_after_failure(writer: &Writer, proposal: &ProposalView) -> Option<NextStep> {
+    let session = writer.session();
+    let member = Some(writer.member());
+    Some(match session.next_step(proposal, member)? {
+        NextStep::Review(id) | NextStep::OthersReview(id) => match proposal.status.blocker {
+            Some(Blocker::FailedCheck) => session.after_objection(proposal, member),
+            _ => NextStep::OthersCheck(id),
+        },
+        usual => usual,
+    })
 }
 
 /// Repeats a waiver for the other versions of its change on which the check has failed.

@@ -3,7 +3,6 @@
 //! Why two members: the owner's passphrase is at hand only now, and an author's key renews the change.
 
 use super::proposed_value::override_own;
-use crate::client::changes::state::proposal::ProposalView;
 use crate::client::session::{Session, configured_member};
 use crate::client::{Code, Context, Error, Result, WriteOptions, Writer, configured_owner};
 use crate::id::EntryId;
@@ -32,7 +31,7 @@ impl OwnersOverride {
     }
 
     /// Overrides a change that was just proposed, and pushes. Without a reason, its title is one.
-    pub fn sign(mut self, change: EntryId, reason: Option<&str>) -> Result<ProposalView> {
+    pub fn sign(mut self, change: EntryId, reason: Option<&str>) -> Result<()> {
         let writer = &mut self.0;
         writer.refresh()?;
         if writer.session().loaded.tally.proposal(change).is_none() {
@@ -45,6 +44,6 @@ impl OwnersOverride {
         let reason = reason.filter(|text| !text.trim().is_empty());
         override_own(writer, change, reason.unwrap_or(&title))?;
         writer.finish(&[])?;
-        writer.session().view(change)
+        Ok(())
     }
 }

@@ -61,10 +61,16 @@ pub struct Proposed {
 }
 
 impl Proposed {
-    pub(crate) fn answer(writer: &Writer, id: EntryId, existing: bool) -> Result<Answer<Self>> {
+    /// Without a `step`, the answer has the member's usual one.
+    pub(crate) fn answer(
+        writer: &Writer,
+        id: EntryId,
+        existing: bool,
+        step: Option<NextStep>,
+    ) -> Result<Answer<Self>> {
         let proposal = writer.session().view(id)?;
         let files = paths(writer.session(), proposal.from, proposal.to);
-        Ok(Self::of(writer, proposal, files, existing))
+        Ok(Self::of(writer, proposal, files, existing, step))
     }
 
     fn of(
@@ -72,9 +78,11 @@ impl Proposed {
         proposal: ProposalView,
         files: Bounded<String>,
         existing: bool,
+        step: Option<NextStep>,
     ) -> Answer<Self> {
-        let (session, member) = (writer.session(), Some(writer.member()));
-        let next = session.next_step(&proposal, member);
+        let session = writer.session();
+        let member = Some(writer.member());
+        let next = step.or_else(|| session.next_step(&proposal, member));
         let view = Self {
             id: proposal.id,
             existing,
@@ -99,11 +107,17 @@ impl Proposed {
                 member: it.member,
                 rejected: it.rejected,
             });
-            return Ok(Self::answer(writer, id, existing)?.notes(notes));
+            return Ok(Self::answer(writer, id, existing, None)?.notes(notes));
         };
         let objects = session.loaded.objects();
         let paths = objects.changed_paths(proposal.from, proposal.to)?;
-        Ok(Self::of(writer, proposal, shown_paths(&paths), existing))
+        Ok(Self::of(
+            writer,
+            proposal,
+            shown_paths(&paths),
+            existing,
+            None,
+        ))
     }
 }
 

@@ -9,7 +9,7 @@ use super::diff::{patch_of, step_of_reader};
 use super::earlier_changes::{EarlierChange, earlier_changes};
 use super::facts::{Facts, removed_since};
 use super::history::{history_only, named_files};
-use super::show::{AboutProposal, Shown, show_to};
+use super::show::{AboutProposal, Shown, find_shown};
 use super::shown_rejections::ShownRejections;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
@@ -223,32 +223,31 @@ pub(crate) fn change_view(
     typed: &str,
     reader: Reader<'_>,
 ) -> Result<Answer<ChangeView>> {
-    let mut answer = show_to(session, typed, reader.member)?;
+    let found = find_shown(session, typed, reader.member)?;
+    let usual_step = found.usual_step(session, reader.member);
     let mut material = None;
-    if let Some(about) = &answer.view.about
-        && about.proposal.subject.ref_name().is_some()
-        && about.parts.is_empty()
-    {
-        let found = material.insert(discussion(session, &about.proposal, reader));
-        // The commits of a false proposal are not what it asks members to approve.
-        if !about.is_false {
-            match read_commits(session, about, reader, found) {
-                Ok(()) => {
-                    let next = answer.next.take();
-                    // Advice must not fail its command, and the usual step reports the cause.
-                    let better = step_after(session, about, reader, found).unwrap_or(None);
-                    answer.next = better.or(next);
-                }
+    let next = match &found.shown.about {
+        Some(about) if about.proposal.subject.ref_name().is_some() && about.parts.is_empty() => {
+            let material = material.insert(discussion(session, &about.proposal, reader));
+            match read_commits(session, about, reader, material) {
+                // Advice must not fail its command, and the usual step reports the cause.
+                Ok(()) => step_after(session, about, reader, material)
+                    .unwrap_or(None)
+                    .or(usual_step),
                 Err(error) => {
-                    found.unreadable = Some(error.message);
-                    if matches!(answer.next, Some(NextStep::ReadPatch(_))) {
-                        answer.next = error.next.map(|step| *step);
+                    material.unreadable = Some(error.message);
+                    match usual_step {
+                        Some(NextStep::ReadPatch(_)) => error.next.map(|step| *step),
+                        other => other,
                     }
                 }
             }
         }
-    }
-    Ok(answer.map(|shown| ChangeView { shown, material }))
+        _ => usual_step,
+    };
+    let shown = found.shown;
+    let answer = Answer::yes(ChangeView { shown, material });
+    Ok(answer.next(next).notes(found.notes))
 }
 
 /// Returns the part of the material that needs no commits.
@@ -274,6 +273,10 @@ fn read_commits(
     reader: Reader<'_>,
     material: &mut ReviewMaterial,
 ) -> Result<()> {
+    // The commits of a false proposal are not what it asks members to approve.
+    if about.is_false {
+        return Ok(());
+    }
     let proposal = &about.proposal;
     let objects = session.loaded.objects();
     // A renewal only adds a commit whose every byte the rules determine.
@@ -389,7 +392,7 @@ fn step_after(
                 since: patch.since,
             }))
         }
-        _ if proposal.to.is_none() => Ok(None),
+        _ if proposal.to.is_none() || about.is_false => Ok(None),
         _ => step_of_reader(session, proposal.id, reader.member),
     }
 }

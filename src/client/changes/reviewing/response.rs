@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::last_word::notes_on_last_word;
+use crate::client::NextStep;
 use crate::client::answer::Answer;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
@@ -23,14 +24,25 @@ pub struct ProposalAnswer {
 }
 
 impl ProposalAnswer {
+    /// Returns the answer with the member's usual next step.
     pub(crate) fn of(writer: &Writer, id: EntryId) -> Result<Answer<Self>> {
+        let member = Some(writer.member());
+        Self::with_step(writer, id, |it| writer.session().next_step(it, member))
+    }
+
+    /// Returns the answer of an action that knows better what follows it.
+    pub(crate) fn with_step(
+        writer: &Writer,
+        id: EntryId,
+        step: impl FnOnce(&ProposalView) -> Option<NextStep>,
+    ) -> Result<Answer<Self>> {
         let session = writer.session();
         let view = Self {
             id,
             entries: writer.appended().to_vec(),
             proposal: Origins::of(session)?.label(session.view(id)?),
         };
-        let next = session.next_step(&view.proposal, Some(writer.member()));
+        let next = step(&view.proposal);
         let notes = notes_on_last_word(session, &view.proposal, writer.member());
         Ok(Answer::yes(view)
             .next(next)
