@@ -41,10 +41,6 @@ pub fn assert_same_next_step(text: &Run, envelope: &Value) {
     let Some(line) = printed.lines().find_map(|it| it.strip_prefix("next: ")) else {
         return;
     };
-    // Released scripts follow `wait` here. A voter would miss her reviews meanwhile.
-    if envelope["command"] == "propose" && line == "git quorum next --wait" {
-        return;
-    }
     let step = envelope["next"].as_str().or(envelope["hint"].as_str());
     let first_line = step.and_then(|it| it.lines().next());
     let is_named = first_line.is_some_and(|it| line.contains(it))

@@ -94,14 +94,18 @@ pub fn run(args: DiffArgs) -> CommandResult {
         let reply = reply(answer, |_| "", never)?;
         return Ok(reply.with_document(document).with_notes(notes));
     }
-    let hint = if args.stat && patch.is_some() {
+    let is_only_a_name = is_only_a_name(view, &args);
+    let shows_stat = args.stat && patch.is_some();
+    if !shows_stat && (!is_only_a_name || shell::is_json()) {
+        notes.extend(patch::warnings(&view.stat));
+    }
+    let hint = if shows_stat {
         Some(hints::step(&view.read_whole()))
-    } else if is_only_a_name(view, &args) && !shell::is_json() {
+    } else if is_only_a_name {
         step_after_look(&session, view.id)?
             .as_ref()
             .map(hints::step)
     } else {
-        notes.extend(patch::warnings(&view.stat));
         (view.is_cut && !args.paths.is_empty()).then(|| rest_of_paths(view, &args.paths))
     };
     let reply = reply(answer, |view| text_of(view, &args), never)?;

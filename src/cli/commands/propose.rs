@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
+use super::next_task::waits_for_others;
 use crate::cli::output::note_if_possible;
 use crate::cli::panel::{self, Panel};
 use crate::cli::panel_health::WithPanel;
@@ -25,7 +26,7 @@ use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use crate::client::session::author::with_proposer;
-use crate::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions, has_service};
+use crate::client::{Answer, Code, Context, Outcome, Session, WriteOptions, has_service};
 use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::repo::Repo;
@@ -33,6 +34,8 @@ use crate::wording::counted;
 
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;
+
+const REVIEW_MEANWHILE: &str = "\nothers need your reviews too, so stay in: git quorum next --wait";
 
 /// How long `--wait` waits before it explains why nothing happens.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
@@ -232,18 +235,17 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         writer.workspace_mut().session.reload()?;
     }
     let mut answer = submitted.answer(&writer)?;
-    // Reviews of others wait while a member waits for her own change. Scripts keep `wait`.
-    let mut own_loop = None;
-    if let Some(NextStep::OthersReview(_) | NextStep::OthersCheck(_) | NextStep::OthersSync(_)) =
-        answer.next
-        && !shell::is_json()
-        && writer.session().charter()?.1.votes(writer.member())
-    {
-        own_loop = Some(hints::step(&NextStep::AwaitTasks(None)));
+    let session = writer.session();
+    answer.view.proposal = Origins::of(session)?.label(answer.view.proposal);
+    record_owed(session, &*context.clock, [&answer.view.proposal]);
+    // If every voter only waited for her own change, nobody would review.
+    let must_review =
+        waits_for_others(answer.next.as_ref()) && session.charter()?.1.votes(writer.member());
+    let reply = reply(answer, proposed_text, never)?;
+    if must_review {
+        return Ok(reply.with_more_text(REVIEW_MEANWHILE));
     }
-    answer.view.proposal = Origins::of(writer.session())?.label(answer.view.proposal);
-    record_owed(writer.session(), &*context.clock, [&answer.view.proposal]);
-    with_hint(reply(answer, proposed_text, never), own_loop)
+    Ok(reply)
 }
 
 fn run_and_wait(
