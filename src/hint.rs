@@ -80,6 +80,22 @@ impl Hint {
         Self { warning, ..self }
     }
 
+    /// The same hint with its command in another form, also where the words end with it.
+    pub(crate) fn map_command(self, convert: impl FnOnce(&str) -> String) -> Self {
+        let Some(old) = &self.command else {
+            return self;
+        };
+        let new = convert(old);
+        Self {
+            text: match self.text.strip_suffix(old) {
+                Some(words) => format!("{words}{new}"),
+                None => self.text,
+            },
+            command: Some(new),
+            ..self
+        }
+    }
+
     pub(crate) fn ranked(self, rank: Rank) -> Self {
         Self { rank, ..self }
     }

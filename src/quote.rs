@@ -147,44 +147,6 @@ pub fn shell_path(path: &Path) -> String {
     word(bytes)
 }
 
-/// The commands that advice can ask for in a bare repository. All others belong in a clone.
-const SERVER_COMMANDS: [&str; 18] = [
-    "config",
-    "fetch --unshallow",
-    "fsck",
-    "gc",
-    "repack",
-    "replace",
-    "symbolic-ref",
-    "update-ref",
-    "quorum audit",
-    "quorum doctor",
-    "quorum faults",
-    "quorum install",
-    "quorum log",
-    "quorum show",
-    "quorum status",
-    "quorum uninstall",
-    "quorum verify",
-    "quorum why",
-];
-
-/// Makes the commands in a piece of advice name their bare repository, as Git 3.0 demands.
-pub(crate) fn naming_git_dir(advice: &str, git_dir: &Path) -> String {
-    let option = format!("--git-dir={} ", shell_path(git_dir));
-    let mut named = String::new();
-    let mut follows_git = false;
-    for piece in advice.split_inclusive("git ") {
-        if follows_git && SERVER_COMMANDS.iter().any(|it| piece.starts_with(it)) {
-            named += &option;
-        }
-        named += piece;
-        // A path can end in these letters too.
-        follows_git = piece.trim_end().rsplit([' ', '`', '\n']).next() == Some("git");
-    }
-    named
-}
-
 fn word(bytes: &[u8]) -> String {
     match std::str::from_utf8(bytes) {
         Ok(text) if !text.is_empty() && text.chars().all(is_plain_in_shell) => text.to_owned(),
@@ -264,14 +226,6 @@ pub(crate) fn without_credentials(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn advice_names_a_bare_repository_once_and_only_for_commands_of_a_server() {
-        let name = |advice| naming_git_dir(advice, Path::new("a.git"));
-        let named = "git --git-dir=a.git gc && git --git-dir=a.git quorum doctor; git push";
-        assert_eq!(name("git gc && git quorum doctor; git push"), named);
-        assert_eq!(name(named), named);
-    }
 
     #[test]
     fn only_the_credentials_of_http_addresses_are_removed() {

@@ -21,8 +21,7 @@ pub(super) fn complete_next_step(answer: &mut CommandResult, args: &[OsString]) 
         hint.command = repetition(&git, args);
     }
     if let Some(repo) = shell::opened_repo() {
-        hint.text = repo.as_user_names_it(&hint.text);
-        hint.command = hint.command.as_ref().map(|it| repo.as_user_names_it(it));
+        *hint = hint.clone().map_command(|it| repo.as_user_names_it(it));
     }
 }
 

@@ -73,6 +73,7 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
     examine_permissions(&[repo.git_dir(), &config, &hooks, &script], &mut findings);
     examine_writers(repo, &mut findings);
     examine_sharing(repo, &mut findings)?;
+    // This completes the fixes that are a command line. Those in words have done it themselves.
     for finding in &mut findings.0 {
         finding.mend = repo.as_user_names_it(&finding.mend);
     }
@@ -179,9 +180,12 @@ fn examine_ledger(
         missing: &found,
     };
     // No push can repair a ref while the gate refuses everything.
-    let repair = "if a member's clone has their entries, delete the damaged refs here with \
-                  `git update-ref -d REF`, and then run in that clone: git quorum sync";
-    findings.need("ledger", damaged.is_empty(), wording, repair);
+    let repair = format!(
+        "if a member's clone has their entries, delete the damaged refs here with `{}`, and then \
+         run in that clone: git quorum sync",
+        repo.as_user_names_it("git update-ref -d REF")
+    );
+    findings.need("ledger", damaged.is_empty(), wording, &repair);
     let dag = loaded.tally.dag();
     let (Some(charter), Some(genesis)) = (loaded.charter(), dag.find(ledger)) else {
         findings.not_tested("ledger", "the charter in force is not known", mend);
@@ -191,7 +195,7 @@ fn examine_ledger(
         && gate.forge.is_some()
         && !gate.shadow
     {
-        examine_own_merges(charter, findings);
+        examine_own_merges(repo, charter, findings);
     }
     let refs = repo.list(&[])?;
     let stray = dag.entry(genesis).oid;
@@ -231,15 +235,17 @@ fn examine_ledger(
 }
 
 /// Reports the branches in pull-request mode on a forge that runs the gate.
-fn examine_own_merges(charter: &Charter, findings: &mut Findings) {
+fn examine_own_merges(repo: &Repo, charter: &Charter, findings: &mut Findings) {
     for branch in &charter.forge().branches {
         let found = format!(
             "{} is in pull-request mode, so the gate refuses the merges of this forge",
             branch.name
         );
-        let mend = "propose a charter that puts the branch in direct mode, or remove the gate: \
-                    git quorum uninstall --server --yes";
-        findings.missing("own-merges", &found, mend);
+        let mend = format!(
+            "propose a charter that puts the branch in direct mode, or remove the gate: {}",
+            repo.as_user_names_it("git quorum uninstall --server --yes")
+        );
+        findings.missing("own-merges", &found, &mend);
     }
 }
 
@@ -428,9 +434,12 @@ impl ServerTests<'_> {
         let hook = self.repo.git_dir().join("hooks").join("proc-receive");
         let Some(lone) = LoneHook::copy(self.repo, &hook, "proc-receive") else {
             let why = "proc-receive could not be copied, so it was not tested alone";
-            let mend = "run git quorum install --server; the directory that TMPDIR names must be \
-                        writable, and its path must be plain text";
-            return findings.not_tested(check, why, mend);
+            let mend = format!(
+                "run {}; the directory that TMPDIR names must be writable, and its path must be \
+                 plain text",
+                self.repo.as_user_names_it(INSTALL)
+            );
+            return findings.not_tested(check, why, &mend);
         };
         let receive_pack = lone.receive_pack();
         let trial = TestPush {
@@ -491,8 +500,9 @@ impl ServerTests<'_> {
             holds,
             missing: "these protected refs point to commits that no quorum approved",
         };
-        let mend = "see how to keep or undo those commits: git quorum verify";
-        findings.expect_none("values", Weight::Needed, &names, wording, mend);
+        let verify = self.repo.as_user_names_it("git quorum verify");
+        let mend = format!("see how to keep or undo those commits: {verify}");
+        findings.expect_none("values", Weight::Needed, &names, wording, &mend);
     }
 }
 

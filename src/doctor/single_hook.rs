@@ -175,7 +175,10 @@ pub(super) fn try_without_push(repo: &Repo, name: &str, stray: Oid, findings: &m
     let attempt = Attempt {
         check: "without-push",
         what: &format!("to move {name} without a push"),
-        mend: "move away any hooks/reference-transaction of others, then: git quorum install --server",
+        mend: &format!(
+            "move away any hooks/reference-transaction of others, then: {}",
+            repo.as_user_names_it(INSTALL)
+        ),
     };
     findings.should_be_refused(&attempt, &outcome);
 }

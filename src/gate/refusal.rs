@@ -5,8 +5,7 @@
 use std::fmt;
 
 use crate::ledger::LedgerRefs;
-use crate::quote::naming_git_dir;
-use crate::repo::RepoError;
+use crate::repo::{RepoError, in_bare_repository};
 
 macro_rules! refusal_codes {
     ($($variant:ident $name:literal;)*) => {
@@ -144,9 +143,8 @@ impl Refusal {
 
     /// Adds the next command, which the server's operator runs.
     pub(super) fn then_on_server(self, command: impl Into<String>) -> Self {
-        let named = naming_git_dir(&command.into(), ".".as_ref());
         Self {
-            next: Some(NextCommand::OnServer(named)),
+            next: Some(NextCommand::OnServer(on_server(&command.into()))),
             ..self
         }
     }
@@ -204,11 +202,16 @@ impl Refusal {
     }
 }
 
+/// Returns a command for an operator whose working directory is the server's repository.
+fn on_server(command: &str) -> String {
+    in_bare_repository(command, ".".as_ref())
+}
+
 /// The refusal where the server's repository cannot be read.
 pub(super) fn unreadable(error: RepoError) -> Refusal {
     let rule = "the gate accepts nothing that it cannot check; the server's operator must";
-    let help = match error.remedy() {
-        Some(remedy) => format!("{rule} act: {}", naming_git_dir(&remedy, ".".as_ref())),
+    let help = match error.hint() {
+        Some(hint) => format!("{rule} act: {}", hint.map_command(on_server).text),
         None => format!("{rule} look into it"),
     };
     Refusal::unavailable(error.to_string(), help).then_on_server("git quorum doctor")

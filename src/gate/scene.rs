@@ -15,7 +15,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LedgerRefs, RefProposal, Verdict};
 use crate::quote::{Untrusted, shell_word};
 use crate::repo::CheckedOut;
-use crate::store::{LaneProblem, charter_in_force};
+use crate::store::{LaneProblem, charter_in_force, is_ledger_of_start};
 use crate::wording::{and_more, approval_count, counted, override_clause, with_commas};
 
 /// Everything that a push is judged by.
@@ -89,7 +89,12 @@ impl Scene<'_> {
             Some([one]) if one.as_str() == name => String::new(),
             _ => format!("--onto {}", shell_word(name)),
         };
-        let mut words = vec!["git quorum", "propose", what, &onto, "-m TITLE"];
+        // The author of a panel waits for its verdict, and her commit gives the title.
+        let mut words = if is_ledger_of_start(self.tally) {
+            vec!["git quorum propose --wait", what, &onto]
+        } else {
+            vec!["git quorum", "propose", what, &onto, "-m TITLE"]
+        };
         words.retain(|word| !word.is_empty());
         words.join(" ")
     }

@@ -14,8 +14,7 @@ use super::process::git::{self, GitCommand};
 use super::settings::cache::SettingsCache;
 use super::settings::config::all_settings;
 use super::text::{clean_bytes, clean_text, os_string};
-use super::{Repo, RepoError};
-use crate::quote;
+use super::{Repo, RepoError, in_bare_repository};
 
 /// The variables with which git finds the repository.
 const LOCATORS: [&str; 5] = [
@@ -135,13 +134,13 @@ impl Repo {
         }
     }
 
-    /// Returns advice whose commands name this repository, if it is bare and the user has named it.
+    /// Returns a command line that names this repository, if it is bare and the user has named it.
     /// Git may not find it otherwise.
-    pub(crate) fn as_user_names_it(&self, advice: &str) -> String {
+    pub(crate) fn as_user_names_it(&self, line: &str) -> String {
         if self.bare && self.env.dropped("GIT_DIR").is_some() {
-            return quote::naming_git_dir(advice, self.git_dir());
+            return in_bare_repository(line, self.git_dir());
         }
-        advice.to_owned()
+        line.to_owned()
     }
 
     /// Refuses variables that lead git to objects or refs outside the repository. Ignoring them

@@ -7,6 +7,7 @@
 //!
 //! Knows nothing of entries, charters or consensus.
 
+mod advised_commands;
 mod branches;
 mod caller;
 mod clone_lock;
@@ -40,6 +41,7 @@ mod work_tree;
 mod working_trees;
 mod yielding;
 
+pub(crate) use advised_commands::{Workplace, in_bare_repository};
 pub(crate) use clone_lock::CloneLock;
 pub(crate) use damage::Damage;
 pub(crate) use directory::{is_same_directory, list_directory};

@@ -11,6 +11,7 @@ use crate::client::changes::state::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::session::machines::Machine;
 use crate::client::{NextStep, Result};
+use crate::hint::Hint;
 use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::health::{Dismissed, PanelHealth};
 use crate::service::state::{Home, Limits, MainCheck, ReviewerHealth, ReviewerState, StateFile};
@@ -72,13 +73,13 @@ fn needs_of_panel(
         needs.push(Need::of(NeedKind::Failure, title, failure, Vec::new()));
     }
     if health.readiness.is_failing() && health.readiness.spare_machines.is_some() {
-        let step = "run `git quorum doctor` on each machine that is down".to_owned();
+        let hint = Hint::words("run `git quorum doctor` on each machine that is down");
         let why = health.readiness.problems.join("\n");
-        needs.push(Need::of(
+        needs.push(Need::with_hint(
             NeedKind::Failure,
             "This machine clears nothing",
             &why,
-            vec![NextStep::Do(step)],
+            hint,
         ));
     }
     if let Some(why) = &health.warm_off {
@@ -118,11 +119,11 @@ fn needs_of_limits(session: &Session, limits: &Limits) -> Result<Vec<Need>> {
         } else {
             format!("git quorum machines settings --reviews-per-day {more}")
         };
-        needs.push(Need::of(
+        needs.push(Need::with_hint(
             NeedKind::Budget,
             "Today's reviews are used up",
             &reason,
-            vec![NextStep::Do(command)],
+            Hint::command(command),
         ));
     }
     if limits.held_by_parallel_reviews > 0 {
@@ -134,11 +135,11 @@ fn needs_of_limits(session: &Session, limits: &Limits) -> Result<Vec<Need>> {
             .parallel_reviews
             .map_or(MORE_THAN_SHARED, |it| it.get().saturating_mul(2));
         let command = format!("git quorum start --parallel-reviews {more}");
-        needs.push(Need::of(
+        needs.push(Need::with_hint(
             NeedKind::Busy,
             "The reviewers are busy",
             &reason,
-            vec![NextStep::Do(command)],
+            Hint::command(command),
         ));
     }
     Ok(needs)

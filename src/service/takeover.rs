@@ -3,6 +3,7 @@
 use crate::client::changes::attention::Need;
 use crate::client::changes::attention::takeover::notice;
 use crate::client::{Context, Result, Session};
+use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::service::state::{Home, StateFile};

@@ -19,6 +19,23 @@ pub(crate) fn charter_in_force(tally: &Tally) -> Option<&Charter> {
     Some(&node.charter)
 }
 
+/// The first owner, who creates each ledger of `start`.
+pub(crate) const OWNER_MEMBER: &str = "owner";
+
+/// Returns whether a ledger begins as those of `start` do. A team may use the same names, so the
+/// founder's powers count too.
+pub(crate) fn is_ledger_of_start(tally: &Tally) -> bool {
+    let dag = tally.dag();
+    let (Some(genesis), Some(first)) = (dag.find(dag.ledger()), dag.charter(dag.ledger())) else {
+        return false;
+    };
+    let founder = &dag.entry(genesis).member;
+    founder.as_str() == OWNER_MEMBER
+        && !first.charter.votes(founder)
+        && first.charter.may_override(founder)
+        && first.charter.policy().objections
+}
+
 /// A lane ref that does not lead to a well-formed entry of its owner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LaneProblem {

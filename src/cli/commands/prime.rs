@@ -21,6 +21,9 @@ const GUIDE: &str = include_str!("prime.txt");
 /// The guide for a member that only proposes.
 const AUTHOR_GUIDE: &str = include_str!("prime_author.txt");
 
+/// The line of the guide for a charter that knows comments.
+const COMMENT: &str = "  git quorum comment ID -m TEXT      ask or reply, without a verdict\n";
+
 /// What the guide adds if the charter has a check.
 const CHECKS: &str = "
 Checks: the watchers run them, which can take minutes. Run one yourself only if `next` tells you to:
@@ -121,11 +124,14 @@ pub fn run(args: PrimeArgs) -> CommandResult {
 
 /// Returns the guide, with what this charter gives.
 fn full_guide(charter: &Charter) -> String {
-    let mut guide = GUIDE.replace("{LANDING}", what_a_landing_does(charter));
-    if !charter.version().has_comments {
-        let lines = guide.split_inclusive('\n');
-        guide = lines.filter(|it| !it.contains("quorum comment")).collect();
-    }
+    let comment = if charter.version().has_comments {
+        COMMENT
+    } else {
+        ""
+    };
+    let mut guide = GUIDE
+        .replace("{LANDING}", what_a_landing_does(charter))
+        .replace("{COMMENT}\n", comment);
     if !charter.rules().checks.is_empty() {
         guide += CHECKS;
     }

@@ -14,8 +14,9 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
         |option: &str| format!("git quorum sync && git push {option}{url} {landed}:{branch}");
     let merge = |options: &str, title: &str| {
         format!(
-            "git quorum sync && git fetch {url} {branch} && git switch --detach {landed} && git \
-             merge --no-ff --no-edit {options} && {}",
+            "git quorum sync && git fetch {url} {branch} && git switch -C forge-{} {landed} && \
+             git merge --no-ff --no-edit {options} && {}",
+            landed.short(),
             propose(title)
         )
     };

@@ -2,10 +2,9 @@
 
 mod errors;
 mod forge;
-mod own_branch;
 mod steps;
 #[cfg(test)]
 mod tests;
 
 pub use errors::{after, usual};
-pub use steps::{repeat_advice, step, withdraw_command};
+pub use steps::{choices, repeat_advice, step, withdraw_command};

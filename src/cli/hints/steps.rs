@@ -3,13 +3,15 @@
 use std::path::Path;
 
 use super::forge::forge;
-use super::own_branch::branch_at;
 use crate::charter::MemberName;
+use crate::cli::shell::opened_repo;
+use crate::client::changes::attention::Need;
 use crate::client::session::project::{CREATE_IN_A_CLONE, WAYS_TO_BEGIN};
 use crate::client::{NextStep, Repeat, Replacement, Ruling};
 use crate::hint::Hint;
 use crate::id::{EntryId, Oid};
 use crate::quote::{shell_path, shell_word};
+use crate::repo::Workplace;
 use crate::wording::with_commas;
 
 const PROPOSE_AND_WAIT: &str = "git quorum propose --wait";
@@ -216,8 +218,7 @@ pub fn step(next: &NextStep) -> Hint {
             onto,
             replaces,
         } => {
-            let own = branch_at(*commit).unwrap_or_else(|| commit.to_string());
-            let rebase = format!("git rebase --onto {onto} {after} {own}");
+            let rebase = Workplace::of(opened_repo(), *commit).rebase(*onto, *after);
             let Some(old) = replaces else {
                 let then = "resolve any conflicts, then: git quorum propose";
                 return Hint::both(format!("{rebase}; {then}"), rebase);
@@ -521,6 +522,12 @@ pub fn step(next: &NextStep) -> Hint {
     }
 }
 
+/// Returns what settles a need of the owner, and then her other choices.
+pub fn choices(need: &Need) -> Vec<Hint> {
+    let steps = need.steps.iter().map(step);
+    need.hint.iter().cloned().chain(steps).collect()
+}
+
 /// Returns the name of the variant. Its fields can hold addresses, which stay out of the log.
 fn kind(next: &NextStep) -> String {
     let text = format!("{next:?}");
@@ -606,11 +613,8 @@ fn merge_by_hand(commit: Oid, onto: Oid, option: &str) -> Hint {
 
 /// Merges a commit with the value that a ref will have, in the working tree.
 fn merge_command(commit: Oid, onto: Oid) -> String {
-    // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
-    match branch_at(commit) {
-        Some(branch) => format!("git switch {branch} && git merge --no-ff {onto}"),
-        None => format!("git switch --detach {commit}; git merge --no-ff {onto}"),
-    }
+    let switch = Workplace::of(opened_repo(), commit).switch();
+    format!("{switch} && git merge --no-ff {onto}")
 }
 
 /// The command that proposes something in place of a rejected, stale or superseded proposal.

@@ -38,7 +38,7 @@ impl From<Need> for ListedNeed {
     fn from(need: Need) -> Self {
         let mut commands = Vec::new();
         let mut warnings = Vec::new();
-        for hint in need.steps.iter().map(hints::step) {
+        for hint in hints::choices(&need) {
             let command = hint.command.unwrap_or(hint.text);
             if let Some(warning) = hint.warning {
                 let command = command.clone();
@@ -100,12 +100,12 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
     if let Some(request) = &need.request {
         text.push_str(&format!("\n  {}", request.link_with_author()));
     }
-    for (index, hint) in need.steps.iter().map(hints::step).enumerate() {
+    for (index, hint) in hints::choices(need).into_iter().enumerate() {
         let command = match need.kind {
             // Without their words, these commands would mislead.
             NeedKind::Takeover | NeedKind::RedMain => hint.text,
             NeedKind::Mirror => hint.text.replace('\n', "\n  "),
-            _ if hint.warning.is_some() => hint.text,
+            _ if hint.warning.is_some() || need.hint.is_some() => hint.text,
             _ => hint.command.unwrap_or(hint.text),
         };
         let or = if index == 0 { "" } else { "or " };

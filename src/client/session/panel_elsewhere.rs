@@ -3,11 +3,12 @@
 use super::identity::OWNER_SETTING;
 use super::machines::witnesses;
 use super::project::{LEDGER_FILE, named_ledger};
-use super::service::{AUTHORS, FORGE_MEMBER, OWNER_MEMBER, has_service};
+use super::service::{AUTHORS, FORGE_MEMBER, has_service};
 use super::{MEMBER_KEY, Session};
-use crate::charter::{Charter, MemberKind, MemberName};
+use crate::charter::{Charter, MemberKind};
 use crate::client::{Note, Result};
 use crate::repo::Repo;
+use crate::store::is_ledger_of_start;
 
 impl Session {
     /// Returns whether `start` has created the ledger for a project on a forge, and this clone is
@@ -52,33 +53,17 @@ impl Session {
         let (Ok(Some(member)), Some(charter)) = (self.member(), self.loaded.charter()) else {
             return false;
         };
-        self.is_ledger_of_start() && !charter.votes(&member)
-    }
-
-    fn is_ledger_of_start(&self) -> bool {
-        match (self.loaded.creator(), self.loaded.first_charter()) {
-            (Some(creator), Some(first)) => is_founded_by_start(&creator.name, first),
-            _ => false,
-        }
+        is_ledger_of_start(&self.loaded.tally) && !charter.votes(&member)
     }
 
     fn lacks_its_panel(&self) -> bool {
         let Some(present) = self.loaded.charter() else {
             return false;
         };
-        self.is_ledger_of_start()
+        is_ledger_of_start(&self.loaded.tally)
             && (has_mirror_member(present) || witnesses(present).next().is_some())
             && !has_service(&self.repo)
     }
-}
-
-/// Returns whether a ledger begins as those of `start` do. A team may use the same names, so the
-/// founder's powers count too.
-fn is_founded_by_start(founder: &MemberName, first: &Charter) -> bool {
-    founder.as_str() == OWNER_MEMBER
-        && !first.votes(founder)
-        && first.may_override(founder)
-        && first.policy().objections
 }
 
 fn has_mirror_member(charter: &Charter) -> bool {

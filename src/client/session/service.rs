@@ -7,9 +7,7 @@ use crate::client::{Code, Error, NextStep, Note, Result};
 pub(crate) use crate::gate::clone::PANEL_KEY;
 use crate::id::Oid;
 use crate::repo::{Repo, is_past_deadline};
-
-/// The first owner, who creates each ledger of `start`.
-pub(crate) const OWNER_MEMBER: &str = "owner";
+pub(crate) use crate::store::OWNER_MEMBER;
 
 /// The member that proposes the merges of commits from the forge.
 pub(crate) const FORGE_MEMBER: &str = "forge";

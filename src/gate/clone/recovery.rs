@@ -4,7 +4,6 @@
 use super::merge::Merge;
 use super::state::unreadable;
 use super::transaction::{NewValue, Update};
-use crate::charter::RefName;
 use crate::gate::commands::PushedRef;
 use crate::gate::refusal::{NextCommand, Refusal, RefusalCode};
 use crate::gate::scene::Scene;
@@ -205,23 +204,17 @@ pub(super) fn with_undo(
     if matches!(repo.resolve("MERGE_HEAD"), Ok(Some(_))) {
         return with_merge_abort(refusal);
     }
+    // This is what `git switch` does to the files. `git reset --merge` would drop what is staged.
+    let mut undo = format!("git read-tree -qmu {} HEAD", commit.short());
     if stopped == Stopped::Other {
         // A hook cannot tell the kinds of reset apart. If only the index has changed, `read-tree`
         // fails without touching a file.
-        let undo = format!("git read-tree -qmu {} HEAD || git reset -q", commit.short());
         return with_step(
             refusal,
             "if Git has changed your files, first put them back",
-            undo,
+            format!("{undo} || git reset -q"),
         );
     }
-    // The files are those of the commit already, so the first switch only moves HEAD.
-    // `git reset --merge` would throw away what is staged.
-    let branch = shell_word(RefName::shorten(name));
-    let mut undo = format!(
-        "git switch --detach {} && git switch {branch}",
-        commit.short()
-    );
     if matches!(repo.resolve("MERGE_AUTOSTASH"), Ok(Some(_))) {
         // The stashed edits are in no list yet, and the next pull would overwrite them.
         undo = format!("git merge --quit && {undo} && git stash pop");

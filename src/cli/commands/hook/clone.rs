@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::cli::{CommandResult, Failure, Reply};
-use crate::client::{Code, has_service};
+use crate::client::Code;
 use crate::gate::clone::{
     PushTarget, StrangeLine, judge_merge_of, judge_push, judge_transaction, prepare_judgement,
     pushes, updates,
@@ -87,17 +87,6 @@ fn answer(judge: impl Fn(&Repo) -> Result<(), Refusal>) -> CommandResult {
         Some(next @ NextCommand::OnServer(_)) => hint.text += &format!("\n{next}"),
         None => {}
     }
-    if has_service(&repo) {
-        hint.text = for_a_panel(&hint.text);
-        hint.command = hint.command.as_deref().map(for_a_panel);
-    }
     let failure = Failure::refusal(refusal.code.code(), refusal.reason, String::new());
     Err(failure.with_next(Some(hint)))
-}
-
-/// Gives each `propose` the form that waits for the panel, and takes the title from the commit.
-fn for_a_panel(text: &str) -> String {
-    text.replace("quorum propose --wait", "quorum propose")
-        .replace("quorum propose", "quorum propose --wait")
-        .replace(" -m TITLE", "")
 }

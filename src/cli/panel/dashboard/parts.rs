@@ -132,7 +132,7 @@ pub fn command(text: &str) -> Markup {
 
 /// Shows a hint: its words, then its command. Words that warn of a loss stand out.
 pub fn hint(hint: &Hint) -> Markup {
-    let line = hint.command.as_deref().or(command_at_end(&hint.text));
+    let line = hint.command.as_deref();
     // A command in the middle of a sentence stays there.
     let words = hint.text.strip_suffix(line.unwrap_or_default());
     let words = words.unwrap_or(&hint.text);
@@ -142,13 +142,6 @@ pub fn hint(hint: &Hint) -> Markup {
             @if let Some(line) = line { (command(line)) }
         }
     }
-}
-
-/// Returns the command with which some advice ends, if it has only plain words.
-fn command_at_end(advice: &str) -> Option<&str> {
-    let (_, command) = advice.rsplit_once(": ")?;
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, ' ' | '-');
-    (command.starts_with("git ") && command.chars().all(is_plain)).then_some(command)
 }
 
 /// Shows how long ago a time was. Both are in seconds since 1970.

@@ -320,6 +320,7 @@ impl Change<'_> {
             reason,
             details,
             steps,
+            hint: None,
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Tells the owners that settings for all machines have lost a race.
 
 use super::need::{Need, NeedKind};
-use crate::client::NextStep;
 use crate::client::changes::messages::notice_format::TeamSettings;
 use crate::consensus::Tally;
+use crate::hint::Hint;
 
 /// For how long the loss is shown, in seconds. Its owner may not want to repeat the change.
 const WEEK: u64 = 7 * 24 * 3600;
@@ -23,12 +23,13 @@ pub(crate) fn lost_settings(tally: &Tally, now: u64) -> Vec<Need> {
                 text += &format!("\nnot in force: {line}");
             }
         }
-        let step = format!("{owner} can repeat the change: git quorum machines settings -h");
-        needs.push(Need::of(
+        let words = format!("{owner} can repeat the change");
+        let hint = Hint::after(&words, "git quorum machines settings -h");
+        needs.push(Need::with_hint(
             NeedKind::Failure,
             &format!("The last settings of {owner} were lost"),
             &text,
-            vec![NextStep::Do(step)],
+            hint,
         ));
     }
     needs

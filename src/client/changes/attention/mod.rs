@@ -19,6 +19,7 @@ use crate::client::changes::state::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::session::service::OWNER_MEMBER;
 use crate::client::{NextStep, Result, configured_owner};
+use crate::hint::Hint;
 
 /// Returns the owner of a ledger: a holder of `override`, preferably one without a vote. Among
 /// several, it is the member `owner`.
@@ -69,13 +70,9 @@ pub(crate) fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Resul
 
 fn need_of_branch(branch: &ForgeBranchView) -> Option<Need> {
     let reason = format!("it {}", branch.trouble()?);
-    let step = NextStep::Do("to see what you would acknowledge: git quorum audit".to_owned());
-    Some(Need::of(
-        NeedKind::Gaps,
-        branch.name.short(),
-        &reason,
-        vec![step],
-    ))
+    let hint = Hint::after("to see what you would acknowledge", "git quorum audit");
+    let title = branch.name.short();
+    Some(Need::with_hint(NeedKind::Gaps, title, &reason, hint))
 }
 
 fn paused_reviewer(owner: &MemberName, name: &MemberName) -> Need {

@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use crate::client::NextStep;
 use crate::client::changes::forge::request::RequestView;
+use crate::hint::Hint;
 use crate::id::{Digest, EntryId};
 
 /// Something that the owner has to do or to know.
@@ -27,6 +28,9 @@ pub(crate) struct Need {
     /// The step that settles it, and then the other choices.
     #[serde(skip)]
     pub steps: Vec<NextStep>,
+    /// What settles it, if no `NextStep` says that. It comes before the steps.
+    #[serde(skip)]
+    pub hint: Option<Hint>,
 }
 
 /// A kind of need. The most urgent one comes first.
@@ -100,6 +104,15 @@ impl Need {
             reason: lines.next().unwrap_or_default(),
             details: lines.collect(),
             steps,
+            hint: None,
+        }
+    }
+
+    /// The same as [`Self::of`], for a need that a hint settles.
+    pub(crate) fn with_hint(kind: NeedKind, title: &str, text: &str, hint: Hint) -> Self {
+        Self {
+            hint: Some(hint),
+            ..Self::of(kind, title, text, Vec::new())
         }
     }
 }

@@ -6,6 +6,7 @@ use super::need::{Need, NeedKind};
 use crate::client::excerpt::start_of;
 use crate::client::session::published::LEDGERS_NAMED;
 use crate::client::{Context, NextStep, Result, Session, rfc3339};
+use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::ledger::limits;
 use crate::quote;
@@ -64,14 +65,13 @@ pub(crate) fn rival_notices(rivals: &[EntryId], remote: &str) -> Vec<Need> {
     let remote = quote::shell_word(remote);
     let mut needs = Vec::new();
     for rival in rivals.iter().take(LEDGERS_NAMED).map(EntryId::short) {
-        let step = format!(
-            "see who has signed it, and whom it drops: git quorum switch-ledger {rival} --remote {remote}"
-        );
-        needs.push(Need::of(
+        let command = format!("git quorum switch-ledger {rival} --remote {remote}");
+        let hint = Hint::after("see who has signed it, and whom it drops", command);
+        needs.push(Need::with_hint(
             NeedKind::Takeover,
             "The forge has a rival ledger",
             &format!("{rival} claims to continue this one, and its panel may clear requests"),
-            vec![NextStep::Do(step)],
+            hint,
         ));
     }
     needs

@@ -245,7 +245,8 @@ fn fetch_steps(lacking: &Lacking, commit: Oid) -> String {
     let mut steps = Vec::new();
     if !lacking.submodules.is_empty() {
         steps.push(format!(
-            "git checkout --detach {commit}; git submodule update --init --recursive"
+            "git checkout {commit} && git submodule update --init --recursive && git checkout \
+             --recurse-submodules -"
         ));
     }
     if !lacking.large_files.is_empty() {

@@ -7,7 +7,7 @@ use super::own_merge::Merger;
 use crate::client::{Code, Error, Result, Session};
 use crate::id::Oid;
 use crate::quote;
-use crate::repo::MergeOutcome;
+use crate::repo::{MergeOutcome, Workplace};
 
 /// How many lines of a reflog are read.
 const REFLOG_LINES: usize = 64;
@@ -92,9 +92,10 @@ fn refusal(merger: &Merger<'_>, landed: Oid, tip: Oid) -> Error {
         landed.short(),
         quote::line(merger.name.short())
     );
+    let switch = Workplace::of(Some(&merger.writer.session().repo), tip).switch();
     let advice = format!(
-        "to propose your edits as a new commit on top of it: git switch --detach {tip} && git reset \
-         --soft {landed} && git commit -m TITLE && git quorum propose\n\
+        "to propose your edits as a new commit on top of it: {switch} && git reset --soft {landed} \
+         && git commit -m TITLE && git quorum propose\n\
          to merge both versions, add --merge"
     );
     Error::new(Code::NotDescendant, message).hint(advice)

@@ -70,7 +70,7 @@ impl Borrowed {
         let target = shell_word(self.target.short());
         let source = shell_word(self.source.short());
         let advice = format!(
-            "to bring only your own work: git switch --detach {from} && git cherry-pick {picked} && \
+            "to bring only your own work: git switch -c NAME {from} && git cherry-pick {picked} && \
              git quorum propose --onto {target}\n\
              if the change is meant for {source}, use --onto {source}; to bring all of it, add \
              {consent}"

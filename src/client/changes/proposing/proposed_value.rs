@@ -31,6 +31,7 @@ use crate::consensus::{Slot, State, Subject};
 use crate::id::{EntryId, Oid};
 use crate::ledger::limits;
 use crate::quote::shell_word;
+use crate::repo::Workplace;
 use crate::store::{Fit, holds_first_versions};
 
 /// A request whose names are looked up.
@@ -482,10 +483,11 @@ fn squash_conflict(
         return Ok(error);
     };
     if objects.is_ancestor(onto, commit)? {
+        let switch = Workplace::of(Some(&merger.writer.session().repo), commit).switch();
         return Ok(error.hint(format!(
             "your branch has commits that landed as {}; see what it changes beyond that: git diff \
-             {onto} {commit}; then commit that alone, and propose it: git switch --detach \
-             {commit}; git reset --soft {onto}; git commit",
+             {onto} {commit}; then commit that alone, and propose it: {switch} && git reset \
+             --soft {onto} && git commit",
             landed.id.short()
         )));
     }

@@ -44,7 +44,7 @@ pub(super) fn check_not_undone(writer: &Writer, view: &ProposalView) -> Result<(
         quote::line(change.name.short())
     );
     let mut advice = format!(
-        "to bring it back: git switch --detach {value} && git cherry-pick --no-merges {from}..{to} \
+        "to bring it back: git switch -c NAME {value} && git cherry-pick --no-merges {from}..{to} \
          && git quorum propose"
     );
     if session.protects_several_branches()? {

@@ -63,7 +63,7 @@ fn a_pull_from_a_forge_of_any_name_brings_what_has_landed_and_nothing_else() {
     let refusal = solo.sh("echo hers >staged && git add staged && git pull");
     assert_ne!(refusal.code, 0);
     assert_has(&refusal.err, "git quorum sync");
-    solo.works(command_in(&refusal.err, "git switch --detach"));
+    solo.works(command_in(&refusal.err, "git read-tree"));
     assert_eq!(solo.works("git status --short"), "A  staged\n");
     // `verify` finds the push even if this clone has not fetched it.
     solo.works("git update-ref refs/remotes/gitlab/main main");

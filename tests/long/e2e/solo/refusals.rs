@@ -324,7 +324,7 @@ fn a_refused_fast_forward_is_undone_and_proposed_and_a_removal_names_a_forge_tha
     solo.wait_for_forge();
     solo.works("git switch -qc topic && touch new && git add new && git commit -qm New");
     let refusal = solo.sh("git switch -q main && git merge topic").err;
-    solo.works(command_in(&refusal, "git switch --detach"));
+    solo.works(command_in(&refusal, "git read-tree"));
     solo.works("mv ../app.git ../away.git");
     solo.works(command_in(&refusal, "git quorum propose"));
     let removal = solo

@@ -8,9 +8,9 @@ use crate::cli::panel::dashboard::frame::Place;
 use crate::cli::panel::dashboard::parts::{
     Tone, ago, hint, line, output, prose, request, sentence,
 };
-use crate::client::NextStep;
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::changes::state::status::Duty;
+use crate::hint::Hint;
 use crate::id::{Digest, EntryId};
 use crate::service::dashboard::board::{Board, OwnTurn};
 use crate::service::dashboard::progress::Progress;
@@ -26,7 +26,7 @@ pub struct Card<'a> {
     progress: Option<&'a Progress>,
     body: Markup,
     /// The step that settles it, and then the other choices.
-    steps: Vec<NextStep>,
+    hints: Vec<Hint>,
 }
 
 /// Returns the cards of a board, the most urgent one first.
@@ -89,7 +89,7 @@ impl<'a> Card<'a> {
             change: need.change_id,
             progress: None,
             body,
-            steps: need.steps.clone(),
+            hints: hints::choices(need),
         }
     }
 
@@ -107,14 +107,13 @@ impl<'a> Card<'a> {
             change: Some(turn.change_id),
             progress: None,
             body: html! {},
-            steps: vec![turn.step.clone()],
+            hints: vec![hints::step(&turn.step)],
         }
     }
 
     pub fn render(&self, place: &Place<'_>) -> Markup {
         // An update pairs cards by this id, so a button that has the focus keeps its command.
         let subject = format!("{} {} {:?}", self.label, self.title, self.change);
-        let hints = Vec::from_iter(self.steps.iter().map(hints::step));
         html! {
             article.card.need.(self.tone.class()) id={ "need-" (Digest::of(subject.as_bytes()).short()) } {
                 header {
@@ -137,7 +136,7 @@ impl<'a> Card<'a> {
                     }
                 }
                 (self.body)
-                @if let Some((first, others)) = hints.split_first() {
+                @if let Some((first, others)) = self.hints.split_first() {
                     (hint(first))
                     @if !others.is_empty() {
                         details.choices {

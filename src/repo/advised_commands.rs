@@ -1,0 +1,113 @@
+//! Builds the Git commands of hints that depend on the user's repository.
+
+use std::path::Path;
+
+use super::{Repo, RepoError};
+use crate::id::Oid;
+use crate::quote::{shell_path, shell_word};
+
+const BRANCHES: &str = "refs/heads/";
+
+/// The commands that advice can ask for in a bare repository. All others belong in a clone.
+const SERVER_COMMANDS: [&str; 18] = [
+    "config",
+    "fetch --unshallow",
+    "fsck",
+    "gc",
+    "repack",
+    "replace",
+    "symbolic-ref",
+    "update-ref",
+    "quorum audit",
+    "quorum doctor",
+    "quorum faults",
+    "quorum install",
+    "quorum log",
+    "quorum show",
+    "quorum status",
+    "quorum uninstall",
+    "quorum verify",
+    "quorum why",
+];
+
+/// Makes a command line name its bare repository, as Git 3.0 demands.
+pub(crate) fn in_bare_repository(line: &str, git_dir: &Path) -> String {
+    let is_for_server = |rest: &str| SERVER_COMMANDS.iter().any(|it| rest.starts_with(it));
+    let commands = line
+        .split(" && ")
+        .map(|command| match command.strip_prefix("git ") {
+            Some(rest) if is_for_server(rest) => {
+                format!("git --git-dir={} {rest}", shell_path(git_dir))
+            }
+            _ => command.to_owned(),
+        });
+    Vec::from_iter(commands).join(" && ")
+}
+
+/// Where the user goes on with a commit. No command of ours detaches her `HEAD` for that.
+pub(crate) enum Workplace {
+    /// A branch that ends at the commit, as a word for a shell.
+    Branch(String),
+    /// She works without a branch already.
+    Detached(Oid),
+    /// This working tree can check out no branch that ends at the commit.
+    NewBranch(Oid),
+}
+
+// The commands have whole ids. Git would take a short one for a tag of that name, which anyone can
+// push.
+impl Workplace {
+    pub fn of(repo: Option<&Repo>, commit: Oid) -> Self {
+        // A new branch also works if the refs cannot be read.
+        let found = repo.and_then(|repo| Self::find(repo, commit).ok());
+        found.unwrap_or(Self::NewBranch(commit))
+    }
+
+    fn find(repo: &Repo, commit: Oid) -> Result<Self, RepoError> {
+        let head = repo.head()?;
+        let taken = repo.checked_out()?;
+        let mut branches = repo.list(&[BRANCHES])?;
+        branches.retain(|_, tip| *tip == commit);
+        let branch = match &head {
+            Some(current) if branches.contains_key(current) => Some(current),
+            _ => branches.keys().find(|it| !taken.contains_key(*it)),
+        };
+        Ok(match branch.and_then(|it| it.strip_prefix(BRANCHES)) {
+            Some(name) if !name.starts_with('-') => Self::Branch(shell_word(name)),
+            _ if head.is_none() => Self::Detached(commit),
+            _ => Self::NewBranch(commit),
+        })
+    }
+
+    /// Returns the command that checks the commit out.
+    pub fn switch(&self) -> String {
+        match self {
+            Self::Branch(name) => format!("git switch {name}"),
+            Self::Detached(commit) => format!("git switch --detach {commit}"),
+            Self::NewBranch(commit) => format!("git switch -c revise-{} {commit}", commit.short()),
+        }
+    }
+
+    /// Returns the command that moves the commits that follow `after` on top of `onto`.
+    pub fn rebase(&self, onto: Oid, after: Oid) -> String {
+        let rebase = format!("git rebase --onto {onto} {after}");
+        match self {
+            Self::Branch(name) => format!("{rebase} {name}"),
+            Self::Detached(commit) => format!("{rebase} {commit}"),
+            Self::NewBranch(_) => format!("{} && {rebase}", self.switch()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_names_a_bare_repository_once_and_only_for_commands_of_a_server() {
+        let name = |line| in_bare_repository(line, Path::new("a.git"));
+        let named = "git --git-dir=a.git gc && git --git-dir=a.git quorum doctor && git push";
+        assert_eq!(name("git gc && git quorum doctor && git push"), named);
+        assert_eq!(name(named), named);
+    }
+}
