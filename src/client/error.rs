@@ -84,7 +84,7 @@ impl Error {
             None => offered,
         };
         let next = if hint.rank >= Rank::Action {
-            Some(Box::new(NextStep::Do(hint.text.clone())))
+            Some(Box::new(NextStep::words(&hint.text)))
         } else {
             self.next
         };

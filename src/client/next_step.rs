@@ -485,6 +485,11 @@ pub enum Replacement {
 }
 
 impl NextStep {
+    /// Returns a step that has only words. An error takes a `Hint` instead, which keeps a command.
+    pub(crate) fn words(text: impl Into<String>) -> Self {
+        Self::Do(text.into())
+    }
+
     /// Returns the same step for an author who stays on one branch, and uses `propose --wait`.
     pub(crate) fn on_own_branch(self) -> Self {
         match self {

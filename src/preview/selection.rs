@@ -7,7 +7,7 @@ use git_quorum_forge::Request;
 use super::default_branch::DefaultBranch;
 use crate::charter::RefName;
 use crate::client::excerpt::clipped;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, Result};
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::objects::history::CommitText;
@@ -100,7 +100,7 @@ impl Selection {
         let next = "check out the request with `fetch-depth: 0`";
         selection
             .add_as_one(&target.to_string(), &head.to_string())
-            .map_err(|error| error.next(advice(next)))?;
+            .map_err(|error| error.hint(next))?;
         for change in &mut selection.changes {
             change.title.clone_from(&request.title);
             change.description = Some(format!("{}\n\n{}", request.title, request.body));
@@ -114,7 +114,7 @@ impl Selection {
         if self.changes.is_empty() {
             let mut sentences = vec!["There is nothing to review, because no file differs.".into()];
             sentences.extend(self.left_out);
-            return Err(Error::new(Code::NotFound, sentences.join(" ")).next(advice(next)));
+            return Err(Error::new(Code::NotFound, sentences.join(" ")).hint(next));
         }
         self.notes.extend(self.left_out.take());
         Ok(self)
@@ -139,7 +139,7 @@ impl Selection {
             counted(missing, "object")
         );
         let next = "if it is a partial clone, complete it: git fetch --refetch --no-filter";
-        Err(Error::new(Code::Incomplete, message).next(advice(next)))
+        Err(Error::new(Code::Incomplete, message).hint(next))
     }
 
     fn add_current_branch(&mut self, branch: Option<&DefaultBranch>) -> Result<()> {
@@ -406,12 +406,12 @@ impl Selection {
             let message = format!("{name} names no commit in this shallow clone.");
             let next =
                 "check the name, fetch that branch, or get more history: git fetch --deepen=50";
-            return Err(Error::new(Code::NotFound, message).next(advice(next)));
+            return Err(Error::new(Code::NotFound, message).hint(next));
         }
         let message = format!("{name} names no commit in this repository.");
         let next =
             "name a commit, or a range such as main..HEAD; `git log --oneline` lists commits";
-        Err(Error::new(Code::NotFound, message).next(advice(next)))
+        Err(Error::new(Code::NotFound, message).hint(next))
     }
 
     fn no_merge_base(&self, one: &str, other: &str) -> Error {
@@ -421,7 +421,7 @@ impl Selection {
             return too_shallow(&what, "git fetch --unshallow");
         }
         let next = "name the commits to review: git quorum preview HEAD";
-        Error::new(Code::NotFound, format!("{both} have no common history.")).next(advice(next))
+        Error::new(Code::NotFound, format!("{both} have no common history.")).hint(next)
     }
 }
 
@@ -457,7 +457,7 @@ fn check_work_tree(repo: &Repo) -> Result<()> {
         quote::path(repo.work_dir())
     );
     let next = "remove that setting, or review only commits: git quorum preview BASE...HEAD";
-    Err(Error::new(Code::Usage, message).next(advice(next)))
+    Err(Error::new(Code::Usage, message).hint(next))
 }
 
 /// Refuses a working tree whose build output or data is not ignored, before any of it is read.
@@ -476,12 +476,12 @@ fn check_size(untracked: &[UntrackedFile]) -> Result<()> {
         largest.map(UntrackedFile::quoted).unwrap_or_default(),
     );
     let next = "list them in .gitignore, or review only commits: git quorum preview HEAD";
-    Err(Error::new(Code::TooLarge, message).next(advice(next)))
+    Err(Error::new(Code::TooLarge, message).hint(next))
 }
 
 fn too_shallow(what: &str, command: &str) -> Error {
     let message = format!("This shallow clone lacks {what}.");
-    Error::new(Code::Incomplete, message).next(advice(&format!("get more history: {command}")))
+    Error::new(Code::Incomplete, message).hint(format!("get more history: {command}"))
 }
 
 /// An empty side of a range stands for `HEAD`, as in Git.
@@ -491,8 +491,4 @@ fn or_head(revision: &str) -> &str {
     } else {
         revision
     }
-}
-
-fn advice(text: &str) -> NextStep {
-    NextStep::Do(text.to_owned())
 }

@@ -222,7 +222,7 @@ impl PanelState {
         };
         Some(Self::Failed {
             reason: reason.to_owned(),
-            step: NextStep::Do(step.to_owned()),
+            step: NextStep::words(step),
         })
     }
 
@@ -284,15 +284,17 @@ impl PanelState {
 
     /// Returns why the panel does not run, and what helps. `None` if it runs or starts.
     pub fn obstacle(&self) -> Option<(&str, NextStep)> {
-        let by_hand = |words: &str| NextStep::Do(words.to_owned());
         Some(match self {
             Self::Running | Self::Starting => return None,
             Self::ServiceDown => ("The service is not running.", NextStep::StartService),
             Self::ServiceFrozen => (
                 "The process of the service does not answer.",
-                by_hand("continue or end that process, and then run: git quorum start"),
+                NextStep::words("continue or end that process, and then run: git quorum start"),
             ),
-            Self::NotServed => ("No process serves it.", by_hand("git quorum serve FILE")),
+            Self::NotServed => (
+                "No process serves it.",
+                NextStep::words("git quorum serve FILE"),
+            ),
             Self::Failed { reason, step } => (reason, step.clone()),
         })
     }

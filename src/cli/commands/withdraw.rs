@@ -12,6 +12,7 @@ use crate::client::design::Design;
 use crate::client::questions::ask::withdraw_question_because;
 use crate::client::questions::withdraw_design::{decision_to_withdraw, withdraw_or_repeal};
 use crate::client::{Code, Error, NextStep, Result, Session, Writer};
+use crate::hint::Hint;
 use crate::id::EntryId;
 
 /// Withdraw a proposal or a question of yours.
@@ -80,12 +81,11 @@ fn question_instead(session: &Session, typed: &str, no_proposal: Error) -> Resul
         Err(_) => {
             let message =
                 format!("{typed:?} is not an id, and no topic or question has this name.");
-            let next = if Design::of(&session.loaded.tally).all().is_empty() {
-                NextStep::Overview
-            } else {
-                NextStep::Do("see the topics: git quorum decide".to_owned())
-            };
-            Err(Error::new(Code::BadId, message).next(next))
+            let error = Error::new(Code::BadId, message);
+            if Design::of(&session.loaded.tally).all().is_empty() {
+                return Err(error.next(NextStep::Overview));
+            }
+            Err(error.hint(Hint::after("see the topics", "git quorum decide")))
         }
     }
 }

@@ -91,7 +91,7 @@ fn flow_of(charter: &Charter, request: &ShowFlow) -> Result<Answer<FlowView>> {
     if let Some(check) = &view.check
         && dead_step(&check.findings).is_some()
     {
-        return Ok(Answer::no(Code::BadCharter, view).next(NextStep::Do(REMEDY.to_owned())));
+        return Ok(Answer::no(Code::BadCharter, view).next(NextStep::words(REMEDY)));
     }
     Ok(Answer::yes(view))
 }

@@ -204,7 +204,7 @@ fn edit_draft_step(file: &Path, has_charter: bool) -> NextStep {
     } else {
         "git quorum init -h"
     };
-    NextStep::Do(format!(
+    NextStep::words(format!(
         "edit {} as the comments at its end say; `{command}` says how to go on with it",
         shell_path(file)
     ))

@@ -112,7 +112,7 @@ pub(crate) fn preview(
             arguments(&request.scope, &view.ranges),
             shell_word(view.name.short())
         );
-        Answer::no(Code::NotConfirmed, view).next(NextStep::Do(next))
+        Answer::no(Code::NotConfirmed, view).next(NextStep::words(next))
     };
     Ok(answer.notes(session.notes).notes(note))
 }
@@ -153,7 +153,7 @@ fn after_signing(view: &Acknowledged) -> Option<NextStep> {
         return None;
     }
     let advice = "the branch does not pass yet; to see why: git quorum audit";
-    Some(NextStep::Do(advice.to_owned()))
+    Some(NextStep::words(advice))
 }
 
 /// Returns the arguments that sign exactly what was shown, whatever reaches the branch meanwhile.

@@ -124,7 +124,7 @@ pub(crate) fn preview(
         "if you accept that, sign it with your reason: {}",
         view.command()
     );
-    let answer = Answer::no(Code::NotConfirmed, view).next(NextStep::Do(next));
+    let answer = Answer::no(Code::NotConfirmed, view).next(NextStep::words(next));
     Ok(answer.notes(session.notes))
 }
 
@@ -164,7 +164,7 @@ pub(crate) fn acknowledge(
     let view = with_move(session, request, |it| AcknowledgedMove::of(session, it))?;
     let mut next = None;
     if !view.is_accepted {
-        next = Some(NextStep::Do(format!(
+        next = Some(NextStep::words(format!(
             "ask further members to run: {}",
             view.command()
         )));

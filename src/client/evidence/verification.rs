@@ -151,13 +151,12 @@ fn outcome(
             Code::VerificationFailed
         };
         let next = match branch {
-            _ if examination.has(FindingKind::InsideChange) => NextStep::Do(
-                "verify and release the commit at which that decision ends, or a later one"
-                    .to_owned(),
+            _ if examination.has(FindingKind::InsideChange) => NextStep::words(
+                "verify and release the commit at which that decision ends, or a later one",
             ),
             Some(branch) if found.violations.is_empty() => branch.next_after_verification(),
             _ => match first_way_out(examination) {
-                Some(way_out) => NextStep::Do(way_out),
+                Some(way_out) => NextStep::words(way_out),
                 None => next_after(session, found),
             },
         };
@@ -171,10 +170,7 @@ fn outcome(
     }
     if options.is_strict && findings.iter().any(|it| it.fails_strictly()) {
         let next = "examine the findings with `git quorum audit`; to leave settled ones behind, add --from DATE";
-        return Ok((
-            Some(Code::VerificationFailed),
-            Some(NextStep::Do(next.to_owned())),
-        ));
+        return Ok((Some(Code::VerificationFailed), Some(NextStep::words(next))));
     }
     let next = old_branch(found, policy).map(|(name, value)| follow(session, &name, value));
     Ok((None, next.transpose()?))
@@ -279,7 +275,7 @@ fn old_branch(found: &Verification, policy: Strictness) -> Option<(RefName, Opti
 fn next_after(session: &Session, found: &Verification) -> NextStep {
     let mut violations = found.violations.iter();
     if violations.all(|it| matches!(it, Violation::DecisionUnreadable { .. })) {
-        return NextStep::Do(FIND_EVIDENCE.to_owned());
+        return NextStep::words(FIND_EVIDENCE);
     }
     let may_be_old = found.refs.iter().any(|audit| {
         matches!(audit.place, Location::Tracking(_)) && audit.backing == Backing::NotBacked

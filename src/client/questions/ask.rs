@@ -134,7 +134,7 @@ pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
     let next = if has_twin {
         NextStep::ListQuestions
     } else if is_for_owner(writer)? {
-        NextStep::Do(format!(
+        NextStep::words(format!(
             "this question waits for the owner. To settle it yourself, run `git quorum withdraw {}`, \
              and then: git quorum decide {} CHOICE",
             id.short(),
@@ -199,7 +199,7 @@ pub(crate) fn withdraw_question_because(
                        be withdrawn.";
         let next = match session.answer_under_way(question) {
             Some(pending) => NextStep::Withdraw(pending),
-            None => NextStep::Do("see what holds: git quorum decide".to_owned()),
+            None => NextStep::words("see what holds: git quorum decide"),
         };
         return Err(Error::new(Code::WouldNotCount, message).next(next));
     }
@@ -252,7 +252,7 @@ fn step_in_panel(writer: &Writer, id: EntryId) -> Result<Option<NextStep>> {
     if !session.is_author_of_panel() || session.loaded.tally.state(id) != Some(State::Open) {
         return Ok(None);
     }
-    Ok(Some(NextStep::Do(format!(
+    Ok(Some(NextStep::words(format!(
         "reviewer programs judge no answer, so approve it yourself: git quorum approve {} --as {} \
          --override -m WHY",
         id.short(),

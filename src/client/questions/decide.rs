@@ -395,7 +395,7 @@ fn not_recorded(
     } else {
         "follow what is decided; if your choice is still needed and fits, run the same command again"
     };
-    let answer = Answer::no(Code::RefMoved, view).next(NextStep::Do(next.to_owned()));
+    let answer = Answer::no(Code::RefMoved, view).next(NextStep::words(next));
     Ok(answer.notes(session.daily_notes(None)))
 }
 
@@ -416,7 +416,7 @@ fn recorded(
     let next = if session.is_author_of_panel() {
         let words =
             "build on it now, and propose shared code first; a later command reports a rejection";
-        (decision.state == DesignState::Pending).then(|| NextStep::Do(words.to_owned()))
+        (decision.state == DesignState::Pending).then(|| NextStep::words(words))
     } else {
         session.next_step(&session.view(id)?, Some(writer.member()))
     };

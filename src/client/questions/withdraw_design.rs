@@ -105,7 +105,7 @@ fn repeal(writer: &mut Writer, topic: MemberName, reason: &str) -> Result<Answer
         } else {
             "go on without waiting; the design decision ends when reviewers approve this".to_owned()
         };
-        Some(NextStep::Do(next))
+        Some(NextStep::words(next))
     })
 }
 

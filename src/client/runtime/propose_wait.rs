@@ -179,7 +179,7 @@ pub(crate) fn propose_and_wait(
 /// Replaces a step that would act on `HEAD`, after something else was proposed.
 fn away_from_head(step: NextStep, proposed: Option<&Head>) -> NextStep {
     match (step, proposed) {
-        (NextStep::ProposeAndWait, _) => NextStep::Do("run the same command again".to_owned()),
+        (NextStep::ProposeAndWait, _) => NextStep::words("run the same command again"),
         (NextStep::FixAndPropose | NextStep::CatchUp { .. }, Some(head)) => head.switch_step(),
         (step, _) => step,
     }

@@ -182,7 +182,7 @@ fn step_for_other_agent(
             change.author()
         )
     };
-    Ok(Some(NextStep::Do(words)))
+    Ok(Some(NextStep::words(words)))
 }
 
 /// Returns what to do if a stacked change, or one below it, goes no further without its author.

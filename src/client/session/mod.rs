@@ -583,7 +583,7 @@ impl Session {
         }
         let mut failures = self.notes.iter().filter(|it| it.is_not_fetched());
         match failures.find_map(|it| it.file_obstacle()?.remedy()) {
-            Some(remedy) => NextStep::Do(remedy.to_owned()),
+            Some(remedy) => NextStep::words(remedy),
             None => NextStep::Sync,
         }
     }

@@ -101,7 +101,7 @@ pub(crate) fn step_after_request(repo: &Repo) -> Option<NextStep> {
     } else {
         &join_with_id().text
     };
-    Some(NextStep::Do(advice.to_owned()))
+    Some(NextStep::words(advice))
 }
 
 /// What a new member does last.

@@ -254,7 +254,7 @@ pub(super) fn proposal_refused(
 ) -> Error {
     let message = describe_refused_proposal(remote, refused, is_withdrawn);
     let next = if is_withdrawn {
-        NextStep::Do(replace_refused(refused.id))
+        NextStep::words(replace_refused(refused.id))
     } else {
         NextStep::Withdraw(refused.id)
     };

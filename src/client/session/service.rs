@@ -26,10 +26,10 @@ pub(crate) const AUTHORS: &str = "quorum-author";
 pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
     if service_remote(repo).is_some() {
         let advice = "this clone only runs a panel, so work in another one, or open a pull request";
-        return NextStep::Do(advice.to_owned());
+        return NextStep::words(advice);
     }
     if repo.git_dir().join(AUTHORS).exists() {
-        return NextStep::Do("to protect this clone: git quorum start".to_owned());
+        return NextStep::words("to protect this clone: git quorum start");
     }
     if let Some(step) = step_after_request(repo) {
         return step;
@@ -37,7 +37,7 @@ pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
     if matches!(repo.config(TEAM_KEYS), Ok(Some(_))) {
         let advice = "this clone only observes its team, so run the command in the directory that \
                       `team new` made for a member";
-        return NextStep::Do(advice.to_owned());
+        return NextStep::words(advice);
     }
     NextStep::Join
 }

@@ -27,6 +27,6 @@ pub(crate) fn conclude(diagnosis: Diagnosis) -> Answer<Diagnosis> {
         return Answer::yes(diagnosis);
     }
     let first = diagnosis.unproven().find(|it| !it.mend.is_empty());
-    let next = first.map(|finding| NextStep::Do(finding.mend.clone()));
+    let next = first.map(|finding| NextStep::words(&finding.mend));
     Answer::no(Code::NotSound, diagnosis).next(next)
 }

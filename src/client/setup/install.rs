@@ -121,7 +121,7 @@ pub fn install_gate(
     } else if installed.forge.is_some() {
         if let Some(finding) = try_single_hook(server)? {
             let message = format!("The gate is installed, but {}.", finding.found);
-            return Err(Error::new(Code::NotSound, message).next(advice(&doctor)));
+            return Err(Error::new(Code::NotSound, message).hint(doctor));
         }
         format!("in a clone, this must be refused: {TRIAL_PUSH}")
     } else if installed.founded {
@@ -131,7 +131,7 @@ pub fn install_gate(
     };
     Ok(Answer::yes(Installed::Server(installed))
         .notes(notes)
-        .next(NextStep::Do(next)))
+        .next(NextStep::words(next)))
 }
 
 /// Explains a partial clone as other commands do, but with the code that `install` has for it.
@@ -174,10 +174,6 @@ fn notes_on_foreign_hooks(server: &Repo, gate: &InstalledServer) -> Result<Vec<N
         .into_iter()
         .map(|text| Note::Install(text.to_owned()))
         .collect())
-}
-
-fn advice(words: &str) -> NextStep {
-    NextStep::Do(words.to_owned())
 }
 
 /// Which hooks to remove.
@@ -248,7 +244,7 @@ impl From<InstallError> for Error {
                 let step = "shadow mode needs the place of this hook, which may check nothing under another name\n\
                             the real gate lets it run as pre-receive: git quorum install --server\n\
                             to have only your own hook: git quorum uninstall --server --yes";
-                (Code::ForeignHook, Some(advice(step)))
+                (Code::ForeignHook, Some(NextStep::words(step)))
             }
             InstallError::TwoHooks { hook, original } => {
                 let (hook, original) = (hook.clone(), original.clone());
@@ -259,7 +255,7 @@ impl From<InstallError> for Error {
             }
             InstallError::InOurFolder { to, .. } if to.symlink_metadata().is_ok() => {
                 let advice = "a hook is there already: merge it into that one, and run it again";
-                (Code::ForeignHook, Some(NextStep::Do(advice.to_owned())))
+                (Code::ForeignHook, Some(NextStep::words(advice)))
             }
             InstallError::InOurFolder { from, to } => {
                 let (from, to) = (from.clone(), to.clone());
@@ -270,7 +266,7 @@ impl From<InstallError> for Error {
             InstallError::Several(_) => {
                 let step = "choose one in a clone: git quorum join --genesis ID\n\
                             or on a server: git --git-dir=. quorum install --server --genesis ID";
-                (Code::SeveralLedgers, Some(advice(step)))
+                (Code::SeveralLedgers, Some(NextStep::words(step)))
             }
             InstallError::OtherLedger { .. } => (Code::OtherLedger, Some(NextStep::Unpin)),
             InstallError::Ledger(_) => (Code::BadLedger, None),
@@ -279,20 +275,20 @@ impl From<InstallError> for Error {
             InstallError::NotExecutable(_) => (Code::NotExecutable, None),
             InstallError::CannotAutoLand => (
                 Code::Usage,
-                Some(advice(
+                Some(NextStep::words(
                     "leave it out, and run in a clone: git quorum watch --land",
                 )),
             ),
             InstallError::PullMirror => (
                 Code::HooksNotRun,
-                Some(advice("install the gate where members push")),
+                Some(NextStep::words("install the gate where members push")),
             ),
             InstallError::OtherGate => (Code::NotConfirmed, Some(NextStep::ConfirmUninstallServer)),
             InstallError::PlaceTaken(_) => (
                 Code::ForeignHook,
-                Some(advice("move that file away, and install again")),
+                Some(NextStep::words("move that file away, and install again")),
             ),
-            InstallError::Unfounded => (Code::NoLedger, Some(advice(CREATE_IN_A_CLONE))),
+            InstallError::Unfounded => (Code::NoLedger, Some(NextStep::words(CREATE_IN_A_CLONE))),
             InstallError::Repo(_) => (Code::Git, None),
         };
         if let InstallError::Repo(error) = error {

@@ -203,7 +203,7 @@ impl StateFile {
             Damage::NeedsStart(effect) => (format!("{found} So {effect}."), NextStep::StartService),
             Damage::NeedsOwner(effect) => (
                 format!("{found} The owner can restore it, or remove it: then {effect}."),
-                NextStep::Do("the owner restores or removes the file".to_owned()),
+                NextStep::words("the owner restores or removes the file"),
             ),
         };
         Some(Error::new(Code::StateDamaged, message).next(next))

@@ -50,7 +50,7 @@ impl Rival {
     }
 
     pub fn next_step() -> NextStep {
-        NextStep::Do(WAYS_ON.to_owned())
+        NextStep::words(WAYS_ON)
     }
 
     /// The message itself says how to go on, because the service passes on only the message.

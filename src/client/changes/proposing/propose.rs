@@ -646,9 +646,11 @@ fn answers_to_cite(session: &Session, questions: &[String]) -> Result<Vec<EntryI
         let Some(answer) = chain.and_then(|chain| chain.decided.last().copied()) else {
             let message = format!("Question {typed} has no decided answer yet.");
             let next = match session.answer_under_way(question) {
-                Some(answer) if is_design_decision(&session.loaded.tally, answer) => NextStep::Do(
-                    "leave out --because: reviewers get all design decisions in force".to_owned(),
-                ),
+                Some(answer) if is_design_decision(&session.loaded.tally, answer) => {
+                    NextStep::words(
+                        "leave out --because: reviewers get all design decisions in force",
+                    )
+                }
                 Some(answer) => NextStep::Status(answer),
                 None => NextStep::Answer(question),
             };

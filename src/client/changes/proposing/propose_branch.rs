@@ -103,7 +103,7 @@ fn has_newer_version(old: EntryId, new: EntryId) -> Error {
         "to go on with the newer version: git quorum checkout {new}\n\
          to go back to this one: git quorum propose --replaces {new}"
     );
-    Error::new(Code::NotDescendant, message).next(NextStep::Do(advice))
+    Error::new(Code::NotDescendant, message).hint(advice)
 }
 
 impl Search<'_> {

@@ -255,7 +255,7 @@ impl Session {
                 let step = failure
                     .conflicts_with
                     .map(rebase)
-                    .unwrap_or(NextStep::Do(format!(
+                    .unwrap_or(NextStep::words(format!(
                         "to try again: git quorum propose {commit} --merge --replaces {own}; \
                      to give it up: git quorum withdraw {own}"
                     )));

@@ -24,7 +24,7 @@ impl Session {
                     to: branch.to_owned(),
                     detach: false,
                 },
-                Some(worktree) if worktree.join(".git").exists() => NextStep::Do(format!(
+                Some(worktree) if worktree.join(".git").exists() => NextStep::words(format!(
                     "its author goes on in another worktree: git -C {} quorum next",
                     shell_path(worktree)
                 )),
@@ -37,7 +37,7 @@ impl Session {
         if origins.is_elsewhere(change.change_id) {
             let advice =
                 format!("it belongs to another worktree; to wait for it: git quorum wait {id}");
-            return Ok(Some(NextStep::Do(advice)));
+            return Ok(Some(NextStep::words(advice)));
         }
         Ok(Some(match self.commits_of(change.change_id)?.first() {
             // Every worktree gets the same name, so only one of them can take the change.
@@ -56,7 +56,7 @@ impl Session {
 
 /// Offers the choice about a change that nobody works on. `target` has the arguments of `git switch`.
 fn take_over(id: &str, target: &str) -> NextStep {
-    NextStep::Do(format!(
+    NextStep::words(format!(
         "no worktree has it any more, so drop it with `git quorum withdraw {id}`, or take it \
          over: git switch {target} && git quorum propose --wait"
     ))

@@ -219,7 +219,7 @@ pub(super) fn step_of_reader(
         && drawn.iter().any(|due| due.proposal == id)
     {
         // A late approval would count among those who let the change in.
-        return Ok(Some(NextStep::Do(format!(
+        return Ok(Some(NextStep::words(format!(
             "if you find a fault: git quorum reject {name} -m WHY; \
              if not: git quorum review {name} --abstain -m WHAT_YOU_CHECKED"
         ))));
@@ -228,7 +228,7 @@ pub(super) fn step_of_reader(
     if matches!(usual, Some(NextStep::Review(_))) {
         let charter = session.loaded.tally.dag().charter(id);
         let seen = charter.map_or(String::new(), |it| format!(" --seen {}", it.digest.short()));
-        return Ok(Some(NextStep::Do(format!(
+        return Ok(Some(NextStep::words(format!(
             "judge it: git quorum approve {name}{seen} -m WHY, or git quorum reject {name} -m WHY"
         ))));
     }

@@ -234,7 +234,7 @@ impl Progress {
             (Stage::NeedsPerson, _) => Some(NextStep::AskOwner(lower.unwrap_or(view.change_id))),
             (Stage::Objection | Stage::FailedCheck, None) => Some(NextStep::FixAndPropose),
             _ if self.waits_for_other_agent() => Some(NextStep::ProposeAndWait),
-            (_, Some(lower)) => Some(NextStep::Do(format!(
+            (_, Some(lower)) => Some(NextStep::words(format!(
                 "fix {0} on its own branch and run `git quorum propose --wait` there; then do the same \
                  here. If it has no branch, fix it here, and make both one change: \
                  git quorum propose --wait --replaces {0}",

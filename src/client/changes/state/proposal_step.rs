@@ -210,7 +210,7 @@ impl Session {
             return NextStep::Sync;
         }
         if let Some(request) = proposal.status.request.as_ref().filter(|it| !it.is_local) {
-            return NextStep::Do(format!("push a fix to the {}", request.link()));
+            return NextStep::words(format!("push a fix to the {}", request.link()));
         }
         if member != Some(&author) {
             return NextStep::AuthorRevises {

@@ -24,6 +24,7 @@ use crate::charter::{RefName, RefPattern};
 use crate::client::session::ref_choice::choose_audited_ref;
 use crate::client::session::{Session, check_whole, usual_remote};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, SHOWN};
+use crate::hint::Hint;
 use crate::id::{EntryId, Oid};
 use crate::quote;
 use lines::Lines;
@@ -105,7 +106,7 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
     if let Some(commit) = found.local_tag {
         let next = format!("ask about the commit of your tag: git quorum why {commit}");
         return Ok(Answer::no(Code::NoDecision, found)
-            .next(NextStep::Do(next))
+            .next(NextStep::words(next))
             .notes(notes));
     }
     let mut next = suggest_other_branch(session, request, &found)?;
@@ -118,9 +119,7 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
             .nth(1)
             .map(|it| NextStep::Why(session.change_id(it.proposal)));
     } else if next.is_none() && found.forge.iter().any(|it| it.gap.is_some()) {
-        next = Some(NextStep::Do(
-            "to examine the gaps: git quorum audit".to_owned(),
-        ));
+        next = Some(NextStep::words("to examine the gaps: git quorum audit"));
     }
     let answer = if is_approved {
         Answer::yes(found)
@@ -155,8 +154,8 @@ fn explain_tag(branch: &mut Tracer<'_>, tag: &RefName, value: Oid) -> Result<Exp
     let session = branch.session;
     if session.loaded.objects().names_blob_or_tree(value) {
         let message = format!("{tag} names a file or a directory, so it has no commit to explain.");
-        let next = NextStep::Do("to check that it has not moved: git quorum verify".to_owned());
-        return Err(Error::new(Code::NotFound, message).next(next));
+        let hint = Hint::after("to check that it has not moved", "git quorum verify");
+        return Err(Error::new(Code::NotFound, message).hint(hint));
     }
     let commit = session.loaded.objects().peel(value)?;
     let mut tracer = Tracer::new(session, tag, value)?;

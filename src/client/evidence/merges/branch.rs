@@ -327,7 +327,7 @@ impl BranchView {
             ),
             _ => format!("to examine the gaps: {LIST}"),
         };
-        NextStep::Do(lines)
+        NextStep::words(lines)
     }
 }
 

@@ -124,7 +124,7 @@ impl ForgeReport {
         let mut present = self.forge_branches.iter().filter(|it| !it.has_ended);
         let branch = present.find(|it| !it.passes && !it.lacks_only_objects())?;
         let name = shell_word(branch.name.short());
-        Some(NextStep::Do(match branch.rewrite {
+        Some(NextStep::words(match branch.rewrite {
             Some(_) => format!(
                 "if the rewrite was right, an owner accepts it: git quorum acknowledge --starting-point --ref {name}"
             ),

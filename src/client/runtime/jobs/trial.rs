@@ -206,7 +206,7 @@ fn answer_of(session: &Session, view: Tried) -> Result<Answer<Tried>> {
     }
     let id = view.change_id.short();
     let next = format!("if the change is at fault: git quorum reject {id} -m WHY");
-    Ok(Answer::no(Code::CommandFailed, view).next(NextStep::Do(next)))
+    Ok(Answer::no(Code::CommandFailed, view).next(NextStep::words(next)))
 }
 
 fn fetched_commit(session: &Session, id: EntryId) -> Result<Oid> {
