@@ -11,6 +11,7 @@ use crate::client::session::Session;
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, Result, parse_name, public_key};
 use crate::consensus::dsse_encoding;
+use crate::fault;
 use crate::host::Host;
 use crate::id::{LedgerNonce, Oid};
 use crate::quote::Untrusted;
@@ -21,7 +22,6 @@ use crate::service::restore::own_members;
 use crate::service::state::{Move, PanelHome, Rival, SignedSettings};
 use crate::signer::{PassphraseSource, Signer, new_nonce};
 use crate::start::request::usage;
-use crate::{fault, quote};
 
 const PREFIX: &str = "refs/quorum-moves/";
 const FILE: &str = "claim";

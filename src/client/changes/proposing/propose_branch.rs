@@ -14,7 +14,7 @@ use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Blocker;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Context, Error, NextStep, Result, Writer};
+use crate::client::{Code, Context, Error, Result, Writer};
 use crate::id::{EntryId, Oid};
 use crate::repo::objects::history::CommitText;
 
