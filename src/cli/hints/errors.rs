@@ -1,7 +1,7 @@
 //! The hint after an error.
 
 use super::steps::step;
-use crate::client::{Code, Error, NextStep, Retry};
+use crate::client::{Code, Error, Retry};
 use crate::hint::{Hint, Rank};
 
 /// What to do after an error.
@@ -12,7 +12,7 @@ pub fn after(error: &Error) -> Hint {
         hint.command = Some("git quorum sync".to_owned());
     }
     let offered = match (error.offered_hint(), error.next.as_deref()) {
-        (Some(offered), Some(NextStep::Do(words))) if offered.text == *words => offered.clone(),
+        (Some(offered), _) if offered.rank >= Rank::Action => offered.clone(),
         (_, Some(next)) => step(next),
         // Only after the cause is gone can the command run again.
         (Some(cause), None) if error.code == Code::Locked => Hint {

@@ -230,70 +230,63 @@ pub(crate) fn configured_remote(repo: &Repo, asked: Option<&str>) -> Result<Opti
 
 impl From<InstallError> for Error {
     fn from(error: InstallError) -> Self {
-        let (code, next) = match &error {
-            InstallError::NotBare(_) => (Code::NotBare, None),
-            InstallError::Bare(_) => (Code::NoWorkTree, Some(NextStep::InstallServer)),
-            InstallError::Shallow => (Code::Incomplete, Some(NextStep::Unshallow)),
-            InstallError::Partial => (Code::Incomplete, Some(NextStep::CloneAgain)),
-            InstallError::HooksPath(..) => (Code::HooksPath, None),
-            InstallError::LinkedHooks(_) => (Code::LinkedHooks, None),
-            InstallError::ForeignHook(hook) if hook.ends_with("proc-receive") => {
-                (Code::ForeignHook, None)
-            }
-            InstallError::ForeignHook(_) => {
-                let step = "shadow mode needs the place of this hook, which may check nothing under another name\n\
-                            the real gate lets it run as pre-receive: git quorum install --server\n\
-                            to have only your own hook: git quorum uninstall --server --yes";
-                (Code::ForeignHook, Some(NextStep::words(step)))
-            }
-            InstallError::TwoHooks { hook, original } => {
-                let (hook, original) = (hook.clone(), original.clone());
-                (
-                    Code::TwoHooks,
-                    Some(NextStep::KeepOneHook { hook, original }),
-                )
-            }
-            InstallError::InOurFolder { to, .. } if to.symlink_metadata().is_ok() => {
-                let advice = "a hook is there already: merge it into that one, and run it again";
-                (Code::ForeignHook, Some(NextStep::words(advice)))
-            }
-            InstallError::InOurFolder { from, to } => {
-                let (from, to) = (from.clone(), to.clone());
-                (Code::ForeignHook, Some(NextStep::MoveHook { from, to }))
-            }
-            InstallError::NotRun(_) => (Code::HooksNotRun, None),
-            InstallError::NoLedger => (Code::NoLedger, Some(NextStep::ChooseLedger)),
-            InstallError::Several(_) => {
-                let step = "choose one in a clone: git quorum join --genesis ID\n\
-                            or on a server: git --git-dir=. quorum install --server --genesis ID";
-                (Code::SeveralLedgers, Some(NextStep::words(step)))
-            }
-            InstallError::OtherLedger { .. } => (Code::OtherLedger, Some(NextStep::Unpin)),
-            InstallError::Ledger(_) => (Code::BadLedger, None),
-            InstallError::Path(_) => (Code::BadPath, None),
-            InstallError::Write { .. } => (Code::WriteFailed, None),
-            InstallError::NotExecutable(_) => (Code::NotExecutable, None),
-            InstallError::CannotAutoLand => (
-                Code::Usage,
-                Some(NextStep::words(
-                    "leave it out, and run in a clone: git quorum watch --land",
-                )),
-            ),
-            InstallError::PullMirror => (
-                Code::HooksNotRun,
-                Some(NextStep::words("install the gate where members push")),
-            ),
-            InstallError::OtherGate => (Code::NotConfirmed, Some(NextStep::ConfirmUninstallServer)),
-            InstallError::PlaceTaken(_) => (
-                Code::ForeignHook,
-                Some(NextStep::words("move that file away, and install again")),
-            ),
-            InstallError::Unfounded => (Code::NoLedger, Some(NextStep::words(CREATE_IN_A_CLONE))),
-            InstallError::Repo(_) => (Code::Git, None),
-        };
         if let InstallError::Repo(error) = error {
             return error.into();
         }
-        Error::of(code, error).next_if_any(next)
+        let of = |code| Error::new(code, error.to_string());
+        let described = match &error {
+            InstallError::NotBare(_) => of(Code::NotBare),
+            InstallError::Bare(_) => of(Code::NoWorkTree).next(NextStep::InstallServer),
+            InstallError::Shallow => of(Code::Incomplete).next(NextStep::Unshallow),
+            InstallError::Partial => of(Code::Incomplete).next(NextStep::CloneAgain),
+            InstallError::HooksPath(..) => of(Code::HooksPath),
+            InstallError::LinkedHooks(_) => of(Code::LinkedHooks),
+            InstallError::ForeignHook(hook) if hook.ends_with("proc-receive") => {
+                of(Code::ForeignHook)
+            }
+            InstallError::ForeignHook(_) => of(Code::ForeignHook).hint(
+                "shadow mode needs the place of this hook, which may check nothing under another name\n\
+                 the real gate lets it run as pre-receive: git quorum install --server\n\
+                 to have only your own hook: git quorum uninstall --server --yes",
+            ),
+            InstallError::TwoHooks { hook, original } => {
+                let (hook, original) = (hook.clone(), original.clone());
+                of(Code::TwoHooks).next(NextStep::KeepOneHook { hook, original })
+            }
+            InstallError::InOurFolder { to, .. } if to.symlink_metadata().is_ok() => {
+                let advice = "a hook is there already: merge it into that one, and run it again";
+                of(Code::ForeignHook).hint(advice)
+            }
+            InstallError::InOurFolder { from, to } => {
+                let (from, to) = (from.clone(), to.clone());
+                of(Code::ForeignHook).next(NextStep::MoveHook { from, to })
+            }
+            InstallError::NotRun(_) => of(Code::HooksNotRun),
+            InstallError::NoLedger => of(Code::NoLedger).next(NextStep::ChooseLedger),
+            InstallError::Several(_) => of(Code::SeveralLedgers).hint(
+                "choose one in a clone: git quorum join --genesis ID\n\
+                 or on a server: git --git-dir=. quorum install --server --genesis ID",
+            ),
+            InstallError::OtherLedger { .. } => of(Code::OtherLedger).next(NextStep::Unpin),
+            InstallError::Ledger(_) => of(Code::BadLedger),
+            InstallError::Path(_) => of(Code::BadPath),
+            InstallError::Write { .. } => of(Code::WriteFailed),
+            InstallError::NotExecutable(_) => of(Code::NotExecutable),
+            InstallError::CannotAutoLand => {
+                of(Code::Usage).hint("leave it out, and run in a clone: git quorum watch --land")
+            }
+            InstallError::PullMirror => {
+                of(Code::HooksNotRun).hint("install the gate where members push")
+            }
+            InstallError::OtherGate => {
+                of(Code::NotConfirmed).next(NextStep::ConfirmUninstallServer)
+            }
+            InstallError::PlaceTaken(_) => {
+                of(Code::ForeignHook).hint("move that file away, and install again")
+            }
+            InstallError::Unfounded => of(Code::NoLedger).hint(CREATE_IN_A_CLONE),
+            InstallError::Repo(_) => of(Code::Git),
+        };
+        described.caused_by(error)
     }
 }

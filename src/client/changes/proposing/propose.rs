@@ -111,13 +111,8 @@ impl Proposed {
         };
         let objects = session.loaded.objects();
         let paths = objects.changed_paths(proposal.from, proposal.to)?;
-        Ok(Self::of(
-            writer,
-            proposal,
-            shown_paths(&paths),
-            existing,
-            None,
-        ))
+        let files = shown_paths(&paths);
+        Ok(Self::of(writer, proposal, files, existing, None))
     }
 }
 

@@ -9,7 +9,7 @@ use super::diff::{patch_of, step_of_reader};
 use super::earlier_changes::{EarlierChange, earlier_changes};
 use super::facts::{Facts, removed_since};
 use super::history::{history_only, named_files};
-use super::show::{AboutProposal, Shown, find_shown};
+use super::show::{AboutProposal, Shown, show_to};
 use super::shown_rejections::ShownRejections;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
@@ -223,29 +223,28 @@ pub(crate) fn change_view(
     typed: &str,
     reader: Reader<'_>,
 ) -> Result<Answer<ChangeView>> {
-    let found = find_shown(session, typed, reader.member)?;
-    let usual_step = found.usual_step(session, reader.member);
+    let found = show_to(session, typed, reader.member)?;
     let mut material = None;
-    let next = match &found.shown.about {
+    let next = match &found.view.about {
         Some(about) if about.proposal.subject.ref_name().is_some() && about.parts.is_empty() => {
             let material = material.insert(discussion(session, &about.proposal, reader));
             match read_commits(session, about, reader, material) {
                 // Advice must not fail its command, and the usual step reports the cause.
                 Ok(()) => step_after(session, about, reader, material)
                     .unwrap_or(None)
-                    .or(usual_step),
+                    .or(found.next),
                 Err(error) => {
                     material.unreadable = Some(error.message);
-                    match usual_step {
+                    match found.next {
                         Some(NextStep::ReadPatch(_)) => error.next.map(|step| *step),
                         other => other,
                     }
                 }
             }
         }
-        _ => usual_step,
+        _ => found.next,
     };
-    let shown = found.shown;
+    let shown = found.view;
     let answer = Answer::yes(ChangeView { shown, material });
     Ok(answer.next(next).notes(found.notes))
 }

@@ -25,7 +25,7 @@ use crate::client::{NextStep, SHOWN};
 use crate::consensus::{Opinion, RoundReport, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Round, Statement};
-use crate::store::{BindingError, BoundField};
+use crate::store::BindingError;
 use crate::time::rfc3339;
 use crate::wording::charter_changes;
 
@@ -121,50 +121,20 @@ pub struct DecisionView {
 
 /// Shows the entry or proposal whose id begins with these digits.
 pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
-    let member = session.member()?;
-    let found = find_shown(session, typed, member.as_ref())?;
-    let warnings = match &found.shown.about {
+    let answer = show_to(session, typed, session.member()?.as_ref())?;
+    let warnings = match &answer.view.about {
         Some(about) => session.warnings(&about.proposal)?,
         None => Vec::new(),
     };
-    let next = found.usual_step(session, member.as_ref());
-    Ok(Answer::yes(found.shown)
-        .next(next)
-        .notes(found.notes)
-        .notes(warnings.into_iter().map(Note::ToDo)))
+    Ok(answer.notes(warnings.into_iter().map(Note::ToDo)))
 }
 
-/// What the ledger says about an entry, without the warnings.
-pub(super) struct Found {
-    pub shown: Shown,
-    pub notes: Vec<Note>,
-    /// What the proposal states falsely about its commit.
-    false_field: Option<BoundField>,
-}
-
-impl Found {
-    /// Returns the next step of a member who has read this, and no patch.
-    pub fn usual_step(&self, session: &Session, member: Option<&MemberName>) -> Option<NextStep> {
-        let view = &self.shown.about.as_ref()?.proposal;
-        if let Some(field) = self.false_field
-            && member.is_some()
-            && view.state.is_open()
-        {
-            let proposal = view.id;
-            return Some(NextStep::RejectFalse { proposal, field });
-        }
-        Some(match session.next_step(view, member)? {
-            NextStep::Review(proposal) => next_to_judge(&session.loaded.tally, proposal),
-            other => other,
-        })
-    }
-}
-
-pub(super) fn find_shown(
+/// Does what [`show`] does, with the next step of this member, and without the warnings.
+pub(super) fn show_to(
     session: &Session,
     typed: &str,
     member: Option<&MemberName>,
-) -> Result<Found> {
+) -> Result<Answer<Shown>> {
     let tally = &session.loaded.tally;
     let ids = tally.dag().ids_beginning_with(typed).into_iter();
     let id = match session.proposal_of_request(typed)? {
@@ -178,6 +148,14 @@ pub(super) fn find_shown(
         Some(_) => Some(about(session, session.latest_version(id))?),
         None => None,
     };
+    let usual_step = match &about {
+        Some(about) => session.next_step(&about.proposal, member),
+        None => None,
+    };
+    let mut next = match usual_step {
+        Some(NextStep::Review(proposal)) => Some(next_to_judge(tally, proposal)),
+        other => other,
+    };
     let mut notes = session.daily_notes(None);
     if let Some(about) = &about {
         notes.extend(session.note_on_choice(&about.proposal, member));
@@ -185,21 +163,22 @@ pub(super) fn find_shown(
     if let Some(node) = tally.dag().charter(id) {
         notes.extend(session.note_on_absences(&node.charter));
     }
-    let mut false_field = None;
     if let Some(about) = &mut about
         && let Err(BindingError::Differs(field)) = session.compare_versions(about.proposal.id)
     {
+        let proposal = about.proposal.id;
         about.is_false = true;
         about.files = Bounded::default();
-        notes.push(Note::FalseProposal(about.proposal.id));
-        false_field = Some(field);
+        notes.push(Note::FalseProposal(proposal));
+        if member.is_some() && about.proposal.state.is_open() {
+            next = Some(NextStep::RejectFalse { proposal, field });
+        }
     }
-    let entry = session.entry(id)?;
-    Ok(Found {
-        shown: Shown { entry, about },
-        notes,
-        false_field,
-    })
+    let view = Shown {
+        entry: session.entry(id)?,
+        about,
+    };
+    Ok(Answer::yes(view).next(next).notes(notes))
 }
 
 /// What a member does next that was just shown a proposal, and whose word is missing.
