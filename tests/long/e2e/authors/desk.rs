@@ -168,9 +168,11 @@ impl Desk {
         self.switch("work");
     }
 
-    /// Runs the commands in the first line of a hint, which follow a colon.
+    /// Runs the commands in the first line of a hint, which follow a colon. They must leave the
+    /// author on a branch.
     pub fn follow(&self, refusal: &Value) {
         let line = refusal["hint"].as_str().unwrap().lines().next().unwrap();
         self.author.works(line.split_once(": ").unwrap().1);
+        assert_ne!(self.author.git(&["branch", "--show-current"]), "", "{line}");
     }
 }

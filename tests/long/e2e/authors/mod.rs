@@ -138,6 +138,7 @@ fn an_amended_commit_that_has_landed_is_not_merged(desk: &Desk) {
         .works("git rm -q bad; echo 1 >more; git add .; git commit -q --amend -m Better");
     desk.author.no(4, "NOT_DESCENDANT", &WAIT);
     desk.follow(&desk.author.no(4, "NOT_DESCENDANT", &["propose"]));
+    assert_eq!(desk.author.git(&["branch", "--show-current"]), "work");
     desk.land();
     let files = ["good", "bad", "more"].map(|it| desk.landed(it).is_some());
     assert_eq!(files, [true, false, true]);

@@ -50,6 +50,18 @@ fn a_backport_is_led_to_a_cherry_pick_in_both_kinds_of_history() {
 }
 
 #[test]
+fn a_conflict_of_a_commit_that_ends_no_branch_is_resolved_on_a_new_one() {
+    let desk = team("true", &[]);
+    let commit = desk.author.commit("code", "mine\n");
+    desk.author.commit("later", "1\n");
+    desk.land_beside("code", "theirs\n");
+    let refusal = desk.author.no(4, "MERGE_CONFLICT", &["propose", &commit]);
+    assert_eq!(desk.author.sh(refusal["next"].as_str().unwrap()).code, 1);
+    let branch = desk.author.git(&["branch", "--show-current"]);
+    assert_eq!(branch, format!("revise-{}", &commit[..12]));
+}
+
+#[test]
 fn only_merge_is_consent_to_another_branch_and_reviewers_hear_of_it() {
     for history in ["--history=merges", "--history=linear"] {
         let desk = team_with_release(history);
