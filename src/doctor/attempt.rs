@@ -243,10 +243,10 @@ impl Findings {
 }
 
 /// The advice for an attempt whose message already names the obstacle.
-const FOLLOW_MESSAGE: &str = "do what the message says, then run this command again";
+const FOLLOW_MESSAGE: &str = "do what the message says, then run again: git quorum doctor";
 const FREE_SPACE: &str = "free some disk space";
 /// The advice for an attempt that this user may not make.
-const RUN_AS_RECEIVER: &str = "run this command as the user that receives pushes";
+const RUN_AS_RECEIVER: &str = "run this as the user that receives pushes: git quorum doctor";
 
 /// Returns what helps against an obstacle that has nothing to do with our hooks. `None` if the
 /// error has no such cause.
@@ -278,7 +278,7 @@ fn fix_for_output(output: &str) -> Option<&'static str> {
         ("dubious ownership", RUN_AS_RECEIVER),
         (
             "bad object refs/",
-            "remove the stray files in refs/, then run this command again",
+            "remove the stray files in refs/, then run again: git quorum doctor",
         ),
         ("GATE_BUSY", FOLLOW_MESSAGE),
         ("GATE_UNAVAILABLE", FOLLOW_MESSAGE),
@@ -287,7 +287,7 @@ fn fix_for_output(output: &str) -> Option<&'static str> {
         (
             "unable to create temporary object directory",
             "let the user that receives pushes write to objects/, check that the disk has space, and \
-             run this command as that user",
+             run as that user: git quorum doctor",
         ),
         // Matches both "Permission" and "permission".
         ("ermission denied", RUN_AS_RECEIVER),

@@ -73,7 +73,7 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
     examine_permissions(&[repo.git_dir(), &config, &hooks, &script], &mut findings);
     examine_writers(repo, &mut findings);
     examine_sharing(repo, &mut findings)?;
-    // This completes the fixes that are a command line. Those in words have done it themselves.
+    // This completes the fixes that are a command line. A fix in words is left as it is.
     for finding in &mut findings.0 {
         finding.mend = repo.as_user_names_it(&finding.mend);
     }
