@@ -11,7 +11,7 @@ use crate::client::changes::attention::{Need, lost_settings};
 use crate::client::session::machines::witnesses;
 use crate::client::session::published::Geneses;
 use crate::client::session::remote_choice::PANEL_REMOTE;
-use crate::client::{Answer, Participant, Result, Session, WriteOptions};
+use crate::client::{Answer, Result, Session};
 
 /// A view, and the health of the clone's panel.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -36,15 +36,7 @@ pub fn catch_up(session: &mut Session, panel: Option<&dyn Panel>) -> Result<()> 
     if panel.is_some_and(|it| it.is_down() || it.is_frozen()) {
         return Ok(());
     }
-    let polling = Session::open(session.repo.polling(), &shell::context())?;
-    match Participant::observe(polling, &WriteOptions::default()) {
-        Ok(observer) => {
-            *session = observer.into_session();
-            session.refresh_queue()?;
-        }
-        Err(error) => note_if_possible(format!("This may be out of date. {error}")),
-    }
-    Ok(())
+    shell::fetch(session)
 }
 
 /// Fetches from the forge if the panel is on another machine, and notes what stays unknown. Returns

@@ -5,8 +5,11 @@ use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use super::output::note_if_possible;
 use super::{Failure, environment, progress, style};
-use crate::client::{Context, Session, SystemClock, WriteOptions, service_remote};
+use crate::client::{
+    Code, Context, Participant, Session, SystemClock, WriteOptions, service_remote,
+};
 use crate::id::LedgerNonce;
 use crate::repo::{Environment, Repo};
 use crate::signer;
@@ -68,7 +71,7 @@ pub fn context() -> Context {
 pub fn new_nonce() -> Result<LedgerNonce, Failure> {
     #[cfg(debug_assertions)]
     if let Ok(text) = std::env::var("GIT_QUORUM_NONCE") {
-        use crate::client::{Code, Error};
+        use crate::client::Error;
         let message = format!("GIT_QUORUM_NONCE is {text:?}, which is not a nonce.");
         let nonce = text.parse();
         return nonce.map_err(|_| Error::new(Code::BadConfig, message).into());
@@ -125,6 +128,34 @@ pub fn open_session(context: &Context) -> Result<Session, Failure> {
 /// process ends soon.
 pub fn open_session_to_read() -> Result<ManuallyDrop<Session>, Failure> {
     open_session(&context()).map(ManuallyDrop::new)
+}
+
+/// Fetches, and signs nothing. If that fails, a note says so, and the session stays as it is.
+pub fn fetch(session: &mut Session) -> crate::client::Result<()> {
+    let polling = Session::open(session.repo.polling(), &context())?;
+    match Participant::observe(polling, &WriteOptions::default()) {
+        Ok(observer) => {
+            *session = observer.into_session();
+            session.refresh_queue()?;
+        }
+        Err(error) => note_if_possible(format!("This may be out of date. {error}")),
+    }
+    Ok(())
+}
+
+/// Fetches if an id names nothing in this clone, because a colleague may just have sent it.
+pub fn fetch_if_unknown(session: &mut Session, typed: &str) -> crate::client::Result<()> {
+    let is_unknown = session
+        .proposal(typed)
+        .is_err_and(|it| it.code == Code::NotFound)
+        && session
+            .loaded
+            .tally
+            .dag()
+            .ids_beginning_with(typed)
+            .is_empty()
+        && session.stacked(typed)?.is_none();
+    if is_unknown { fetch(session) } else { Ok(()) }
 }
 
 /// The working directory, from the top directory of the working tree. Empty for the top directory,

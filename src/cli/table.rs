@@ -86,6 +86,16 @@ impl Data {
             schemars::json_schema!({"anyOf": [first, second]})
         })
     }
+
+    /// The same for three kinds.
+    pub const fn any_of<A: JsonSchema, B: JsonSchema, C: JsonSchema>() -> Self {
+        Self::Schema(|generator| {
+            let first = generator.subschema_for::<A>();
+            let second = generator.subschema_for::<B>();
+            let third = generator.subschema_for::<C>();
+            schemars::json_schema!({"anyOf": [first, second, third]})
+        })
+    }
 }
 
 /// Finds a command by its name or its old name.

@@ -9,6 +9,7 @@
 //! `examples/orchestrator.rs` is a complete program.
 
 mod answer;
+pub(crate) mod approver;
 mod bypass;
 pub mod changes;
 pub mod charter;

@@ -17,6 +17,14 @@ fn begins_other_work(action: &str) -> bool {
     }
 }
 
+/// Which uncommitted changes a working tree may have when its branch moves.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Edits {
+    Forbidden,
+    /// Those that the move does not touch. Git decides that, as in any fast-forward.
+    OfOtherFiles,
+}
+
 impl Repo {
     /// Stores a commit that writes these files, with the user's name and signature. No ref moves.
     pub(crate) fn commit_files(
@@ -112,8 +120,9 @@ impl Repo {
     }
 
     /// Moves a branch forward, in whichever working tree has it. It stays if that tree has
-    /// uncommitted changes, or is in the middle of a command such as a merge or a bisection.
-    pub(crate) fn catch_up(&self, branch: &str, to: Oid) -> Result<Moved, RepoError> {
+    /// uncommitted changes that `edits` does not allow, or is in the middle of a command such as a
+    /// merge or a bisection.
+    pub(crate) fn catch_up(&self, branch: &str, to: Oid, edits: Edits) -> Result<Moved, RepoError> {
         if self.read(branch)? == Some(to) {
             return Ok(Ok(()));
         }
@@ -127,11 +136,12 @@ impl Repo {
             _ => return Ok(Err(String::new())),
         };
         if tree.has_edits(to)? {
-            let Some(halfway) = tree.interrupted_move(branch, to)? else {
+            if let Some(halfway) = tree.interrupted_move(branch, to, edits)? {
+                if let Err(why) = tree.advance(branch, halfway, trees.len())? {
+                    return Ok(Err(why));
+                }
+            } else if edits == Edits::Forbidden {
                 return Ok(Err(String::new()));
-            };
-            if let Err(why) = tree.advance(branch, halfway, trees.len())? {
-                return Ok(Err(why));
             }
         }
         tree.advance(branch, to, trees.len())
@@ -139,11 +149,18 @@ impl Repo {
 
     /// Returns the commit on the way to `goal` whose files are checked out, although the branch is
     /// not there yet. A fast-forward that was killed leaves this state.
-    fn interrupted_move(&self, branch: &str, goal: Oid) -> Result<Option<Oid>, RepoError> {
+    fn interrupted_move(
+        &self,
+        branch: &str,
+        goal: Oid,
+        edits: Edits,
+    ) -> Result<Option<Oid>, RepoError> {
         let objects = self.objects()?;
         let staged = self.git("write-tree").output()?.text();
         for commit in self.commits_between(self.read(branch)?.as_slice(), goal)? {
-            if objects.tree_of(commit)?.to_string() == staged.trim() && !self.has_edits(commit)? {
+            if objects.tree_of(commit)?.to_string() == staged.trim()
+                && (edits == Edits::OfOtherFiles || !self.has_edits(commit)?)
+            {
                 return Ok(Some(commit));
             }
         }
@@ -333,6 +350,7 @@ impl Repo {
 mod tests {
     use std::fs;
 
+    use super::Edits;
     use crate::repo::testing::Sandbox;
 
     #[test]
@@ -358,7 +376,11 @@ mod tests {
             "reference-transaction",
             "#!/bin/sh\n! grep -q refs/heads/\n",
         );
-        assert!(repo.catch_up(&branch, two).unwrap().is_err());
+        assert!(
+            repo.catch_up(&branch, two, Edits::Forbidden)
+                .unwrap()
+                .is_err()
+        );
         assert_clean_at(one);
         sandbox.hook(&repo, "reference-transaction", "#!/bin/sh\n");
 
@@ -368,9 +390,15 @@ mod tests {
             &["read-tree", "-m", "-u", &two.to_string()],
         );
         fs::write(repo.work_dir().join("f"), "hers").unwrap();
-        assert!(repo.catch_up(&branch, three).unwrap().is_err());
+        assert!(
+            repo.catch_up(&branch, three, Edits::Forbidden)
+                .unwrap()
+                .is_err()
+        );
         sandbox.git(repo.work_dir(), &["restore", "f"]);
-        repo.catch_up(&branch, three).unwrap().unwrap();
+        repo.catch_up(&branch, three, Edits::Forbidden)
+            .unwrap()
+            .unwrap();
         assert_clean_at(three);
     }
 

@@ -42,6 +42,7 @@ mod working_trees;
 mod yielding;
 
 pub(crate) use advised_commands::{Workplace, in_bare_repository};
+pub(crate) use branches::Edits;
 pub(crate) use clone_lock::CloneLock;
 pub(crate) use damage::Damage;
 pub(crate) use directory::{is_same_directory, list_directory};

@@ -98,7 +98,7 @@ pub use loaded::{BadEntry, LaneProblem, Loaded};
 pub(crate) use loaded::{OWNER_MEMBER, charter_in_force, is_ledger_of_start};
 pub(crate) use merge_cache::{Carrying, Claim};
 pub use other_copy::{OtherCopy, read_other_copy};
-pub(crate) use overlap::overlap;
+pub(crate) use overlap::{Overlap, overlap};
 pub use portable::portable_refs;
 pub(crate) use probe::{GateProbe, probe_gate};
 pub(crate) use proposal_refs::kept_versions;

@@ -5,7 +5,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 
-use crate::charter::{Charter, Condition, Member, MemberName, RefPattern};
+use crate::charter::{Charter, Condition, Member, MemberName, RefPattern, Threshold};
 use crate::wording::{and_more, counted, describe_scope};
 
 /// How many narrower conditions are named.
@@ -56,6 +56,19 @@ pub(crate) fn describe_absences(charter: &Charter) -> String {
         let more = and_more(narrower.len().saturating_sub(NAMED));
         narrower.truncate(NAMED);
         text += &format!(" Some changes allow fewer: {}{more}.", narrower.join("; "));
+    }
+    text
+}
+
+/// Says which machines must run. They are also needed after their members have approved.
+pub(crate) fn describe_machines(charter: &Charter) -> String {
+    let Threshold { n, q, .. } = charter.threshold();
+    let mut text = format!(
+        "Votes follow the last approval, so a change lands only while {q} of {} can sync.",
+        counted(n, "voter")
+    );
+    if charter.policy().overriders.is_some() {
+        text += " An override replaces approvals, but not those votes.";
     }
     text
 }

@@ -1,4 +1,4 @@
-//! `git quorum diff`: prints what a proposal changes. Does no network.
+//! `git quorum diff`: prints what a proposal changes.
 
 use std::io::IsTerminal as _;
 
@@ -58,7 +58,8 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<ProposalDiff>();
 
 pub fn run(args: DiffArgs) -> CommandResult {
-    let session = shell::open_session_to_read()?;
+    let mut session = shell::open_session_to_read()?;
+    shell::fetch_if_unknown(&mut session, &args.id)?;
     let pathspecs = Pathspecs {
         patterns: &args.paths,
         directory: &shell::directory_in_tree(&session.repo),

@@ -5,10 +5,11 @@ use crate::cli::reply::{incomplete, never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure};
+use crate::client::approver::is_approver;
 use crate::client::session::configured_member;
 use crate::client::session::own_key::OwnKey;
 use crate::client::setup::join::{Join, Joined, join};
-use crate::client::setup::join_request::{JoinRequest, RequestNeeds, request_to_join};
+use crate::client::setup::join_request::{JoinRequest, RequestNeeds, Wishes, request_to_join};
 use crate::client::{Answer, Code, Session, WriteOptions, has_service, parse_name};
 use crate::hint::Hint;
 use crate::quote;
@@ -31,6 +32,9 @@ pub struct JoinArgs {
     /// With --request: ask to replace the key that you have. You get a new name too, such as bob-2.
     #[arg(long, requires = "request")]
     new_key: bool,
+    /// With --request: ask to be a person who approves, but neither votes nor tests.
+    #[arg(long, requires = "request")]
+    approver: bool,
     #[command(flatten)]
     write: WriteArgs,
 }
@@ -39,7 +43,7 @@ pub struct JoinArgs {
 pub(super) const KEEP_WATCHING: &str =
     "Each member votes, tests and lands by keeping this running: git quorum team watch";
 
-fn request(options: &WriteOptions, wants_new_key: bool) -> CommandResult {
+fn request(options: &WriteOptions, wishes: Wishes) -> CommandResult {
     let opened = shell::open_repo();
     let known = match (&options.member, &opened) {
         (None, Ok(repo)) => configured_member(repo)?,
@@ -51,11 +55,11 @@ fn request(options: &WriteOptions, wants_new_key: bool) -> CommandResult {
     };
     let name = parse_name(member)?;
     let mut answer = match (opened, &options.key) {
-        (Ok(repo), _) => request_to_join(&repo, &shell::context(), &name, options, wants_new_key)?,
+        (Ok(repo), _) => request_to_join(&repo, &shell::context(), &name, options, wishes)?,
         // A key that exists can be passed on without a clone.
         (Err(_), Some(file)) => Answer::yes(JoinRequest {
             needs: RequestNeeds::Proposal,
-            ..JoinRequest::new(&name, OwnKey::read(file.clone())?, None)
+            ..JoinRequest::new(&name, OwnKey::read(file.clone())?, None, wishes)
         }),
         (Err(failure), None) => return Err(failure),
     };
@@ -119,7 +123,11 @@ pub fn run(args: JoinArgs) -> CommandResult {
     let mut options = WriteOptions::from(args.write);
     options.key = options.key.as_deref().map(shell::absolute).transpose()?;
     if args.request {
-        return request(&options, args.new_key);
+        let wishes = Wishes {
+            new_key: args.new_key,
+            approver: args.approver,
+        };
+        return request(&options, wishes);
     }
     let repo = shell::open_repo()?;
     let request = Join {
@@ -131,10 +139,15 @@ pub fn run(args: JoinArgs) -> CommandResult {
         Some(_) => "git quorum next",
         None => "git quorum status",
     };
-    let is_in_team = answer.view.member.is_some()
+    let mut advice = None;
+    if let Some(member) = &answer.view.member
         && !has_service(&repo)
-        && !Session::open(repo, &shell::context())?.has_panel_elsewhere();
-    let advice = is_in_team.then(|| KEEP_WATCHING.to_owned());
+    {
+        let session = Session::open(repo, &shell::context())?;
+        if !session.has_panel_elsewhere() && !is_approver(session.charter()?.1, member) {
+            advice = Some(KEEP_WATCHING.to_owned());
+        }
+    }
     let joined = reply(answer, text, incomplete)?.with_notes(advice);
     Ok(joined.with_next(Some(Hint::command(next))))
 }

@@ -1,9 +1,9 @@
 //! `git quorum next`: what waits for one member. In her own clone, also what needs the owner.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
-
+use std::io::IsTerminal as _;
 use std::num::NonZeroUsize;
+use std::time::Duration;
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -26,6 +26,7 @@ use crate::client::changes::state::next::{Agenda, TASKS_SHOWN, Task, TaskKind, n
 use crate::client::changes::state::outvotable::Outvotable;
 use crate::client::excerpt::start_with_quotations;
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
+use crate::client::session::watch_mark::{Mark, is_watching};
 use crate::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
 use crate::consensus::Tally;
 use crate::id::EntryId;
@@ -51,12 +52,13 @@ const NEW_TASKS_SHOWN: usize = 6;
 /// Show what is waiting on you, or wait until something is.
 ///
 /// Each task comes with its command: reviews, checks, questions, comments, and your own changes
-/// that were rejected or conflict. Without --wait, the command only reads this clone, and also lists
-/// votes and landings.
+/// that were rejected or conflict. Without --wait, the command also lists votes and landings. It
+/// then only reads this clone, but on a terminal it fetches first, unless your watcher does that.
 ///
 /// With --wait it syncs, votes, renews and lands, until something new needs your judgement, or your
 /// last open change ends. It names your changes that have landed since the last wait. If the remote
-/// is unreachable, it keeps trying. While your watcher runs in the same clone, it leaves the
+/// is unreachable, it keeps trying. It holds back the review of a change that conflicts with an
+/// approved one, for at most ten round timeouts. While your watcher runs in the same clone, it leaves the
 /// syncing, voting and landing to that watcher.
 ///
 /// In a clone with a panel of its own, the command fetches from the panel first. It also lists what
@@ -118,6 +120,9 @@ pub struct Listed {
     /// What became of changes meanwhile. Absent without --wait.
     #[serde(flatten)]
     news: Option<News>,
+    /// Whether this command or a watcher has fetched, so that nobody is told to.
+    #[serde(skip)]
+    is_synced: bool,
 }
 
 /// A change that waits for another one.
@@ -175,6 +180,7 @@ impl Listed {
             forge_branches: Vec::new(),
             state: None,
             news: None,
+            is_synced: false,
         }
     }
 
@@ -275,7 +281,11 @@ pub fn run(args: NextArgs) -> CommandResult {
     let owner = configured_owner(&session.repo)?;
     let mut panel = panel::of_clone(&session.repo);
     let is_elsewhere = panel_health::catch_up_from_forge(&mut session, panel.as_deref())?;
-    if owner.is_some() && !is_elsewhere {
+    let is_on_terminal = std::io::stdout().is_terminal();
+    let has_watcher = session
+        .member()?
+        .is_some_and(|it| is_watching(&session.repo, &it, Mark::Exchanges));
+    if !is_elsewhere && (owner.is_some() || (is_on_terminal && !has_watcher)) {
         panel_health::catch_up(&mut session, panel.as_deref())?;
     }
     if args.dismiss
@@ -297,6 +307,7 @@ pub fn run(args: NextArgs) -> CommandResult {
     let requests = session.requests_of(&found.view)?;
     let outvotable = session.outvotable_among(&found.view.tasks.shown)?;
     let mut answer = found.map(|agenda| Listed::of(agenda, &outvotable));
+    answer.view.is_synced = is_on_terminal;
     answer.view.add_requests(&requests);
     answer.view.add_charters(&session.loaded.tally);
     answer.view.dormant = NonZeroUsize::new(session.dormant_count(Some(&answer.view.member)));
@@ -469,10 +480,11 @@ fn tasks_text(listed: &Listed, room: usize) -> Text {
     let tasks = &listed.tasks;
     if tasks.shown.is_empty() {
         let others = waiting.map_or(String::new(), |waiting| format!("; {waiting}"));
-        return Text::from(format!(
-            "nothing waits for {} here{others}; to fetch what is new: git quorum sync",
-            listed.member
-        ));
+        let mut line = format!("nothing waits for {} here{others}", listed.member);
+        if !listed.is_synced {
+            line += "; to fetch what is new: git quorum sync";
+        }
+        return Text::from(line);
     }
     let mut used = 0_usize;
     let mut lines = Vec::new();

@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
 use super::next_task::waits_for_others;
+use crate::charter::RefName;
 use crate::cli::output::note_if_possible;
 use crate::cli::panel::{self, Panel};
 use crate::cli::panel_health::WithPanel;
@@ -241,7 +242,9 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     // If every voter only waited for her own change, nobody would review.
     let must_review =
         waits_for_others(answer.next.as_ref()) && session.charter()?.1.votes(writer.member());
-    let reply = reply(answer, proposed_text, never)?;
+    let line =
+        landed_commit_text(session, &answer.view).unwrap_or_else(|| commit_text(&answer.view));
+    let reply = reply(answer, |it| text_with(it, &line), never)?;
     if must_review {
         return Ok(reply.with_more_text(REVIEW_MEANWHILE));
     }
@@ -347,10 +350,39 @@ fn commit_text(proposed: &Proposed) -> String {
     format!("\n    commit {} changes {files}{names}", commit.short())
 }
 
+/// The line for a tag or a new branch at a commit that has landed, whose files are no news.
+fn landed_commit_text(session: &Session, proposed: &Proposed) -> Option<String> {
+    let commit = session.loaded.named_commit(proposed.id)?.commit;
+    let name = proposed.proposal.subject.ref_name()?;
+    let objects = session.loaded.objects();
+    // The proposal is made, so refs and commits that cannot be read only cost this line.
+    let (branch, _) = session
+        .protected_branches()
+        .ok()?
+        .into_iter()
+        .find(|(branch, value)| {
+            branch != name && objects.is_ancestor(commit, *value).unwrap_or(false)
+        })?;
+    let verb = if name.as_str().starts_with("refs/tags/") {
+        "tags"
+    } else {
+        "starts at"
+    };
+    Some(format!(
+        "\n    {verb} commit {}, which has landed on {}",
+        commit.short(),
+        quote::line(RefName::shorten(branch.as_str()))
+    ))
+}
+
 /// A proposal that was made, as text.
 pub fn proposed_text(proposed: &Proposed) -> Text {
+    text_with(proposed, &commit_text(proposed))
+}
+
+fn text_with(proposed: &Proposed, commit_line: &str) -> Text {
     let first = if proposed.proposal.status.stack.is_some() {
-        "not proposed yet"
+        "stacked"
     } else if proposed.existing {
         "proposed before"
     } else {
@@ -359,7 +391,7 @@ pub fn proposed_text(proposed: &Proposed) -> Text {
     let old = proposed.replaces.as_ref();
     let replaced = old.map_or(String::new(), |old| format!(" in place of {}", old.short()));
     let mut proposal = texts::proposal::lines(&proposed.proposal);
-    proposal.push_str(&commit_text(proposed));
+    proposal.push_str(commit_line);
     proposal.push_str(&texts::patch::indented(&proposed.changes));
     Text::lines([Text::from(format!("{first}{replaced}")), proposal])
 }

@@ -234,8 +234,11 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
             writer.into_session(),
         ),
     };
-    if verdict == Verdict::Approve && member != answer.view.proposal.proposer {
-        notes.extend(note_on_unseen_rejection(&session, answer.view.id, &member));
+    if verdict == Verdict::Approve {
+        if member != answer.view.proposal.proposer {
+            notes.extend(note_on_unseen_rejection(&session, answer.view.id, &member));
+        }
+        notes.extend(session.note_on_machine(&member, answer.view.id));
     }
     let in_loop = NextInLoop::of(&session, &member);
     let next_task = in_loop.task.clone();

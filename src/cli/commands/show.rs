@@ -1,4 +1,4 @@
-//! `git quorum show`: all that the review of a proposal needs, or an entry. Does no network.
+//! `git quorum show`: all that the review of a proposal needs, or an entry.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -61,7 +61,8 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::either::<ChangeView, Revision>();
 
 pub fn run(args: ShowArgs) -> CommandResult {
-    let session = shell::open_session_to_read()?;
+    let mut session = shell::open_session_to_read()?;
+    shell::fetch_if_unknown(&mut session, &args.id)?;
     let member = match args.member.as_deref() {
         None | Some("") => session.member()?,
         Some(name) => Some(parse_name(name)?),

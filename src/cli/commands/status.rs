@@ -24,7 +24,9 @@ use crate::wording::{and_more, counted, describe_threshold, duration};
 
 /// Show protected refs and open proposals, or one proposal.
 ///
-/// Reads only this clone; `git quorum sync` fetches first. On its way, a proposal is open (it needs
+/// Fetches only for an id that it does not know; `git quorum sync` always fetches.
+///
+/// On its way, a proposal is open (it needs
 /// approvals), approved (votes are under way), decided, and landed (the ref holds it). It can be
 /// queued (it waits for its turn), or stacked (it waits in this clone for the change that it is built
 /// on). It can be rejected, withdrawn, replaced, or stale (its ref has moved on). If another change
@@ -106,6 +108,8 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let is_shared = has_service(&session.repo);
     if is_shared {
         panel_health::catch_up(&mut session, panel.as_deref())?;
+    } else if let Some(typed) = &args.id {
+        shell::fetch_if_unknown(&mut session, typed)?;
     }
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;

@@ -242,7 +242,7 @@ fn pending(view: &ProposalView) -> String {
     }
     let waits = match view.status.blocker {
         Some(Blocker::Checks) => "it waits for its checks".to_owned(),
-        Some(Blocker::Queue | Blocker::Batch) => {
+        Some(Blocker::Queue | Blocker::Batch) if view.status.conflict_ahead.is_none() => {
             "it is approved, and waits for its turn".to_owned()
         }
         Some(Blocker::FailedCheck) => "it waits for its retry".to_owned(),

@@ -82,7 +82,9 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
                 "built on {lower}; waits for its author: {}",
                 quote::line(why)
             ),
-            None => format!("waits for {lower}; nothing is signed yet"),
+            None => {
+                format!("waits for {lower}; the first sync after its decision proposes this one")
+            }
         });
         return text;
     }
@@ -238,13 +240,20 @@ pub fn needs(proposal: &ProposalView) -> String {
         Need::Checks if is_reported_by_hand(proposal) => {
             format!("needs a check, from {}", with_or(missing))
         }
-        Need::Checks => "waits for its checks to be run automatically".to_owned(),
-        Need::Renewal => {
-            format!(
-                "waits for the tool of {} to merge it with what has landed",
+        Need::Checks => format!(
+            "waits for the watcher of {} to run its checks",
+            with_or(missing)
+        ),
+        Need::Renewal => match proposal.status.conflict_ahead {
+            Some(ahead) => format!(
+                "conflicts with {}, and goes back to its author if that lands",
+                ahead.short()
+            ),
+            None => format!(
+                "waits for the watcher of {} to merge it with what has landed",
                 with_or(missing)
-            )
-        }
+            ),
+        },
         // Nobody votes by hand, so the phase of a vote does not matter here.
         Need::Prevotes | Need::Precommits => {
             format!("needs automatic votes from {}", with_commas(missing))

@@ -9,6 +9,7 @@ use crate::charter::{
     Charter, CharterError, Condition, Forge, History, Holders, Member, MemberName, PathPattern,
     Policy, PolicyError, PublicKey, RefPattern, Removal, Threshold, Workflow, WorkflowError,
 };
+use crate::client::approver::APPROVER;
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::next_step::NextStep;
@@ -153,6 +154,12 @@ impl CharterEdit {
                     "so few holders suffice only while they hold `override`; first",
                     format!("git quorum charter unrequire {name}"),
                 ),
+                CharterError::Unsatisfiable { name, .. } if name.as_str().starts_with(APPROVER) => {
+                    Hint::after(
+                        "first add an approver, or end that requirement",
+                        format!("git quorum charter unrequire {name}"),
+                    )
+                }
                 _ => return broken_rule(&error),
             };
             broken_rule(&error).hint(hint)

@@ -1,5 +1,6 @@
 //! The charter: its file form, edits, upgrades, and what follows from it.
 
+pub(crate) mod approvers;
 pub mod edit;
 pub mod file;
 pub mod first_check;

@@ -12,6 +12,7 @@ use super::flow::refuse_dead_steps;
 use super::forge::{ForgeEdit, ending_rules, unreviewed_branches, with_forge_edits};
 use super::merged_lines::{Adjusted, apply_and_adjust};
 use super::policy::note_on_lists;
+use super::roles::notes_on_unused_roles;
 use super::warnings::all_charter_warnings;
 use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshold};
 use crate::client::answer::Answer;
@@ -117,6 +118,7 @@ fn notes_about(session: &Session, asked: &NextCharter, next: &Charter) -> Result
     notes.extend(missing_refs(&session.repo, &added)?);
     notes.extend(unreviewed_branches(&added, next));
     notes.extend(unguarded_requirements(in_force, next));
+    notes.extend(notes_on_unused_roles(in_force, next));
     notes.extend(ending_rules(&session.loaded.tally, next));
     for line in ended_by_charter(&session.loaded.tally, in_force) {
         notes.push(Note::ToDo(format!("The new charter {line}")));

@@ -1,5 +1,6 @@
 //! Warnings about the members and rules of a charter. Reads a charter and nothing else.
 
+use super::approvers::limits_of_approvers;
 use super::merged_lines::{has_default_exceptions, has_every_path};
 use super::policy::covers_example;
 use crate::charter::{Charter, MemberKind, MemberName, PathPattern};
@@ -32,7 +33,7 @@ pub fn charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
 
 /// Says what a first charter leaves open.
 pub(crate) fn open_points(charter: &Charter) -> Vec<String> {
-    let mut points = Vec::new();
+    let mut points = limits_of_approvers(charter);
     let protected = charter.protected();
     if !protected.iter().any(|it| it.matches("refs/tags/*")) {
         let has_tags = protected

@@ -29,6 +29,7 @@ pub(crate) fn after_review(session: &Session, member: &MemberName) -> Result<Opt
     let tasks = session.agenda(member, &open, usize::MAX)?.tasks.shown;
     let shown_before = InboxMemory::read(session, member).seen();
     let has_watcher = is_watching(&session.repo, member, Mark::Exchanges);
+    let behind = session.reviews_behind_approved(member, &open)?;
     let mut seen = SeenTasks::default();
     for mut task in tasks {
         let is_skipped = match identify(session, member, &task) {
@@ -45,7 +46,8 @@ pub(crate) fn after_review(session: &Session, member: &MemberName) -> Result<Opt
                 seen.insert(digest);
                 true
             }
-            Some(_) => false,
+            // The wait knows for how long to hold such a review back.
+            Some(_) => task.kind == TaskKind::Review && behind.contains_key(&task.change_id),
         };
         if !is_skipped {
             session.describe_reviews(std::slice::from_mut(&mut task));

@@ -22,7 +22,11 @@ use crate::client::session::machines::Machine;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Entry, Statement};
+use crate::quote;
 use crate::store::Trust;
+
+/// How many parts of a batch an event names.
+const PARTS_NAMED: usize = 8;
 
 /// Something that happened.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -34,7 +38,7 @@ pub struct Event {
     pub proposal: Option<EntryId>,
     /// The id of its first version. Renewals keep it.
     pub change_id: Option<EntryId>,
-    /// The title of the proposal. Empty if there is none.
+    /// The title of the proposal, or those of its parts if it is a batch. Empty if there is none.
     pub title: String,
     /// Who proposed, judged, commented or asked. `None` for other events.
     pub member: Option<MemberName>,
@@ -138,11 +142,13 @@ impl Event {
         kind: EventKind,
         reason: String,
     ) -> Self {
-        let content = tally.content_of(id);
+        // The title of a batch only counts its parts.
+        let parts = tally.parts_or_itself(id);
+        let contents = parts.iter().filter_map(|it| tally.content_of(*it));
         Self {
             proposal: Some(id),
             change_id: Some(tally.first_version(id)),
-            title: content.map_or("", |content| content.title()).to_owned(),
+            title: quote::first_few(contents.map(|it| it.title().to_owned()), PARTS_NAMED),
             ..Self::of_remote(kind, reason)
         }
     }
@@ -348,7 +354,9 @@ fn progress(session: &Session, old: Option<&ProposalView>, new: &ProposalView) -
     }
     match new.state {
         ProposalState::Landed => add(EventKind::Landed, None, ""),
-        ProposalState::Contained => add(EventKind::Contained, None, ""),
+        ProposalState::Contained if new.status.replaced_by.is_none() => {
+            add(EventKind::Contained, None, "")
+        }
         _ => {}
     }
     events

@@ -7,6 +7,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::held_reviews::held_reviews;
 use super::inbox_memory::InboxMemory;
 use super::landing::Lander;
 pub use super::member_loop::Outage;
@@ -130,15 +131,18 @@ pub(crate) fn await_news(
     let mut memory = InboxMemory::read(&member.session, &name);
     let mut had_own = memory.track(&member.session, &open_at_start);
     let mut was_idle = open_at_start.is_empty() && !request.timeout.is_zero();
+    let mut held = BTreeMap::new();
     member.run(|step| {
-        if step.tick.is_skipped && !step.is_last {
+        if step.tick.is_skipped && !step.is_last && held.is_empty() {
             return Ok(ControlFlow::Continue(()));
         }
         let session = &step.member.session;
         session.refresh_queue()?;
         let open = session.open_proposals(usize::MAX)?.shown;
         record_owed(session, &*context.clock, &open);
-        let answer = new_tasks(&step, &name, &open, request)?;
+        held = held_reviews(session, &name, &open, context.clock.now())?;
+        step.member.plan.longest_pause = held.values().min().copied();
+        let mut answer = new_tasks(&step, &name, &open, &held, request)?;
         let agenda = &answer.view.agenda;
         let under_way = under_way(&open);
         let own_open =
@@ -159,6 +163,11 @@ pub(crate) fn await_news(
                     .any(|it| it.status.blocker == Some(Blocker::Landing)),
             was_idle: was_idle && step.is_last,
         };
+        let is_due = answer.view.state.still_due > 0 || !agenda.tasks.shown.is_empty();
+        if news.was_idle && own_open == 0 && !is_due {
+            // An agent follows each next step, and would wait for ever.
+            answer.next = None;
+        }
         let requests = session.requests_of(agenda)?;
         Ok(ControlFlow::Break(WaitResult {
             outvotable: session.outvotable_among(&agenda.tasks.shown)?,
@@ -185,7 +194,8 @@ fn landed_among(session: &Session, changes: &[EntryId]) -> Result<Vec<LandedChan
     let mut landed = Vec::new();
     for &change_id in changes {
         let view = session.view_without_rivals(session.latest_version(change_id))?;
-        if matches!(view.state, ProposalState::Landed | ProposalState::Contained) {
+        let has_landed = matches!(view.state, ProposalState::Landed | ProposalState::Contained);
+        if has_landed && view.status.replaced_by.is_none() {
             let title = view.title;
             landed.push(LandedChange { change_id, title });
         }
@@ -193,15 +203,16 @@ fn landed_among(session: &Session, changes: &[EntryId]) -> Result<Vec<LandedChan
     Ok(landed)
 }
 
-/// Reads the tasks of a member, and leaves out those that it was shown before.
+/// Reads the tasks of a member, and leaves out those that it was shown before or that are `held`.
 fn new_tasks(
     step: &AfterTick<'_, '_>,
     member: &MemberName,
     open: &[ProposalView],
+    held: &BTreeMap<EntryId, Duration>,
     request: &AwaitTasks,
 ) -> Result<Answer<Inbox>> {
     let session = &step.member.session;
-    let all = session.agenda(member, open, usize::MAX)?;
+    let mut all = session.agenda(member, open, usize::MAX)?;
 
     let mut seen = SeenTasks::default();
     let mut tasks = Bounded::default();
@@ -212,6 +223,9 @@ fn new_tasks(
             Some(digest) if request.since.contains(digest) => {
                 seen.insert(digest);
                 still_due += 1;
+            }
+            Some(_) if task.kind == TaskKind::Review && held.contains_key(&task.change_id) => {
+                all.waiting += 1;
             }
             Some(digest) if tasks.shown.len() < request.limit => {
                 seen.insert(digest);

@@ -7,6 +7,7 @@
 pub(crate) mod after_review;
 pub mod events;
 pub(crate) mod follow;
+mod held_reviews;
 pub mod inbox;
 mod inbox_memory;
 pub mod jobs;

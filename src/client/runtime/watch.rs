@@ -1,5 +1,6 @@
 //! `watch`: ticks for ever, and reports what happens. Never judges a proposal.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,19 +10,23 @@ use serde::Serialize;
 
 use super::events::Moment;
 pub use super::events::{Event, EventKind};
+use super::inbox::identify;
 use super::jobs::Checker;
 use super::landing::Lander;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::shared_polls::SharedPolls;
 use super::tick::{Node, Stage};
+use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
+use crate::client::changes::state::next::Task;
 use crate::client::changes::state::pending::record_owed;
 use crate::client::error::Result;
 use crate::client::note::Note;
 use crate::client::session::watch_mark::{Mark, mark_watching};
 use crate::client::session::watch_report::WatchReport;
-use crate::client::{Code, Context, Identity, WriteOptions};
+use crate::client::{Code, Context, Identity, Session, WriteOptions};
+use crate::id::Digest;
 use crate::repo::Repo;
 
 /// How to watch.
@@ -85,6 +90,7 @@ pub fn watch_and_check(
         lander: request.land.then(Lander::default),
         checker,
         polls: SharedPolls::default(),
+        on_task: None,
     };
     watch_with_requests(repo, context, options, duties, |news, _| report(news))
 }
@@ -98,7 +104,11 @@ pub(crate) struct Duties {
     pub checker: Option<Checker>,
     /// The polls of the other members that this process watches for.
     pub polls: SharedPolls,
+    /// Gets each new task that needs the member's judgement. Without it, tasks are not worked out.
+    pub on_task: Option<OnTask>,
 }
+
+pub(crate) type OnTask = Box<dyn Fn(&MemberName, Task)>;
 
 /// The same as [`watch_and_check`], and `report` also gets the pull requests that events are about.
 pub(crate) fn watch_with_requests(
@@ -114,6 +124,7 @@ pub(crate) fn watch_with_requests(
         mut lander,
         checker,
         polls,
+        on_task,
     } = duties;
     if checker.is_some() {
         // An observer would wait for ever.
@@ -149,7 +160,14 @@ pub(crate) fn watch_with_requests(
     };
     let member = CloneNode::open(&repo.yielding_to_fetches(), context, options, plan)?;
     let mut moment = Moment::of(&member.session)?;
-    let (mut noted, mut count, mut was_away) = (Vec::new(), 0, false);
+    let addressee = signer.as_ref().zip(on_task);
+    let mut known_tasks = BTreeSet::new();
+    if let Some((name, _)) = addressee {
+        new_tasks(&member.session, name, &moment, &mut known_tasks);
+    }
+    let mut noted = Vec::new();
+    let mut count = 0;
+    let mut was_away = false;
     member.run(|mut step| {
         if !once {
             report_of(&step).publish(repo, signer.as_ref());
@@ -168,11 +186,15 @@ pub(crate) fn watch_with_requests(
         {
             return Err(error);
         }
+        let mut tasks = Vec::new();
         if (step.ticker.events.is_some() || !step.tick.is_skipped) && step.outage.is_none() {
             match moment.advance(session, step.member.name.as_ref()) {
                 Ok(news) => {
                     step.ticker.record_success(Stage::Events, &mut step.tick);
                     step.tick.events.extend(news);
+                    if let Some((name, _)) = addressee {
+                        tasks = new_tasks(session, name, &moment, &mut known_tasks);
+                    }
                 }
                 Err(error) if once || !step.member.may_pass(&error) => return Err(error),
                 // Votes and landings go on without the events.
@@ -211,6 +233,9 @@ pub(crate) fn watch_with_requests(
                 return Ok(ControlFlow::Break(()));
             }
         }
+        if let Some((name, on_task)) = &addressee {
+            tasks.into_iter().for_each(|task| on_task(name, task));
+        }
         let is_checking = step
             .member
             .plan
@@ -224,6 +249,32 @@ pub(crate) fn watch_with_requests(
         }
     })?;
     Ok(Answer::yes(Watched { events: count }))
+}
+
+/// Returns the tasks that need the member's judgement and are not `known`, and updates `known`.
+fn new_tasks(
+    session: &Session,
+    member: &MemberName,
+    moment: &Moment,
+    known: &mut BTreeSet<Digest>,
+) -> Vec<Task> {
+    let open = Vec::from_iter(moment.open.values().cloned());
+    // Votes must go on. The tasks stay new until they can be read, and `next` reports the cause.
+    let Ok(agenda) = session.agenda(member, &open, usize::MAX) else {
+        return Vec::new();
+    };
+    let before = std::mem::take(known);
+    let mut tasks = Vec::new();
+    for task in agenda.tasks.shown {
+        if let Some(digest) = identify(session, member, &task)
+            && known.insert(digest)
+            && !before.contains(&digest)
+        {
+            tasks.push(task);
+        }
+    }
+    session.describe_reviews(&mut tasks);
+    tasks
 }
 
 /// Returns what other commands of this clone should know after a tick.

@@ -99,6 +99,23 @@ impl Session {
         Ok(branches)
     }
 
+    /// Returns the protected branch that a commit has started from. Where several share that start,
+    /// it is the only one that has not moved on since. `None` if that is unclear.
+    pub(crate) fn likely_branch(&self, commit: Oid) -> Result<Option<RefName>> {
+        let mut candidates = self.starting_branches(commit)?;
+        if candidates.len() > 1 {
+            for (name, value) in self.protected_branches()? {
+                if !self.loaded.objects().is_ancestor(value, commit)? {
+                    candidates.retain(|it| *it != name);
+                }
+            }
+        }
+        Ok(match candidates.as_slice() {
+            [one] => Some(one.clone()),
+            _ => None,
+        })
+    }
+
     /// Returns the protected branches that contain the latest shared commit on the first-parent
     /// line of a commit.
     pub(crate) fn starting_branches(&self, commit: Oid) -> Result<Vec<RefName>> {

@@ -6,7 +6,7 @@ use crate::charter::RefName;
 use crate::client::{Code, Error, NextStep, Note, Result};
 pub(crate) use crate::gate::clone::PANEL_KEY;
 use crate::id::Oid;
-use crate::repo::{Repo, is_past_deadline};
+use crate::repo::{Edits, Repo, is_past_deadline};
 pub(crate) use crate::store::OWNER_MEMBER;
 
 /// The member that proposes the merges of commits from the forge.
@@ -85,7 +85,7 @@ pub(crate) fn follow_landing(repo: &Repo, branch: &str, landed: Oid) -> Result<O
         return Ok(None);
     }
     // The landing has happened, whatever stops Git here.
-    let moved = repo.catch_up(branch, landed);
+    let moved = repo.catch_up(branch, landed, Edits::Forbidden);
     lock.complete();
     let Err(why) = moved.unwrap_or_else(|error| Err(error.to_string())) else {
         return Ok(None);

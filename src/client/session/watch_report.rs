@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::Session;
 use super::watch_mark::{Mark, file_of, has_watched, is_observing, is_watching};
-use crate::charter::MemberName;
+use crate::analysis::absences::describe_machines;
+use crate::charter::{MemberKind, MemberName};
 use crate::client::note::Note;
-use crate::consensus::State;
+use crate::consensus::{Need, State};
 use crate::id::EntryId;
 use crate::quote;
 use crate::repo::Repo;
@@ -127,6 +128,29 @@ impl Session {
             }
         }
         Vec::from_iter(sentences.into_iter().map(Note::ToDo))
+    }
+
+    /// Tells a person who has approved a change that it still needs her machine, unless her watcher
+    /// runs. Programs stay in a loop that votes.
+    pub(crate) fn note_on_machine(&self, name: &MemberName, change: EntryId) -> Option<Note> {
+        let tally = &self.loaded.tally;
+        let (_, charter) = self.charter().ok()?;
+        let member = charter.member(name)?;
+        let report = tally.report(tally.current_version(change))?;
+        let has_voted = report.needs == Need::Precommits && !report.missing.contains(name);
+        let is_needed = member.vote
+            && !has_voted
+            && !tally.is_for_forge(change)
+            && matches!(report.state, State::Open | State::Approved | State::Queued);
+        let has_watcher = is_watching(&self.repo, name, Mark::Exchanges);
+        if member.kind != MemberKind::Human || !is_needed || has_watcher {
+            return None;
+        }
+        Some(Note::ToDo(format!(
+            "You have yet to vote on this change, and no watcher runs for you here. {} To vote \
+             automatically: git quorum team watch --background",
+            describe_machines(charter)
+        )))
     }
 
     /// Any sync casts votes, so only a check shows that a member who never had a watcher needs one.

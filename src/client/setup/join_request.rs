@@ -7,12 +7,14 @@ use serde::Serialize;
 
 use super::keygen::keygen;
 use crate::charter::{Charter, MemberKind, MemberName, PublicKey};
+use crate::client::approver::is_approver;
+use crate::client::charter::approvers::has_people;
 use crate::client::session::identity::replacement;
 use crate::client::session::own_key::{
     OwnKey, needs_agent, new_directory, record_request, step_after_request,
 };
 use crate::client::{
-    Answer, Code, Context, Error, Note, Result, Session, WriteOptions, choose_remote,
+    Answer, Code, Context, Error, NextStep, Note, Result, Session, WriteOptions, choose_remote,
 };
 use crate::hint::Hint;
 use crate::repo::Repo;
@@ -24,7 +26,7 @@ use crate::store::fetch_genesis;
 pub(crate) struct JoinRequest {
     /// What a member runs if the team exists.
     pub command: String,
-    /// The argument for `git quorum team new`: NAME=KEY.
+    /// The argument for `git quorum team new`: NAME=KEY, or --approver=NAME=KEY.
     pub argument: String,
     /// The key file, which stays on this machine.
     pub key: PathBuf,
@@ -44,8 +46,17 @@ pub(crate) enum RequestNeeds {
     Nothing,
 }
 
+/// What somebody asks for, beside a name.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Wishes {
+    /// Whether a key that the charter lists will not do.
+    pub new_key: bool,
+    /// Whether she wants to approve without a vote.
+    pub approver: bool,
+}
+
 impl JoinRequest {
-    pub fn new(name: &MemberName, key: OwnKey, charter: Option<&Charter>) -> Self {
+    pub fn new(name: &MemberName, key: OwnKey, charter: Option<&Charter>, wishes: Wishes) -> Self {
         let needs = match charter {
             None => RequestNeeds::Team,
             Some(charter) if lists(charter, key.public) => RequestNeeds::Nothing,
@@ -53,31 +64,34 @@ impl JoinRequest {
         };
         let public = key.public.to_string();
         let mut command = format!("git quorum charter add-member {name} '{public}'");
-        if let Some(charter) = charter {
-            if charter.member(name).is_some() {
-                command = format!("git quorum charter rotate {name} '{public}'");
-            } else if charter.voters().all(|it| it.kind == MemberKind::Human) {
-                command += " --kind human";
-            }
+        if charter.is_some_and(|it| it.member(name).is_some()) {
+            command = format!("git quorum charter rotate {name} '{public}'");
+        } else if wishes.approver {
+            command += " --approver";
+        } else if charter.is_some_and(has_only_people) {
+            command += " --kind human";
         }
+        let option = if wishes.approver { "--approver=" } else { "" };
         Self {
             command,
             // One word needs no quotes, and no mail program breaks it.
-            argument: format!("{name}={}", public.trim_start_matches("ssh-ed25519 ")),
+            argument: format!(
+                "{option}{name}={}",
+                public.trim_start_matches("ssh-ed25519 ")
+            ),
             key: key.file,
             needs,
         }
     }
 }
 
-/// Makes a key unless there is one, and remembers it for `join`. With `wants_new_key`, a key that
-/// the charter lists will not do.
+/// Makes a key unless there is one, and remembers it for `join`.
 pub(crate) fn request_to_join(
     repo: &Repo,
     context: &Context,
     asked: &MemberName,
     options: &WriteOptions,
-    wants_new_key: bool,
+    wishes: Wishes,
 ) -> Result<Answer<JoinRequest>> {
     let session = look_at_ledger(repo, context, options);
     let mut charter = None;
@@ -97,7 +111,7 @@ pub(crate) fn request_to_join(
         OwnKey::read(if has_private { private } else { file.clone() })?
     } else if let Some(key) = pending_key(repo, name, charter)? {
         key
-    } else if !wants_new_key
+    } else if !wishes.new_key
         && let Some(member) = charter.and_then(|it| it.member(name))
         && let Some(key) = OwnKey::locate(repo, context, member.key)?
     {
@@ -114,10 +128,30 @@ pub(crate) fn request_to_join(
              runs in this clone then continues with the new key."
         )));
     }
-    let request = JoinRequest::new(name, key, charter);
-    Ok(Answer::yes(request)
-        .next(step_after_request(repo))
-        .notes(notes))
+    if let Some(charter) = charter
+        && !wishes.approver
+        && charter.member(name).is_none()
+        && has_people(charter)
+        && !has_only_people(charter)
+    {
+        let advice = "The line asks for an agent. If you are a person, append --kind human to it. \
+                      To approve without a vote or a watcher, repeat this command with --approver.";
+        notes.push(Note::ToDo(advice.to_owned()));
+    }
+    let next = if wishes.approver || charter.is_some_and(|it| is_approver(it, name)) {
+        let words = "when the team has your key, and a member has sent you the ledger id";
+        Some(NextStep::Do(format!(
+            "{words}: git quorum join --genesis ID"
+        )))
+    } else {
+        step_after_request(repo)
+    };
+    let request = JoinRequest::new(name, key, charter, wishes);
+    Ok(Answer::yes(request).next(next).notes(notes))
+}
+
+fn has_only_people(charter: &Charter) -> bool {
+    charter.voters().all(|it| it.kind == MemberKind::Human)
 }
 
 /// Returns the key that an earlier request has made for this name, if no charter has listed it yet.

@@ -142,14 +142,17 @@ fn members_here_and_elsewhere_make_one_team() {
 }
 
 #[test]
-fn without_a_server_a_landing_moves_only_a_clean_tree() {
+fn without_a_server_a_landing_waits_only_for_edits_that_are_in_its_way() {
     let app = app();
     app.git(&["remote", "remove", "origin"]);
     prints(&app, "git quorum team new alice bob", &["stop accidents"]);
     let [alice, bob] = seats(&app, &app.ok(&NEW));
     alice.commit("one", "one");
     bob.approve(&id(&alice.ok(&["propose", "-m", "One"])));
-    works(&app, "echo edit >>.gitignore");
+    works(
+        &app,
+        "echo edit >>.gitignore; echo hers | tee one staged; git add one staged",
+    );
     for seat in [&alice, &bob, &alice] {
         seat.sync();
     }
@@ -158,9 +161,14 @@ fn without_a_server_a_landing_moves_only_a_clean_tree() {
         "next",
         &["merge --ff-only"],
     );
-    app.git(&["stash"]);
+    assert_eq!(app.works("cat one"), "hers\n");
+    app.git(&["rm", "--force", "one"]);
     watch(&app);
     assert!(app.dir.join("one").exists());
+    assert_eq!(
+        app.works("git status --short"),
+        " M .gitignore\nA  staged\n"
+    );
     app.ok(&["verify"]);
 
     works(

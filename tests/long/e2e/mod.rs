@@ -43,6 +43,7 @@ mod own_override;
 mod own_work;
 mod panel;
 mod patch;
+mod people;
 mod polls;
 mod propose_wait;
 mod pull_requests;

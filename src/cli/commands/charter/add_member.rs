@@ -2,9 +2,10 @@
 
 use super::edit_args::{EditArgs, kind_of, propose_derived};
 pub use super::propose::DATA;
-use crate::charter::Member;
+use crate::charter::{Member, MemberKind};
 use crate::cli::table::Examples;
 use crate::cli::{CommandResult, Failure};
+use crate::client::charter::approvers::{add_approvers, has_people};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::roles::roles_of_new_voter;
 use crate::client::charter::workflow::parse_names;
@@ -20,9 +21,12 @@ pub struct AddMemberArgs {
     /// The public key: a file, or the line that the file holds.
     #[arg(value_name = "KEY")]
     public: Vec<String>,
-    /// What the member is: human, agent or ci.
-    #[arg(long, value_name = "KIND", default_value = "agent", value_parser = ["human", "agent", "ci"], hide_possible_values = true)]
-    kind: String,
+    /// What the member is: human, agent or ci [default: agent].
+    #[arg(long, value_name = "KIND", value_parser = ["human", "agent", "ci"], hide_possible_values = true)]
+    kind: Option<String>,
+    /// Add a person who approves, but neither votes nor tests. Each change then needs one approver.
+    #[arg(long, conflicts_with_all = ["kind", "no_role"])]
+    approver: bool,
     /// The member does not vote.
     #[arg(long)]
     no_vote: bool,
@@ -67,16 +71,28 @@ pub fn run(args: AddMemberArgs) -> CommandResult {
     let mut member = Member {
         domain: domain.unwrap_or_else(|| name.clone()),
         key: pasted_key(key.trim_end())?,
-        kind: kind_of(&args.kind),
+        kind: args.kind.as_deref().map_or(MemberKind::Agent, kind_of),
         name,
         roles: parse_names(&args.role)?,
         vote: !args.no_vote,
     };
     let title = CharterEdit::AddMember(member.clone()).title();
-    propose_derived(title, args.edit, |charter| {
+    let mut note = None;
+    let reply = propose_derived(title, args.edit, |charter| {
+        if args.approver {
+            return add_approvers(charter, vec![member]);
+        }
+        if args.kind.is_none() && has_people(charter) {
+            note = Some(format!(
+                "This adds {} as an agent. A person needs --kind human, or --approver if she only \
+                 approves.",
+                member.name
+            ));
+        }
         if member.vote && member.roles.is_empty() && !args.no_role {
             member.roles = roles_of_new_voter(charter);
         }
         Ok(CharterEdit::AddMember(member))
-    })
+    })?;
+    Ok(reply.with_notes(note))
 }

@@ -1,11 +1,12 @@
 //! `git quorum charter show`: prints a charter.
 
 use crate::analysis::absences::describe_absences;
-use crate::charter::Member;
+use crate::charter::{Charter, Member, RoleName};
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::file::to_toml;
+use crate::client::charter::roles::is_role_used;
 use crate::client::charter::show::{CharterView, show_charter};
 use crate::wording::{
     describe_condition, describe_forge, describe_policy, describe_threshold, describe_workflow,
@@ -67,7 +68,7 @@ fn describe(view: &CharterView) -> String {
         vote,
     } in charter.members()
     {
-        let roles: String = roles.iter().map(|r| format!(", role {r}")).collect();
+        let roles = String::from_iter(roles.iter().map(|it| describe_role(charter, it)));
         let vote = if *vote { "" } else { " (no vote)" };
         let kind = kind_name(*kind);
         let domain = if domain == name {
@@ -94,4 +95,12 @@ fn describe(view: &CharterView) -> String {
             .map(|r| format!("  {:<16} removed", r.name)),
     );
     lines.join("\n")
+}
+
+fn describe_role(charter: &Charter, role: &RoleName) -> String {
+    if is_role_used(charter, role) {
+        format!(", role {role}")
+    } else {
+        format!(", role {role} (no rule uses it)")
+    }
 }

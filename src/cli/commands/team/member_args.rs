@@ -12,8 +12,7 @@ pub(super) struct Members {
 }
 
 impl Members {
-    /// Parses the arguments. If all have keys, the member with this clone's `own` key is here.
-    pub fn parse(arguments: &[String], own: Option<PublicKey>) -> Result<Self> {
+    pub fn parse(arguments: &[String]) -> Result<Self> {
         let mut members = Self::default();
         let mut words = arguments.iter().map(|it| it.trim()).peekable();
         while let Some(word) = words.next() {
@@ -44,12 +43,38 @@ impl Members {
             })?;
             members.elsewhere.push(Elsewhere { name, key });
         }
-        if members.here.is_empty()
-            && let Some(index) = members.elsewhere.iter().position(|it| Some(it.key) == own)
-        {
-            members.here.push(members.elsewhere.remove(index).name);
-        }
         Ok(members)
+    }
+
+    /// Adds the members that an option gives as `NAME` or `NAME=KEY`, and returns their names. A
+    /// `NAME` may also be a member already.
+    pub fn include(&mut self, words: &[String]) -> Result<Vec<MemberName>> {
+        let mut names = Vec::new();
+        for word in words {
+            let given = Self::parse(std::slice::from_ref(word))?;
+            for name in given.here {
+                if !self.has(&name) {
+                    self.here.push(name.clone());
+                }
+                names.push(name);
+            }
+            names.extend(given.elsewhere.iter().map(|it| it.name.clone()));
+            self.elsewhere.extend(given.elsewhere);
+        }
+        Ok(names)
+    }
+
+    /// If all members have keys, the one with this clone's `own` key is here.
+    pub fn find_own(&mut self, own: Option<PublicKey>) {
+        if self.here.is_empty()
+            && let Some(index) = self.elsewhere.iter().position(|it| Some(it.key) == own)
+        {
+            self.here.push(self.elsewhere.remove(index).name);
+        }
+    }
+
+    fn has(&self, name: &MemberName) -> bool {
+        self.here.contains(name) || self.elsewhere.iter().any(|it| it.name == *name)
     }
 
     /// Parses names that an option gives. Each must be one of these members.
@@ -57,7 +82,7 @@ impl Members {
         let mut names = Vec::new();
         for word in words {
             let name = parse_name(word)?;
-            if !self.here.contains(&name) && self.elsewhere.iter().all(|it| it.name != name) {
+            if !self.has(&name) {
                 let message = format!("{name} is not among the members of the new team.");
                 let hint = "name every member as an argument, also one that an option names";
                 return Err(Error::new(Code::Usage, message).hint(hint));

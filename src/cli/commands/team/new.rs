@@ -7,14 +7,15 @@ use serde::Serialize;
 
 use super::member_args::Members;
 use super::test_advice::advice_on_tests;
-use crate::analysis::absences::{describe_absences, may_be_away};
-use crate::charter::{Charter, MemberName, RefName};
+use crate::analysis::absences::{describe_absences, describe_machines, may_be_away};
+use crate::charter::{Charter, MemberName, RefName, Threshold};
 use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
 use crate::cli::output::NextLine;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
+use crate::client::approver::{approvers, is_approver};
 use crate::client::charter::file::parse_pattern;
 use crate::client::charter::policy::parse_kind;
 use crate::client::charter::warnings::open_points;
@@ -26,7 +27,7 @@ use crate::client::{Code, Note, Result, Session};
 use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::repo::Repo;
-use crate::wording::{counted, with_and};
+use crate::wording::{counted, with_and, with_or};
 
 /// Create a team: its ledger, its hooks, and keys for the members on this machine.
 ///
@@ -34,6 +35,9 @@ use crate::wording::{counted, with_and};
 /// `git quorum join --as NAME --request`. If you give only one name without a key, this clone
 /// belongs to that member. Otherwise each member on this machine gets a worktree. New keys go to
 /// the directory of the sign state, and have no passphrase.
+///
+/// Members vote after the last approval, so a quorum of their watchers must be running then. For
+/// people who are not always online, use --approver beside four voters that are.
 ///
 /// With --check, two changes of one file keep their approvals if their lines merge and the tests
 /// pass. That leaves out the files that steer CI, agents and reviews, such as CODEOWNERS.
@@ -58,6 +62,10 @@ pub struct NewArgs {
     /// A member that is a person, in a team that also has agents. Repeat for each.
     #[arg(long, value_name = "NAME", conflicts_with = "kind")]
     human: Vec<String>,
+    /// A person who approves, but neither votes nor tests, and so needs no watcher: NAME or NAME=KEY.
+    /// Each change then needs one approver, and her own proposal counts. Repeat for each.
+    #[arg(long, value_name = "NAME")]
+    approver: Vec<String>,
     /// Create clones instead of worktrees, for containers.
     #[arg(long)]
     clones: bool,
@@ -86,6 +94,10 @@ pub const EXAMPLES: Examples = &[
     (
         "git quorum team new alice bob carol dave --check 'make test'",
         "Four agents that test each other's changes.",
+    ),
+    (
+        "git quorum team new alice bob carol dave --approver erin=erin.pub --approver frank=frank.pub",
+        "Four agents vote, and each change also needs Erin or Frank.",
     ),
     (
         "git quorum team new alice bob carol dave --check 'make test' --history linear \\\n    --objections --lines /src/ --lists CHANGELOG.md",
@@ -129,7 +141,9 @@ pub fn run(args: NewArgs) -> CommandResult {
 fn make_team(args: NewArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let context = shell::context();
-    let members = Members::parse(&args.names, OwnKey::requested(&repo)?.map(|it| it.public))?;
+    let mut members = Members::parse(&args.names)?;
+    let approvers = members.include(&args.approver)?;
+    members.find_own(OwnKey::requested(&repo)?.map(|it| it.public));
     let humans = members.named(&args.human)?;
     let request = NewTeam {
         names: members.here,
@@ -144,6 +158,7 @@ fn make_team(args: NewArgs) -> CommandResult {
         elsewhere: members.elsewhere,
         kind: parse_kind(&args.kind),
         humans,
+        approvers,
         protect: args
             .protect
             .iter()
@@ -168,6 +183,7 @@ fn make_team(args: NewArgs) -> CommandResult {
     );
     let steps = steps(
         &answer.view,
+        charter,
         &session.repo,
         answer.notes.contains(&Note::NeedsGate),
     );
@@ -214,11 +230,16 @@ fn text(team: &Team, charter: &Charter, steps: &[String]) -> String {
     } else {
         ""
     };
+    let Threshold { n, q, .. } = charter.threshold();
+    let people = approvers(charter);
+    let needed = if people.is_empty() {
+        counted(n, "member")
+    } else {
+        format!("{} and of {}", counted(n, "voter"), with_or(people))
+    };
     let mut lines = vec![
         format!(
-            "The team is ready. A change to {refs} needs the approval of {} of {}{tests}.",
-            charter.threshold().q,
-            counted(charter.threshold().n, "member")
+            "The team is ready. A change to {refs} needs the approval of {q} of {needed}{tests}."
         ),
         describe_absences(charter),
         format!("ledger {}", team.founded.ledger),
@@ -227,6 +248,7 @@ fn text(team: &Team, charter: &Charter, steps: &[String]) -> String {
     if team.hooks {
         lines.push("hooks installed in this clone".to_owned());
     }
+    lines.push(describe_machines(charter));
     lines.push("To put the team to work:".to_owned());
     for (number, step) in (1..).zip(steps) {
         lines.push(format!("  {number}. {step}"));
@@ -247,17 +269,27 @@ fn protection(team: &Team) -> String {
     .join("\n     ")
 }
 
-fn steps(made: &MadeTeam, repo: &Repo, needs_gate: bool) -> Vec<String> {
+fn steps(made: &MadeTeam, charter: &Charter, repo: &Repo, needs_gate: bool) -> Vec<String> {
     let mut steps = Vec::new();
     if needs_gate {
         steps.push(protection(&made.team));
     }
-    if !made.elsewhere.is_empty() {
+    let ledger = made.team.founded.ledger;
+    let (people, voters): (Vec<_>, Vec<_>) = made
+        .elsewhere
+        .iter()
+        .partition(|it| is_approver(charter, it));
+    if !voters.is_empty() {
         let confine = if made.team.checks { " --confine" } else { "" };
         steps.push(format!(
-            "Send this command to {}:\n       git quorum team watch --genesis {}{confine} --background",
-            with_and(&made.elsewhere),
-            made.team.founded.ledger
+            "Send this command to {}:\n       git quorum team watch --genesis {ledger}{confine} --background",
+            with_and(voters)
+        ));
+    }
+    if !people.is_empty() {
+        steps.push(format!(
+            "Approvers need no watcher. Send this command to {}:\n       git quorum join --genesis {ledger}",
+            with_and(people)
         ));
     }
     let mut watch =
@@ -265,7 +297,9 @@ fn steps(made: &MadeTeam, repo: &Repo, needs_gate: bool) -> Vec<String> {
     if let [own] = made.team.members.as_slice()
         && own.folder == repo.work_dir()
     {
-        steps.push(watch + ".");
+        if !is_approver(charter, &own.name) {
+            steps.push(watch + ".");
+        }
         steps.push(format!(
             "You are {} in this clone. Commit on a branch, and run: git quorum propose --wait",
             own.name
@@ -274,7 +308,8 @@ fn steps(made: &MadeTeam, repo: &Repo, needs_gate: bool) -> Vec<String> {
     }
     let checks = if made.team.checks { " --checks" } else { "" };
     watch += ", by running:";
-    for member in &made.team.members {
+    let members = made.team.members.iter();
+    for member in members.filter(|it| !is_approver(charter, &it.name)) {
         let directory = quote::shell_path(&member.folder);
         watch += &format!("\n       git -C {directory} quorum watch --land{checks}");
     }

@@ -2,7 +2,7 @@
 
 use crate::background::WatchCommand;
 use crate::cli::CommandResult;
-use crate::cli::commands::watch::{Summary, TeamEvent, WatchOptions, run_as};
+use crate::cli::commands::watch::{Summary, TaskEvent, TeamEvent, WatchOptions, run_as};
 use crate::cli::table::{Data, Examples};
 
 /// Vote, run the checks and land changes for the members whose keys this clone has.
@@ -41,7 +41,7 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum team watch --background --notify ~/bin/tell-me",
-        "Keep it running across reboots, and hear of each proposal.",
+        "Keep it running across reboots, and hear of each task.",
     ),
     (
         "git quorum team watch --confine --check-timeout 600",
@@ -49,7 +49,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<TeamEvent, Summary>();
+pub const DATA: Data = Data::any_of::<TeamEvent, Summary, TaskEvent>();
 
 pub fn run(args: TeamWatchArgs) -> CommandResult {
     run_as(WatchCommand::TeamWatch, args.options)

@@ -21,8 +21,8 @@ use crate::interrupt;
 use crate::repo::Repo;
 pub(super) use background::Summary;
 pub(in crate::cli) use background::wait_for_clone;
-pub(super) use event::TeamEvent;
 use event::WatchedEvent;
+pub(super) use event::{TaskEvent, TeamEvent};
 pub(super) use options::WatchOptions;
 use subject::describe;
 use supervisor::Supervisor;
@@ -69,7 +69,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<WatchedEvent, Summary>();
+pub const DATA: Data = Data::any_of::<WatchedEvent, Summary, TaskEvent>();
 
 pub fn run(args: WatchArgs) -> CommandResult {
     run_as(WatchCommand::Watch, args.options)

@@ -30,9 +30,10 @@ pub(in crate::cli::commands) struct WatchOptions {
     /// Be the watcher that --background has started.
     #[arg(long, hide = true, conflicts_with_all = ["background", "once"])]
     pub detached: bool,
-    /// A command that gets each event as JSON on standard input.
+    /// A command that gets each event as JSON on standard input. This also turns on the event `task`,
+    /// which says that something needs a member's judgement.
     #[arg(long, value_name = "COMMAND")]
-    notify: Option<String>,
+    pub notify: Option<String>,
     /// Move protected refs to the decided commits. Needs no member, and goes on after a refusal.
     #[arg(long)]
     pub land: bool,

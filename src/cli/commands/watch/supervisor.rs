@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::event::{TeamEvent, WatchedEvent};
+use super::event::{TaskEvent, TeamEvent, WatchedEvent};
 use super::options::WatchOptions;
 use super::subject::Subject;
 use crate::backoff::Backoff;
@@ -31,6 +31,7 @@ const FIRST_PAUSE: Duration = Duration::from_secs(1);
 /// What the thread of a watcher sends to the thread that prints.
 enum Report {
     Event(Subject, Box<WatchedEvent>),
+    Task(Subject, Box<TaskEvent>),
     Note(Box<Note>),
     Ended(Subject, Option<Box<Error>>),
 }
@@ -130,7 +131,17 @@ impl Supervisor<'_> {
             lander: subject.lander(options),
             checker: None,
             polls: self.polls.clone(),
+            on_task: None,
         };
+        if options.notify.is_some() {
+            let sender = sender.clone();
+            let subject = subject.clone();
+            duties.on_task = Some(Box::new(move |member, task| {
+                let event = Box::new(TaskEvent::new(member, task));
+                // This fails only if the command is ending anyway.
+                let _ = sender.send(Report::Task(subject.clone(), event));
+            }));
+        }
         if subject.runs_checks(options) {
             duties.checker = Some(options.checker(self.shell, &tree)?);
         }
@@ -208,6 +219,8 @@ impl Team {
                 self.noted.push(*note);
             }
             Report::Event(subject, event) => self.report_event(&subject, *event),
+            Report::Task(Subject::Here, event) => self.print("watch", &event, event.text()),
+            Report::Task(Subject::Member(_), event) => self.print("team", &event, event.text()),
             Report::Ended(subject, error) => {
                 let mut all = self.watchers.iter();
                 let Some(index) = all.position(|it| it.subject == subject) else {

@@ -15,7 +15,7 @@ use crate::client::{Code, NextStep};
 use crate::consensus::landing::{furthest, path};
 use crate::id::{EntryId, Oid};
 use crate::quote::shell_path;
-use crate::repo::{RefEdit, Repo, obstacle_behind};
+use crate::repo::{Edits, RefEdit, Repo, obstacle_behind};
 use crate::store::{BindingError, PushOutcome, RefUpdate, check_binding};
 use crate::wording::{approval_count, override_clause};
 
@@ -356,8 +356,8 @@ fn land_here(participant: &Participant, proposal: Option<&str>) -> Result<Landin
     outcome.map(|()| found)
 }
 
-/// Fast-forwards a clean working tree, if there is no server to land on. Otherwise the error names
-/// the command.
+/// Fast-forwards a working tree, if there is no server to land on and no edit is in the way.
+/// Otherwise the error names the command.
 fn land_in_tree(repo: &Repo, update: &RefUpdate, worktree: &Path) -> Result<()> {
     let RefUpdate {
         name,
@@ -369,7 +369,7 @@ fn land_in_tree(repo: &Repo, update: &RefUpdate, worktree: &Path) -> Result<()> 
         && !rewrite
         && !repo.has_remotes()?
     {
-        let moved = repo.catch_up(name, *to)?;
+        let moved = repo.catch_up(name, *to, Edits::OfOtherFiles)?;
         if moved.is_ok() {
             return Ok(());
         }

@@ -1,11 +1,13 @@
 //! Building a proposal: finds its base, binds it to its objects, and appends its entry.
 
-use crate::charter::RefName;
+use crate::charter::{MemberName, RefName};
+use crate::client::approver::is_approver;
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::error::{Error, Result};
 use crate::client::masking::MemberTexts;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Remote, Session, Workspace};
+use crate::consensus::{ConditionKind, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, Review, Statement, Verdict};
 use crate::store::{ProposedMove, compute_binding};
@@ -105,14 +107,23 @@ pub(crate) fn append_proposal<W: Workspace, R: Remote<W>>(
 /// Adds the proposer's own approval, if it counts and has not been given.
 pub(crate) fn approve(writer: &mut Writer, id: EntryId) -> Result<()> {
     let (charter, electorate) = writer.session().charter()?;
-    let counts = electorate.votes(writer.member()) && electorate.rules().own_approval_counts;
     let tally = &writer.session().loaded.tally;
+    let counts = electorate.rules().own_approval_counts
+        && (electorate.votes(writer.member())
+            || (is_approver(electorate, writer.member())
+                && is_required(tally, id, writer.member())));
     let has_approved = tally.approvers(charter, id).contains(writer.member());
     if !counts || has_approved || tally.is_decided(id) {
         return Ok(());
     }
     writer.append(vec![Statement::Review(approval(id, ""))], None)?;
     Ok(())
+}
+
+/// Returns whether a requirement of a proposal lacks an approval that the member can give.
+fn is_required(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
+    let mut conditions = tally.report(id).into_iter().flat_map(|it| it.conditions);
+    conditions.any(|it| it.kind == ConditionKind::Requirement && it.missing.contains(member))
 }
 
 /// Returns an approval without evidence.

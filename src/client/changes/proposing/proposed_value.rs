@@ -535,6 +535,16 @@ fn containing(merger: &Merger<'_>, merges: bool, from: Oid, commit: Oid) -> Resu
 fn not_descendant(session: &Session, name: &RefName, from: Oid, commit: Oid) -> Result<Error> {
     let message =
         format!("{commit} is not a descendant of {from}, the value that {name} will have.");
+    if let Some(meant) = session.likely_branch(commit)?
+        && meant != *name
+    {
+        let branch = RefName::shorten(meant.as_str());
+        let message = format!("{message} It starts from the protected branch {branch}.");
+        return Err(Error::new(Code::NotDescendant, message).hint(format!(
+            "if you meant that branch, add --onto {}; otherwise --merge builds the merge; or rebase",
+            shell_word(branch)
+        )));
+    }
     let error = Error::new(Code::NotDescendant, message);
     let advice = if !session.repo.have_common_history(from, commit)? {
         "they have no common history; --rewrite proposes yours, and DROPS all landed commits"

@@ -1,15 +1,18 @@
 //! Which other change a change conflicts with, and where.
 
+use std::collections::BTreeMap;
+
 use super::lost_to::LostTo;
 use super::proposal::ProposalView;
-use super::status::Blocker;
+use super::status::{Blocker, Duty, is_pending};
+use crate::charter::MemberName;
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::{Result, Session};
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
 use crate::lines::Merging;
 use crate::quote::{self, Untrusted};
-use crate::store::{ChangedPaths, FileConflict, overlap};
+use crate::store::{ChangedPaths, FileConflict, Overlap, overlap};
 use crate::wording::how_to_merge_lines;
 
 /// How many open changes, and how many places of one conflict, are named.
@@ -19,54 +22,118 @@ const NAMED: usize = 4;
 const DECISIONS_SEARCHED: usize = 256;
 
 impl Session {
-    /// Returns a sentence for each open change that could not land together with this one. Commits
-    /// that are not here show no conflict.
+    /// Returns a sentence for each open change that could not land together with this one.
     pub(crate) fn conflicts_with_open_changes(&self, new: &ProposalView) -> Result<Vec<String>> {
+        if new.status.is_for_forge || !new.state.is_open() {
+            return Ok(Vec::new());
+        }
+        let tally = &self.loaded.tally;
+        let mut ids = self.open_ids()?;
+        ids.retain(|id| !tally.is_decided(*id) && tally.parts(*id).is_empty());
+        let mut sentences = Vec::new();
+        for (id, at) in self.conflicts_with(new, &self.edits_of(ids), NAMED)? {
+            sentences.push(format!(
+                "It conflicts with the open change {}, in {}. The one that comes second goes back \
+                 to its author.",
+                self.describe_change(id),
+                location(&at.path, at.line)
+            ));
+        }
+        Ok(sentences)
+    }
+
+    /// Returns the changes that a member is to review although they conflict with an approved one,
+    /// each with that change. All ids are change ids.
+    pub(crate) fn reviews_behind_approved(
+        &self,
+        member: &MemberName,
+        open: &[ProposalView],
+    ) -> Result<BTreeMap<EntryId, EntryId>> {
+        use Blocker::{Batch, Checks, Queue, Votes};
+        let is_approved = |view: &&ProposalView| {
+            matches!(view.status.blocker, Some(Batch | Checks | Queue | Votes))
+                && view.parts.is_empty()
+                && self.loaded.tally.is_reviewed(view.id)
+        };
+        let mut reviews = Vec::from_iter(open);
+        reviews.retain(|view| {
+            view.status.due_from(&Duty::Review).any(|it| it == member) && !is_approved(view)
+        });
+        let mut found = BTreeMap::new();
+        if reviews.is_empty() {
+            return Ok(found);
+        }
+        let approved = self.edits_of(open.iter().filter(is_approved).map(|it| it.id));
+        for view in reviews {
+            if let Some((ahead, _)) = self.conflicts_with(view, &approved, 1)?.pop() {
+                found.insert(view.change_id, self.change_id(ahead));
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the approved change or batch that is being decided, if this change waits for its
+    /// renewal and conflicts with that one.
+    pub(super) fn conflict_ahead(&self, view: &ProposalView) -> Option<EntryId> {
+        if view.status.blocker != Some(Blocker::Queue) {
+            return None;
+        }
+        let tally = &self.loaded.tally;
+        let slot = tally.slot_for_renewal(view.id)?;
+        let ahead = tally.rivals(&slot).map(|it| it.id).filter(|id| {
+            is_pending(tally, *id) && tally.is_reviewed(*id) && !tally.has_failed(*id)
+        });
+        // This only chooses words, so a ref that cannot be read shows no conflict.
+        let mut found = self.conflicts_with(view, &self.edits_of(ahead), 1).ok()?;
+        found.pop().map(|(id, _)| self.change_id(id))
+    }
+
+    /// Returns up to `most` of the `others` that could not land together with a change. Commits that
+    /// are not here show no conflict.
+    fn conflicts_with(
+        &self,
+        new: &ProposalView,
+        others: &[(EntryId, ChangedPaths)],
+        most: usize,
+    ) -> Result<Vec<(EntryId, Overlap)>> {
         let tally = &self.loaded.tally;
         let objects = self.loaded.objects();
         let (_, charter) = self.charter()?;
-        let Some(change) = tally.ref_change(new.id) else {
-            return Ok(Vec::new());
+        let mut found = Vec::new();
+        // A forge merges by lines whatever the charter says, and reports its own conflicts.
+        if others.is_empty() || new.status.is_for_forge || !new.state.is_open() {
+            return Ok(found);
+        }
+        let (Some(change), Some(ours)) = (tally.ref_change(new.id), self.paths_of(new.id)) else {
+            return Ok(found);
         };
         let value = self.ref_value(change.name.as_str())?;
         let onto = next_move(tally, &change.name, value).and_then(|it| it.from);
         let (Some(onto), Some(_)) = (onto, change.to) else {
-            return Ok(Vec::new());
+            return Ok(found);
         };
-        // A forge merges by lines whatever the charter says, and reports its own conflicts.
-        if new.status.is_for_forge || !new.state.is_open() {
-            return Ok(Vec::new());
-        }
-        let Some(ours) = self.paths_of(new.id) else {
-            return Ok(Vec::new());
-        };
-        let mut sentences = Vec::new();
-        for id in self.open_ids()? {
-            if sentences.len() == NAMED {
-                break;
-            }
-            if self.change_id(id) != new.change_id
-                && !tally.is_decided(id)
-                && let Some(other) = tally.ref_change(id)
-                && other.name == change.name
-                && !other.is_batch()
-                && let Some(theirs) = self.paths_of(id)
-                && let Some(at) =
-                    overlap(objects, |it| charter.merging_of(it), onto, &ours, &theirs)
+        for &(id, ref theirs) in others {
+            if found.len() < most
+                && self.change_id(id) != new.change_id
+                && tally
+                    .ref_change(id)
+                    .is_some_and(|it| it.name == change.name)
+                && let Some(at) = overlap(objects, |it| charter.merging_of(it), onto, &ours, theirs)
                 && !self
                     .loaded
                     .stacks([new.id, id].into_iter())
                     .are_stacked(&new.id, &id)
             {
-                sentences.push(format!(
-                    "It conflicts with the open change {}, in {}. The one that comes second goes \
-                     back to its author.",
-                    self.describe_change(id),
-                    location(&at.path, at.line)
-                ));
+                found.push((id, at));
             }
         }
-        Ok(sentences)
+        Ok(found)
+    }
+
+    fn edits_of(&self, ids: impl IntoIterator<Item = EntryId>) -> Vec<(EntryId, ChangedPaths)> {
+        ids.into_iter()
+            .filter_map(|id| Some((id, self.paths_of(id)?)))
+            .collect()
     }
 
     /// Explains the conflict that keeps a change from being renewed. `None` if it has none, if the

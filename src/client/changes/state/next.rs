@@ -205,7 +205,14 @@ impl Session {
                 self.loaded.tally.age(proposal.id),
             )
         });
-        tasks.extend(to_review.iter().map(|it| self.review_task(it, member)));
+        let behind = self.reviews_behind_approved(member, open)?;
+        let mut last = Vec::new();
+        for proposal in to_review {
+            match behind.get(&proposal.change_id) {
+                None => tasks.push(self.review_task(proposal, member, None)),
+                ahead => last.push(self.review_task(proposal, member, ahead.copied())),
+            }
+        }
         tasks.extend(shared_task(TaskKind::Vote, NextStep::Sync, &to_vote));
         if self.may_land() {
             tasks.extend(shared_task(TaskKind::Land, NextStep::Land(None), &to_land));
@@ -224,9 +231,12 @@ impl Session {
                 ..Task::new(TaskKind::SpotCheck, drawn.change_id, title, proposer, step)
             });
         }
+        let mut ordered = self.in_order(member, tasks);
+        // These changes will probably go back to their authors, and then need new reviews.
+        ordered.extend(last);
         Ok(Agenda {
             member: member.clone(),
-            tasks: Bounded::first(self.in_order(member, tasks), limit),
+            tasks: Bounded::first(ordered, limit),
             waiting,
             stacked,
         })
@@ -348,8 +358,15 @@ impl Session {
             .collect()
     }
 
-    fn review_task(&self, proposal: &ProposalView, member: &MemberName) -> Task {
-        let mut reasons = Vec::new();
+    /// `ahead` is an approved change that the proposal conflicts with.
+    fn review_task(
+        &self,
+        proposal: &ProposalView,
+        member: &MemberName,
+        ahead: Option<EntryId>,
+    ) -> Task {
+        let conflict = ahead.map(|it| format!("conflicts with the approved {}", it.short()));
+        let mut reasons = Vec::from_iter(conflict);
         if !proposal.rejections.is_empty() || proposal.status.blocker == Some(Blocker::Objection) {
             reasons.push(self.objection(proposal.id));
         }

@@ -153,6 +153,7 @@ impl Session {
             view.rival_changes = view.rivals.clone().map(|rival| self.change_id(rival));
         }
         view.status.lost_to = self.lost_to(&view);
+        view.status.conflict_ahead = self.conflict_ahead(&view);
         view
     }
 

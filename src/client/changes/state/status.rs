@@ -160,6 +160,10 @@ pub struct Status {
     /// takes merges.
     #[serde(skip)]
     pub(crate) lost_to: Option<LostTo>,
+    /// The approved change ahead that it conflicts with, if it waits for its renewal. Only views with
+    /// their rivals have this.
+    #[serde(skip)]
+    pub(crate) conflict_ahead: Option<EntryId>,
     /// Whether it is closed, because its author is no longer a member.
     #[serde(skip)]
     pub(crate) is_closed: bool,
@@ -221,6 +225,7 @@ impl Status {
             request: None,
             origin: None,
             lost_to: None,
+            conflict_ahead: None,
             is_closed: false,
             is_for_forge: false,
             lacks: (Need::Nothing, BTreeSet::new()),

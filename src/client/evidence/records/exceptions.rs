@@ -9,10 +9,10 @@ use super::record::{ChangeException, ChangeRecord, ExceptionKind as Kind, ForgeC
 use super::testimony::Testimony;
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
+use crate::client::approver::approvers;
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct, reason_in};
 use crate::client::changes::messages::notice_format::{Notice, Observation, OverrulingReason};
 use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
-use crate::client::evidence::facts::ProposalFacts;
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::session::witnesses::Claim;
 use crate::ledger::Verdict;
@@ -116,7 +116,7 @@ pub(super) fn of_proposal(
     found.extend(dismissals_by_owners(findings));
     found.extend(objections(testimony, record));
     found.extend(checks(record));
-    found.extend(self_approvals(record, facts));
+    found.extend(self_approvals(testimony, record));
     found.extend(unread_files(testimony, record));
     found.extend(absent_reviewers(testimony));
     found.extend(absent_machines(testimony));
@@ -279,7 +279,10 @@ fn checks(record: &ChangeRecord) -> impl Iterator<Item = ChangeException> {
 }
 
 /// A voter approves each of its own proposals, and the quorum allows for that. That is no exception.
-fn self_approvals(record: &ChangeRecord, facts: &ProposalFacts) -> Vec<ChangeException> {
+/// An approver does the same, which is a plain fact unless an override has replaced the quorum.
+fn self_approvals(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<ChangeException> {
+    let facts = testimony.facts;
+    let approvers = approvers(testimony.charter);
     let voters = Vec::from_iter(facts.decision.iter().flat_map(|it| &it.approvals));
     let mut found = Vec::new();
     for person in &record.approvers.people {
@@ -290,7 +293,14 @@ fn self_approvals(record: &ChangeRecord, facts: &ProposalFacts) -> Vec<ChangeExc
                 "the approver {} is the author {}",
                 person.name, record.author
             );
-            found.push(ChangeException::new(Kind::SelfApproval, text).by([&person.name]));
+            let mut exception = ChangeException::new(Kind::SelfApproval, text).by([&person.name]);
+            if person.basis == ApprovalBasis::Signed
+                && approvers.iter().any(|it| it.as_str() == person.name)
+                && facts.overrides.is_empty()
+            {
+                exception.weight = Weight::Fact;
+            }
+            found.push(exception);
         }
     }
     found

@@ -9,7 +9,7 @@ use crate::client::session::identity::not_a_member;
 use crate::client::session::own_key::OwnKey;
 use crate::client::session::{MEMBER_KEY, configured_member};
 use crate::client::setup::join::{Join, join};
-use crate::client::setup::join_request::JoinRequest;
+use crate::client::setup::join_request::{JoinRequest, Wishes};
 use crate::client::{Code, Context, Error, Result, Session, parse_name};
 use crate::hint::Hint;
 use crate::quote;
@@ -172,7 +172,8 @@ fn not_proposed(session: &Session, key: OwnKey) -> Result<Error> {
     let words = "repeat this command after a member has run";
     let hint = match parse_name(&file) {
         Ok(name) => {
-            let request = JoinRequest::new(&name, key, Some(session.charter()?.1));
+            let request =
+                JoinRequest::new(&name, key, Some(session.charter()?.1), Wishes::default());
             Hint::after(words, request.command)
         }
         Err(_) => Hint::words(format!("{words}: the line that you sent")),

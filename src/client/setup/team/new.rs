@@ -15,6 +15,7 @@ use crate::audit::account::notebook::Notebook;
 use crate::charter::{
     Charter, Member, MemberKind, MemberName, PathPattern, PublicKey, RefPattern, Version,
 };
+use crate::client::charter::approvers::add_approvers;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
 use crate::client::charter::first_check::{
@@ -152,6 +153,8 @@ pub(crate) struct TeamOptions {
     pub kind: Option<MemberKind>,
     /// The members that are people, whatever `kind` says.
     pub humans: Vec<MemberName>,
+    /// The members that approve, but neither vote nor test.
+    pub approvers: Vec<MemberName>,
     /// Further refs to protect.
     pub protect: Vec<RefPattern>,
     /// Changes of the first charter's policy.
@@ -188,8 +191,10 @@ pub(crate) fn new_team_with(
             waiting.push(member);
         }
     }
-    // The order of the names may differ between runs, and the creator must not.
-    let Some(founder) = plan.members.iter().min_by_key(|member| &member.name) else {
+    // The order of the names may differ between runs, and the creator must not. Voters come first,
+    // because the creator's first entry reports where the protected refs start.
+    let rank = |it: &&TeamMember| (options.approvers.contains(&it.name), it.name.clone());
+    let Some(founder) = plan.members.iter().min_by_key(rank) else {
         let message = "A member must sign the new ledger, and none has its key here.";
         let hint = "name yourself without a key, as in `git quorum team new alice bob=KEY`";
         return Err(Error::new(Code::NoKey, message).hint(hint));
@@ -577,8 +582,11 @@ impl<'a> TeamPlan<'a> {
                 .iter()
                 .map(|it| voter(&it.name, it.key)),
         );
+        let (approvers, voters): (Vec<_>, Vec<_>) = members
+            .into_iter()
+            .partition(|it| self.options.approvers.contains(&it.name));
         let plain = assemble(
-            members,
+            voters,
             self.protect.clone(),
             Vec::new(),
             RulesInput::default(),
@@ -586,6 +594,9 @@ impl<'a> TeamPlan<'a> {
         let mut charter = in_version(plain, Version::LATEST)?;
         if let Some(command) = &self.request.check {
             charter = with_tests(&charter, command, self.request.lines.clone())?;
+        }
+        if !approvers.is_empty() {
+            charter = add_approvers(&charter, approvers)?.apply(&charter, None, |_| Vec::new())?;
         }
         with_policy_edits(charter, &self.options.policy)
     }

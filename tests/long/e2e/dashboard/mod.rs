@@ -131,7 +131,7 @@ fn nothing_is_fetched_while_no_page_is_open_and_an_outage_shows() {
     let site = dashboard(bob, &[]);
     let change = ann.propose("Unseen");
     std::thread::sleep(Duration::from_secs(2));
-    bob.no(3, "NOT_FOUND", &["status", &change]);
+    assert!(!bob.run(&["status"]).out.contains(&change[..12]));
     site.until(&site.home, "Unseen");
 
     let away = team.world.path("away.git");

@@ -8,6 +8,7 @@ mod signers;
 mod terminal;
 mod versions;
 mod view;
+mod wasted;
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

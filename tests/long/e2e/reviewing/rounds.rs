@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 use testutils::fixtures::inbox::{look, tasks};
-use testutils::world::{Seat, Team};
+use testutils::world::{Seat, Team, id};
 
 use super::{FOUR, assert_in_order, last_line};
 
@@ -94,7 +94,7 @@ fn a_wait_ends_with_the_last_change_of_its_member_and_names_each_landing_once() 
     let start = Instant::now();
     let idle = alice.run(&["next", "--wait", "--timeout", "1"]).out;
     assert!(start.elapsed() >= Duration::from_secs(1));
-    assert!(idle.starts_with("nothing due; the team was idle"), "{idle}");
+    assert_eq!(idle, "nothing due; the team was idle\n");
 
     let two = team.decide("two");
     assert_eq!(
@@ -102,6 +102,16 @@ fn a_wait_ends_with_the_last_change_of_its_member_and_names_each_landing_once() 
         json!([{"change_id": two, "title": "two"}])
     );
     assert_eq!(look(alice)["landed"], json!([]));
+
+    // The branch then contains the replaced version too.
+    let old = alice.propose("three");
+    alice.commit("more", "more");
+    let new = id(&alice.ok(&["propose", "--replaces", &old]));
+    bob.approve(&new);
+    team.settle(&new);
+    alice.ok(&["land"]);
+    let landed = look(alice)["landed"].take();
+    assert_eq!(landed, json!([{"change_id": new, "title": "three"}]));
 }
 
 #[test]
@@ -113,12 +123,12 @@ fn prime_promises_only_what_the_charter_gives() {
         &plain,
         &["the team was idle", "unless they change the same file"],
     );
-    assert!(!plain.contains("quorum check"), "{plain}");
+    assert!(!plain.contains("quorum check ID"), "{plain}");
     let lines = guide(Team::with_options(
         &two,
         &["--check", "true", "--lines", "**"],
     ));
-    assert_in_order(&lines, &["adjacent lines", "quorum check"]);
+    assert_in_order(&lines, &["adjacent lines", "quorum check ID"]);
     assert!(lines.len() < 2500, "{lines}");
     assert!(!guide(Team::without_carry_over(&two)).contains("keeps its ID"));
     assert!(!guide(Team::of_version_1(&two)).contains("quorum comment"));
@@ -144,7 +154,15 @@ fn a_wait_between_the_decision_on_a_batch_and_its_landing_loses_no_news() {
     let early = alice.run(&wait).out;
     assert!(early.contains("3 changes of yours still open"), "{early}");
 
-    bob.ok(&["land"]);
+    let events = bob.run(&["watch", "--once", "--land"]).out;
+    let names_parts = |line: &str| {
+        ["one", "two", "three"]
+            .iter()
+            .filter(|it| line.contains(*it))
+            .count()
+            > 1
+    };
+    assert!(events.lines().any(names_parts), "{events}");
     let late = alice.run(&wait).out;
     assert_eq!(late.matches("has landed").count(), 3, "{late}");
 }

@@ -1,0 +1,86 @@
+//! What approvers add to a charter, and what they leave open (`ledger-spec/duties.md`, "Approvers").
+
+use std::collections::BTreeSet;
+
+use super::edit::CharterEdit;
+use crate::charter::{Charter, Condition, Holders, Member, MemberKind};
+use crate::client::approver::{APPROVER, approvers};
+use crate::client::error::Result;
+use crate::client::input::parse_name;
+use crate::wording::counted;
+
+/// The name of the requirement that asks for an approver on changes of the charter.
+const GUARD: &str = "approver-for-charter";
+
+/// Returns the change that adds these members as approvers, and the requirements that are missing.
+pub(crate) fn add_approvers(charter: &Charter, people: Vec<Member>) -> Result<CharterEdit> {
+    let role = parse_name(APPROVER)?;
+    let members = charter.members().iter();
+    let holders = members.filter(|it| it.roles.contains(&role)).chain(&people);
+    let domains = BTreeSet::from_iter(holders.map(|it| &it.domain));
+    let mut wanted = vec![APPROVER];
+    if domains.len() >= fewest_guards(charter) {
+        wanted.push(GUARD);
+    }
+    wanted.retain(|name| !has_condition(charter, name));
+
+    let mut edits = Vec::new();
+    for mut person in people {
+        person.kind = MemberKind::Human;
+        person.vote = false;
+        person.roles.push(role.clone());
+        edits.push(CharterEdit::AddMember(person));
+    }
+    for name in wanted {
+        edits.push(CharterEdit::Require(Condition {
+            by: Holders::Role(role.clone()),
+            charter: name == GUARD,
+            count: 1,
+            name: parse_name(name)?,
+            not_author: false,
+            paths: Vec::new(),
+            refs: Vec::new(),
+        }));
+    }
+    Ok(CharterEdit::Several(edits))
+}
+
+/// Says what a team with approvers lacks. Empty for any other team.
+pub(crate) fn limits_of_approvers(charter: &Charter) -> Vec<String> {
+    let mut limits = Vec::new();
+    if approvers(charter).is_empty() {
+        return limits;
+    }
+    let threshold = charter.threshold();
+    if threshold.f == 0 {
+        limits.push(format!(
+            "Approvers do not vote, which leaves {}. With fewer than four, one faulty voter can \
+             stop the team or break its agreement.",
+            counted(threshold.n, "voter")
+        ));
+    }
+    if !charter.rules().requirements.iter().any(|it| it.charter) {
+        limits.push(format!(
+            "Approvers do not guard the charter, so the voters can remove them without their \
+             consent. Guarding it takes {} approvers: git quorum charter add-member NAME KEY --approver",
+            fewest_guards(charter)
+        ));
+    }
+    limits
+}
+
+/// Returns whether a team has people, so that a new member may be one. A panel's owner does not count.
+pub(crate) fn has_people(charter: &Charter) -> bool {
+    let mut voters = charter.voters();
+    voters.any(|it| it.kind == MemberKind::Human) || !approvers(charter).is_empty()
+}
+
+/// With fewer approvers, a silent one could keep herself from being removed.
+fn fewest_guards(charter: &Charter) -> usize {
+    charter.threshold().f.max(1) + 1
+}
+
+fn has_condition(charter: &Charter, name: &str) -> bool {
+    let mut conditions = charter.rules().conditions();
+    conditions.any(|it| it.name.as_str() == name)
+}
