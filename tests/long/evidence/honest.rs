@@ -1,8 +1,11 @@
 //! An honest team passes `verify --strict`. Its own watchers make its history, and it follows the
 //! advice that git-quorum gives about its charter. `HONEST_TEAMS` sets the number of seeds.
 
+use git_quorum::Context;
+use git_quorum::cli::html_page;
+use git_quorum::client::views::audit::{Audit, audit as released_audit};
 use testutils::rng::{Rng, cases};
-use testutils::world::{Seat, Team, id};
+use testutils::world::{Team, id};
 
 use super::seen::{FOUR, audit, kinds, on_server};
 
@@ -66,7 +69,7 @@ impl Crew {
         }
         let first = self.rng.below(changes.len());
         for reviewer in [1, 2] {
-            self.team.seats[(first + reviewer) % FOUR.len()].approve(&changes[first]);
+            self.team.seats[(first + reviewer) % changes.len()].approve(&changes[first]);
         }
         let has_landed = |count: usize| {
             move |team: &Team| {
@@ -86,17 +89,87 @@ impl Crew {
         }
         self.watch_until(has_landed(self.files));
     }
+
+    /// Runs a line of [`ADVICE`]. Members then take their new keys, or leave.
+    fn follow(&mut self, line: &str) {
+        let world = self.team.world.clone();
+        let key = |name| format!("{}.pub", world.key(name).display());
+        self.amend(
+            &line
+                .replace("ERIN", &key("erin"))
+                .replace("NEW", &key("bob-2")),
+        );
+        let leaver = match line {
+            ROTATE => "bob",
+            REMOVE => "dave",
+            _ => return,
+        };
+        self.team.seats.retain(|it| !it.dir.ends_with(leaver));
+        if line == ROTATE {
+            let seat = world.seat("bob-2", self.team.server.to_str().unwrap());
+            seat.join("bob-2");
+            self.team.seats.push(seat);
+            self.team.patience("0");
+        }
+    }
 }
 
-/// Returns the commands that git-quorum advises to a team that has tests, in any order.
-fn later_advice(alice: &Seat) -> [String; 4] {
-    let key = |name| format!("{}.pub", alice.world.key(name).display());
-    [
-        "git quorum charter protect 'refs/tags/*'".to_owned(),
-        "git quorum charter require guard --charter --kind agent".to_owned(),
-        format!("git quorum charter add-member erin {} --kind ci --no-vote", key("erin")),
-        "git quorum charter require-check tests --kind agent --count 2 --not-author --run 'test -d .'".to_owned(),
-    ]
+const ROTATE: &str = "git quorum charter rotate bob NEW";
+const REMOVE: &str = "git quorum charter remove-member dave";
+
+/// The commands that git-quorum advises to a team that has tests. They work in any order.
+const ADVICE: [&str; 11] = [
+    "git quorum charter protect 'refs/tags/*'",
+    "git quorum charter require guard --charter --kind agent",
+    "git quorum charter add-member erin ERIN --kind ci --no-vote",
+    "git quorum charter require-check tests --kind agent --count 2 --not-author --run 'test -d .'",
+    "git quorum charter role carol --give lead",
+    "git quorum charter set --own-approval false --objections",
+    "git quorum charter upgrade --format 4 --yes",
+    "GIT_EDITOR=\"sed -i 's/^patience_seconds = /&1/'\" git quorum charter edit -m Wait",
+    "git quorum charter show --toml | sed 's/^patience_seconds = /&1/' >../next.toml &&
+     git quorum charter propose --file ../next.toml -m Wait",
+    ROTATE,
+    REMOVE,
+];
+
+/// The other commands. The first five propose nothing, and the last two protect less on purpose.
+const NOT_ADVISED: [&str; 7] = [
+    "help",
+    "show",
+    "history",
+    "diff",
+    "import",
+    "unprotect",
+    "unrequire",
+];
+
+#[test]
+fn the_honest_team_follows_every_command_that_changes_a_charter() {
+    let help = Team::new(&FOUR).seats[0].run(&["charter", "-h"]).out;
+    let (_, commands) = help.split_once("Commands:\n").unwrap();
+    for row in commands.lines().take_while(|it| !it.is_empty()) {
+        let name = row.split_whitespace().next().unwrap();
+        let is_followed = ADVICE
+            .iter()
+            .any(|it| it.contains(&format!("charter {name} ")));
+        assert!(is_followed || NOT_ADVISED.contains(&name), "{name}");
+    }
+}
+
+/// Asserts that the library's page finds no exception either, unless the tests have no command.
+fn assert_same_class_in_library(team: &Team) {
+    let alice = &team.seats[0];
+    let repo = team.world.open(&alice.dir.join(".git"));
+    let context = Context::new(alice.state.clone());
+    let mut report = released_audit(repo, &context, &Audit::default())
+        .unwrap()
+        .view;
+    assert!(html_page(&report).contains("<strong>No violation:"));
+    for step in &mut report.flow {
+        step.run = None;
+    }
+    assert!(html_page(&report).contains("<strong>Verified, with exceptions:"));
 }
 
 #[test]
@@ -122,11 +195,13 @@ fn a_team_that_follows_our_advice_and_runs_its_watchers_passes_a_strict_verifica
             crew.land_changes_of_all();
             crew.team.sync(1);
         }
-        let mut advice = later_advice(&crew.team.seats[0]);
+        let mut advice = ADVICE;
         crew.rng.shuffle(&mut advice);
         for line in advice {
-            crew.amend(&line);
+            crew.follow(line);
         }
+        crew.land_changes_of_all();
+        crew.team.sync(1);
 
         let report = audit(&crew.team, "auditor");
         assert_eq!(
@@ -135,5 +210,6 @@ fn a_team_that_follows_our_advice_and_runs_its_watchers_passes_a_strict_verifica
             report["findings"]
         );
         crew.team.seats[0].ok(&["verify", "--strict"]);
+        assert_same_class_in_library(&crew.team);
     }
 }
