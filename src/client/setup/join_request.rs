@@ -140,7 +140,7 @@ pub(crate) fn request_to_join(
     }
     let next = if wishes.approver || charter.is_some_and(|it| is_approver(it, name)) {
         let words = "when the team has your key, and a member has sent you the ledger id";
-        Some(NextStep::Do(format!(
+        Some(NextStep::words(format!(
             "{words}: git quorum join --genesis ID"
         )))
     } else {
