@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 
 use tracing::info;
 
-use super::kept_refs::keeper_of;
-use super::loaded::Loaded;
-use super::proposal_refs::is_given_up;
-use super::upgrade::{lane_end, lane_of, lane_refs};
+use super::read::loaded::Loaded;
+use super::refs::kept_refs::keeper_of;
+use super::refs::proposal_refs::is_given_up;
+use super::refs::upgrade::{lane_end, lane_of, lane_refs};
 use crate::charter::{MemberName, PublicKey};
 use crate::consensus::{UnpublishedBranch, leads_to, own_tips};
 use crate::fault;

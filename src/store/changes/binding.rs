@@ -1,0 +1,212 @@
+//! Computes from Git objects what a proposal binds (`ledger-spec/change.md`), and checks that a
+//! proposal has the same values.
+
+use std::fmt;
+
+use super::batch::is_true_batch;
+use super::carrier::Carrier;
+use super::renewal::RenewalCommit;
+use crate::charter::{Charter, MemberName, RefName};
+use crate::consensus::Tally;
+use crate::id::{Digest, EntryId, Oid};
+use crate::ledger::RefProposal;
+use crate::repo::{Objects, RepoError};
+use crate::store::read::budget::Budget;
+use crate::store::requests::synthetic_commit::has_permitted_commit;
+
+/// The fields of a proposal that the objects determine.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Binding {
+    /// The change digest.
+    pub change: Digest,
+    /// The state digest.
+    pub state: Digest,
+    /// Whether `to` does not descend from `from`.
+    pub rewrite: bool,
+    /// The names of the requirements and checks that the change touches, sorted.
+    pub touches: Vec<MemberName>,
+}
+
+/// A field of a proposal that its objects determine.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BoundField {
+    /// The change digest.
+    Change,
+    /// The state digest.
+    State,
+    /// The flag that says whether `to` does not descend from `from`.
+    Rewrite,
+    /// The requirements and checks that the change touches.
+    Touches,
+    /// The commit of a renewal.
+    Renewal,
+    /// The commits of a batch.
+    Batch,
+}
+
+impl fmt::Display for BoundField {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Change => "change digest",
+            Self::State => "state digest",
+            Self::Rewrite => "rewrite flag",
+            Self::Touches => "list of requirements and checks",
+            Self::Renewal => "claim to renew another proposal",
+            Self::Batch => "list of the proposals that it carries",
+        })
+    }
+}
+
+/// The reason why a proposal does not match its objects.
+#[derive(Debug, thiserror::Error)]
+pub enum BindingError {
+    /// The objects could not be read, or some are missing.
+    #[error("objects of the proposed commit are missing: {0}")]
+    Objects(#[from] RepoError),
+    /// The named field differs from the computed value.
+    #[error("the proposal's {0} is not what its commits say")]
+    Differs(BoundField),
+}
+
+/// A move of a ref, and the charter and decision that a proposal of it builds on.
+#[derive(Debug, Clone, Copy)]
+pub struct ProposedMove<'a> {
+    /// The charter under which the proposal is made.
+    pub charter: &'a Charter,
+    /// The last decision about the ref, or the root of its chain.
+    pub base: EntryId,
+    /// The ref.
+    pub name: &'a RefName,
+    /// The value before. `None` if the ref is absent.
+    pub from: Option<Oid>,
+    /// The value after. `None` if the ref is deleted.
+    pub to: Option<Oid>,
+}
+
+/// Computes what a proposal of this move binds.
+pub fn compute_binding(
+    tally: &Tally,
+    objects: &Objects,
+    proposed: ProposedMove<'_>,
+) -> Result<Binding, RepoError> {
+    let ProposedMove {
+        charter,
+        base,
+        name,
+        from,
+        to,
+    } = proposed;
+    let change = objects.change_digest(from, to)?;
+    let before = tally.ref_change(base).filter(|before| before.name == *name);
+    let touches = match before {
+        // Nobody has reviewed how the ref came from the decided value to this one. So the proposal
+        // needs everything that any change of the ref could need.
+        Some(before) if before.to != from => {
+            let conditions = charter.conditions_for(name);
+            let mut names: Vec<_> = conditions.map(|c| c.name.clone()).collect();
+            names.sort();
+            names
+        }
+        _ => charter.touched(name, || objects.changed_paths(from, to))?,
+    };
+    let previous = match before.filter(|before| before.to == from) {
+        Some(before) => before.state,
+        // A forge branch has no chain, so there is no earlier state to link to.
+        None if charter.forge().branch(name).is_some() => Digest::new([0; 32]),
+        None => objects.state_root(from)?,
+    };
+    let state = objects.state_digest(previous, change, to)?;
+    let rewrite = match (from, to) {
+        (Some(from), Some(to)) => !objects.is_ancestor(from, to)?,
+        _ => false,
+    };
+    Ok(Binding {
+        change,
+        state,
+        rewrite,
+        touches,
+    })
+}
+
+/// Checks that the fields of a proposal match its objects. A proposal of a charter names no
+/// objects.
+pub fn check_binding(tally: &Tally, objects: &Objects, id: EntryId) -> Result<(), BindingError> {
+    check_binding_within(tally, objects, id, &mut Budget::default())
+}
+
+/// The same as [`check_binding`], but merges of lines spend a budget. If they exceed it, the check
+/// fails whatever the proposal holds.
+pub fn check_binding_within(
+    tally: &Tally,
+    objects: &Objects,
+    id: EntryId,
+    budget: &mut Budget,
+) -> Result<(), BindingError> {
+    let made_under = tally.proposal(id).map(|proposal| proposal.charter);
+    let node = made_under.and_then(|charter| tally.dag().charter(charter));
+    let (Some(node), Some(proposal)) = (node, tally.ref_change(id)) else {
+        return Ok(());
+    };
+    // The state digest is the field that binds the bytes of the commit.
+    let names_request = tally.named_request(id).is_some();
+    if tally.is_for_forge(id) && !has_permitted_commit(objects, proposal, names_request)? {
+        return Err(BindingError::Differs(BoundField::State));
+    }
+    let proposed = ProposedMove {
+        charter: &node.charter,
+        base: proposal.base,
+        name: &proposal.name,
+        from: proposal.from,
+        to: proposal.to,
+    };
+    let bound = compute_binding(tally, objects, proposed)?;
+    // A renewal names the change of its first version, whatever was merged.
+    let may_be_merged = proposal.renews.is_some()
+        && (node.charter.version().merges_equal_edits || !node.charter.workflow().lines.is_empty());
+    if bound.change != proposal.change && !may_be_merged {
+        return Err(BindingError::Differs(BoundField::Change));
+    }
+    if bound.state != proposal.state {
+        return Err(BindingError::Differs(BoundField::State));
+    }
+    if bound.rewrite != proposal.rewrite {
+        return Err(BindingError::Differs(BoundField::Rewrite));
+    }
+    if bound.touches != proposal.touches {
+        return Err(BindingError::Differs(BoundField::Touches));
+    }
+    let mut carrier = Carrier::new(tally, objects, &node.charter, proposal.base).within(*budget);
+    let (field, is_true) = match proposal.renews {
+        Some(first) => (
+            BoundField::Renewal,
+            is_true_renewal(&mut carrier, first, proposal, bound.change),
+        ),
+        None if proposal.is_batch() => (BoundField::Batch, is_true_batch(&mut carrier, proposal)),
+        None => return Ok(()),
+    };
+    *budget = carrier.budget();
+    if is_true? {
+        Ok(())
+    } else {
+        Err(BindingError::Differs(field))
+    }
+}
+
+/// Returns whether a renewal of the proposal `id` has the merge that the rules determine. `digest` is
+/// the change digest of its own commits.
+fn is_true_renewal(
+    carrier: &mut Carrier<'_>,
+    id: EntryId,
+    proposal: &RefProposal,
+    digest: Digest,
+) -> Result<bool, RepoError> {
+    let Carrier { tally, objects, .. } = *carrier;
+    let (Some(first), Some(from), Some(to)) = (tally.ref_change(id), proposal.from, proposal.to)
+    else {
+        return Ok(false);
+    };
+    match RenewalCommit::under(carrier.charter, objects, (id, first), from)? {
+        Some(commit) => Ok(commit.is(objects, to)? && carrier.confirm(first, from, to, digest)?),
+        None => Ok(false),
+    }
+}

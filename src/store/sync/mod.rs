@@ -1,0 +1,15 @@
+//! Fetches from a remote and pushes to it.
+
+pub(super) mod exchange;
+mod fetch;
+pub(super) mod kept;
+mod lacking;
+pub(super) mod lane_events;
+pub(super) mod probe;
+pub(super) mod push;
+pub(super) mod push_outcome;
+pub(super) mod ref_update;
+mod refill;
+pub(super) mod refused;
+mod set_back;
+pub(super) mod tracking;
