@@ -103,8 +103,12 @@ mod confine;
 mod detection;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod doctor;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod fault;
+mod failpoint;
+/// The released path of the failpoints.
+#[doc(hidden)]
+pub mod fault {
+    pub use crate::failpoint::{check, point};
+}
 mod file_lock;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod gate;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::units::Unit;
 use crate::client::{Code, Error, Result};
-use crate::fault;
+use crate::failpoint;
 use crate::host::Host;
 
 /// How long a process may take to show that it runs.
@@ -17,7 +17,7 @@ const PASSED: [&str; 4] = ["PATH", "TMPDIR", "XDG_CONFIG_HOME", "XDG_DATA_HOME"]
 
 /// How long a process or its manager may take to respond to a request or a signal.
 pub(crate) fn response_time() -> Duration {
-    fault::deadline(Duration::from_secs(15))
+    failpoint::deadline(Duration::from_secs(15))
 }
 
 /// The service of a user, or the watcher of a clone.

@@ -5,7 +5,7 @@ use std::io::{Read, Write};
 
 use super::commands::{MAX_COMMANDS, Push};
 use super::pkt_line::{self, PacketError};
-use crate::fault;
+use crate::failpoint;
 use crate::repo::{RefEdit, clean_text};
 
 /// The most characters of a refusal's reason that are sent to Git.
@@ -53,9 +53,9 @@ pub fn converse(
         push.options = Some(options);
     }
     let report = receive(&push);
-    fault::point("gate.ruled");
+    failpoint::point("gate.ruled");
     write_report(output, &push, &report.refs)?;
-    fault::point("gate.answered");
+    failpoint::point("gate.answered");
     Ok(report.messages)
 }
 

@@ -22,7 +22,7 @@ use super::server_state::{
     ServerState, check_repository, ever_had_genesis, links_among, with_guarded_links,
 };
 use super::settings::{AUTO_LAND_KEY, FOUNDED_KEY};
-use crate::fault;
+use crate::failpoint;
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
 use crate::repo::{RefEdit, RefError, Repo};
@@ -77,14 +77,14 @@ fn end_as_foreseen(
         let rulings = vec![Ruling::FallThrough; push.refs.len()];
         return Some(report(push, &rulings, Vec::new()));
     };
-    fault::point("gate.unlocked");
+    failpoint::point("gate.unlocked");
     let _lock = GateLock::take_if_free(repo)?;
-    fault::point("gate.locked");
+    failpoint::point("gate.locked");
     if !still_holds(repo, &refs, links, foreseen) {
         return None;
     }
-    fault::point("gate.judged");
-    fault::point("gate.marked");
+    failpoint::point("gate.judged");
+    failpoint::point("gate.marked");
     // The caller then judges the push again, and reports a failure that lasts.
     transact(repo, &moves.edits).ok()?;
     let rulings = vec![Ruling::Allow; push.refs.len()];
@@ -143,13 +143,13 @@ fn try_receive(server: &ServerRepository, push: &Push) -> Result<ReceiveReport, 
             check_objects_before_lock(repo, state, &mut checked);
             let judgement = judge(&state.scene(&checked));
             if !needs_lock(state, &judgement) {
-                fault::point("gate.judged");
+                failpoint::point("gate.judged");
                 return Ok(report_without_moves(push, judgement.rulings));
             }
         }
-        fault::point("gate.unlocked");
+        failpoint::point("gate.unlocked");
         let lock = GateLock::take(repo)?;
-        fault::point("gate.locked");
+        failpoint::point("gate.locked");
         let max_bytes = MAX_BYTES_UNDER_LOCK << attempt;
         let under_lock = match before_lock {
             Some(state) => state.catch_up(repo, &links, max_bytes)?,
@@ -263,7 +263,7 @@ fn judge_and_move(
         mut rulings,
         unchecked,
     } = judge(scene);
-    fault::point("gate.judged");
+    failpoint::point("gate.judged");
     let concerns_gate = rulings.iter().any(|ruling| *ruling != Ruling::FallThrough);
     if push.atomic && concerns_gate {
         allow_ordinary_refs(repo, push, state, scene, &mut rulings);
@@ -337,7 +337,7 @@ fn carry_out(
     plan: &UpdatePlan,
 ) -> Result<ReceiveReport, Refusal> {
     record_genesis_seen(repo)?;
-    fault::point("gate.marked");
+    failpoint::point("gate.marked");
     let Err(failed) = transact(repo, &plan.edits) else {
         return Ok(ReceiveReport {
             landed: plan.landed(),

@@ -20,7 +20,7 @@ use super::scene::{Scene, broken_slots};
 use super::settings::{FOUNDED_KEY, LEDGER_KEY, MAX_PUSH_KEY};
 use crate::charter::{Charter, RefPattern};
 use crate::consensus::{Admission, Slot, Tally};
-use crate::fault;
+use crate::failpoint;
 use crate::id::EntryId;
 use crate::ledger::{EntryIndex, LaneRef, LedgerRefs, RefProposal};
 use crate::repo::{CheckedOut, ObjectKind, Objects, Repo, RepoError, Target};
@@ -232,7 +232,7 @@ impl<'a> ServerState<'a> {
             let why = "it is not a valid proposal about a ref";
             return Err(CheckFailure::Differs(why.to_owned()));
         };
-        fault::point("gate.objects");
+        failpoint::point("gate.objects");
         check_binding_within(tally, objects, id, budget)?;
         if !name.as_str().starts_with("refs/heads/") {
             return Ok(());

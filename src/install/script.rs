@@ -5,7 +5,7 @@ use std::io::{ErrorKind, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use super::error::InstallError;
-use crate::fault;
+use crate::failpoint;
 use crate::repo::{FileKind, Sharing, is_executable};
 
 /// Stands for the program's path in a script.
@@ -186,14 +186,14 @@ fn replace_file(path: &Path, text: &str, kind: FileKind, sharing: Sharing) -> st
     let mut file = sharing.temporary(directory, ".install", kind)?;
     file.write_all(text.as_bytes())?;
     file.as_file().sync_all()?;
-    fault::check("install.persist")?;
+    failpoint::check("install.persist")?;
     file.persist(path)?;
     Ok(())
 }
 
 /// Removes a file. Returns `false` if there was none.
 pub(super) fn remove(path: &Path) -> Result<bool, InstallError> {
-    fault::point("install.remove");
+    failpoint::point("install.remove");
     match fs::remove_file(path) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
@@ -203,7 +203,7 @@ pub(super) fn remove(path: &Path) -> Result<bool, InstallError> {
 
 /// Renames a file, replacing the file at `to`.
 pub(super) fn rename(from: &Path, to: &Path) -> Result<(), InstallError> {
-    fault::point("install.rename");
+    failpoint::point("install.rename");
     fs::rename(from, to).map_err(InstallError::write(to))?;
     // If both are hard links to one file, renaming leaves both names.
     remove(from).map(drop)

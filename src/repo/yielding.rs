@@ -15,7 +15,7 @@ use super::other_fetches::OtherFetches;
 use super::process::git::Output;
 use super::refs::temporary::TemporaryRefs;
 use super::{Expect, PushReport, RefEdit, RefError, RefPush, Repo, RepoError, TransportError};
-use crate::fault;
+use crate::failpoint;
 use crate::id::Oid;
 
 /// How long a transaction waits for fetches. The member's key is locked meanwhile, and other commands
@@ -71,7 +71,7 @@ impl Repo {
 
     /// Runs a transaction when the user fetches nothing, and returns the output of Git.
     pub(super) fn commit_between_fetches(&self, edits: &[RefEdit]) -> Result<Output, RepoError> {
-        let deadline = Instant::now() + fault::deadline(LONGEST_WAIT);
+        let deadline = Instant::now() + failpoint::deadline(LONGEST_WAIT);
         let fetches = self.yields_to.as_deref();
         loop {
             if let Some(fetches) = fetches {

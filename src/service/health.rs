@@ -15,7 +15,7 @@ use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::{Code, Error, NextStep, Result, has_service, pinned_ledger};
 use crate::consensus::Tally;
-use crate::fault;
+use crate::failpoint;
 use crate::http;
 use crate::id::{Digest, EntryId};
 use crate::repo::Repo;
@@ -113,7 +113,7 @@ impl PanelHealth {
         // `read` reports an address that cannot be read.
         if let Ok(Some(address)) = home.address()
             && home.is_served()
-            && http::is_silent(address.port, fault::deadline(FROZEN_AFTER))
+            && http::is_silent(address.port, failpoint::deadline(FROZEN_AFTER))
         {
             return Ok(Some(Self::idle(PanelState::ServiceFrozen)));
         }

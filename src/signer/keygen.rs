@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 
 use super::random::random_bytes;
 use super::{SignerError, private_fs};
-use crate::fault;
+use crate::failpoint;
 
 /// The most characters of a key's name.
 const MAX_NAME: usize = 64;
@@ -104,7 +104,7 @@ fn protected(key: PrivateKey, passphrase: Option<&str>) -> Result<PrivateKey, Si
 /// Writes both files, or neither.
 fn write_pair(pair: &KeyPair, pem: &[u8]) -> Result<(), SignerError> {
     write_new(&pair.private, private_fs::OWNER_ONLY, pem)?;
-    fault::point("keygen.private");
+    failpoint::point("keygen.private");
     let line = format!("{}\n", pair.openssh_public);
     write_new(&pair.public, private_fs::READABLE, line.as_bytes()).inspect_err(|_| {
         // This function created the file a moment ago. Only the first error is reported.
@@ -118,7 +118,7 @@ fn write_new(path: &Path, mode: u32, content: &[u8]) -> Result<(), SignerError> 
     let written = private_fs::temporary(directory, mode).and_then(|mut file| {
         file.write_all(content)?;
         file.as_file().sync_all()?;
-        fault::check("keygen.persist")?;
+        failpoint::check("keygen.persist")?;
         file.persist_noclobber(path).map_err(|error| error.error)
     });
     match written {

@@ -15,7 +15,7 @@ use super::refs::proposal_refs::is_given_up;
 use super::refs::upgrade::{lane_end, lane_of, lane_refs};
 use crate::charter::{MemberName, PublicKey};
 use crate::consensus::{UnpublishedBranch, leads_to, own_tips};
-use crate::fault;
+use crate::failpoint;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LaneRef, Payload, Reject, Statement, encode, parse};
 use crate::repo::{RefEdit, RefError, Repo, RepoError, commit_id};
@@ -162,7 +162,7 @@ impl Appender {
                 seq: last.seq,
             });
         };
-        fault::point("append.restored");
+        failpoint::point("append.restored");
         if branch.votes() && home != HomeLane::Here {
             loaded.unshown = Some(last.oid);
             return Ok(Lacking::Unshown);
@@ -245,7 +245,7 @@ impl Appender {
     /// Moves the own lane to the end that the home remote has taken.
     pub fn show(&self, repo: &Repo, loaded: &mut Loaded) -> Result<(), AppendError> {
         if loaded.unshown.take().is_some() {
-            fault::point("append.published");
+            failpoint::point("append.published");
             self.fast_forward_lane(repo, loaded)?;
         }
         Ok(())
@@ -326,11 +326,11 @@ impl Appender {
         let record = self.sign(loaded, entry)?;
         // An entry that is not well formed is neither recorded nor published.
         let index = loaded.tally.insert(parse(&record.raw)?, record.oid)?;
-        fault::point("append.signed");
+        failpoint::point("append.signed");
         self.state.record(&record)?;
-        fault::point("append.remembered");
+        failpoint::point("append.remembered");
         loaded.objects().write_commit(&record.raw)?;
-        fault::point("append.written");
+        failpoint::point("append.written");
         let mut edits = Vec::new();
         if let Some(commit) = keep {
             edits.push(RefEdit::create(loaded.refs.proposal(record.id), commit));
@@ -343,7 +343,7 @@ impl Appender {
             loaded.unshown = Some(record.oid);
         }
         loaded.move_refs(repo, edits)?;
-        fault::point("append.moved");
+        failpoint::point("append.moved");
         info!(id = %record.id.short(), member = %self.member, seq = record.seq, statements, "appended");
         Ok(index)
     }

@@ -12,7 +12,7 @@ use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep};
 use crate::consensus::Timers;
 use crate::consensus::{Slot, Timer, TimerEvent};
-use crate::fault;
+use crate::failpoint;
 use crate::id::EntryId;
 use crate::ledger::Round;
 use crate::repo::{FileKind, Repo, Sharing};
@@ -118,7 +118,7 @@ impl TimerFile {
             .sharing
             .temporary(directory, ".timers", FileKind::Plain)?;
         file.write_all(&serde_json::to_vec(all)?)?;
-        fault::check("timers.persist")?;
+        failpoint::check("timers.persist")?;
         file.persist(&self.path)?;
         Ok(())
     }

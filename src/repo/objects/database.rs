@@ -10,7 +10,7 @@ use git2::{ErrorCode, ObjectType, Odb, Repository};
 
 use super::commit_cache::CommitCache;
 use super::hashed_blobs::HashedBlobs;
-use crate::fault;
+use crate::failpoint;
 use crate::id::{ObjectFormat, Oid};
 use crate::repo::process::git::parse_oid;
 use crate::repo::{Damage, Repo, RepoError};
@@ -211,7 +211,7 @@ impl Objects {
 
     /// Stores an object of this kind. Returns its id.
     pub(super) fn write(&self, kind: ObjectKind, raw: &[u8]) -> Result<Oid, RepoError> {
-        fault::point("objects.write");
+        failpoint::point("objects.write");
         let Some(writer) = self.writer.get_or_init(|| writer(&self.repo)) else {
             return self.write_through_git(kind, raw);
         };

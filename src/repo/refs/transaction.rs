@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::list::check_ref_name;
-use crate::fault;
+use crate::failpoint;
 use crate::hint::Hint;
 use crate::id::{ObjectFormat, Oid};
 use crate::quote::shell_word;
@@ -169,14 +169,14 @@ impl Repo {
     }
 
     fn attempt(&self, edits: &[RefEdit]) -> Result<Output, RepoError> {
-        fault::point("refs.move");
+        failpoint::point("refs.move");
         let output = if self.yields_for(edits.iter().map(|it| it.name.as_str()))? {
             self.commit_between_fetches(edits)?
         } else {
             let input = [self.preparation(edits)?, b"commit\0".to_vec()].concat();
             self.update_ref()?.input(input).output()?
         };
-        fault::point("refs.moved");
+        failpoint::point("refs.moved");
         Ok(output)
     }
 

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use super::configured::remote_label;
-use crate::fault;
+use crate::failpoint;
 use crate::repo::process::git::{GitCommand, Output};
 use crate::repo::process::time_limit::{Deadline, TimeLimit};
 use crate::repo::{BadSetting, GitError, Repo, RepoError};
@@ -99,7 +99,7 @@ impl Repo {
     /// Returns the limits for a git process that only lists the refs of a remote.
     pub(super) fn listing_limit(&self, remote: &str) -> Result<TimeLimit, RepoError> {
         if self.expects_quick_listing {
-            return self.time_limit_or(remote, fault::deadline(QUICK_LISTING_TIMEOUT));
+            return self.time_limit_or(remote, failpoint::deadline(QUICK_LISTING_TIMEOUT));
         }
         self.time_limit(remote)
     }

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_forge::GitAddress;
 
-use crate::fault;
+use crate::failpoint;
 use crate::id::Oid;
 use crate::repo::process::cause::{
     Cause, RemoteCause, is_stopped_by_hook, reports_bad_ref, reports_forbidden,
@@ -98,9 +98,9 @@ impl Repo {
             .watched(&self.watcher)
             .args(["--stdin", "--", checked(remote)?]);
         let input = format!("{}\n", refspecs.join("\n"));
-        fault::point("transport.fetch");
+        failpoint::point("transport.fetch");
         let output = command.input(input.into_bytes()).output()?;
-        fault::point("transport.fetched");
+        failpoint::point("transport.fetched");
         if !output.status.success()
             && reports_bad_ref(&output.message())
             && let Some(file) = self.stray_ref_files().into_iter().next()
@@ -166,9 +166,9 @@ impl Repo {
         for refspec in refspecs {
             command = command.arg(checked_refspec(refspec)?);
         }
-        fault::point("transport.push");
+        failpoint::point("transport.push");
         let output = command.output()?;
-        fault::point("transport.pushed");
+        failpoint::point("transport.pushed");
         self.push_report(remote, &output)
     }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::cache::Listing;
-use crate::fault;
+use crate::failpoint;
 use crate::quote;
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::refs::transaction::PAUSES;
@@ -190,9 +190,9 @@ impl Repo {
         self.settings.forget();
         let mut pauses = PAUSES.iter();
         loop {
-            fault::point("settings.change");
+            failpoint::point("settings.change");
             let output = self.git("config").args(file).args(args).output()?;
-            fault::point("settings.changed");
+            failpoint::point("settings.changed");
             match output.status.code() {
                 Some(0 | NOTHING_TO_UNSET) => return Ok(()),
                 _ => match (git::failed("config", &output), pauses.next()) {
@@ -275,7 +275,7 @@ fn replace(
     lock.write_all(&after)?;
     lock.set_permissions(fs::metadata(path)?.permissions())?;
     lock.sync_all()?;
-    fault::check("settings.locked")?;
+    failpoint::check("settings.locked")?;
     fs::rename(lock_path, path)?;
     Ok(true)
 }

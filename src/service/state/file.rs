@@ -16,7 +16,7 @@ use serde_json::Value;
 use crate::client::file::{directory_of, json_line, remove_if_present};
 use crate::client::{Code, Error, NextStep, Result};
 use crate::hint::Hint;
-use crate::{fault, quote};
+use crate::{failpoint, quote};
 
 /// The field that holds the version of a file.
 const VERSION: &str = "version";
@@ -216,9 +216,9 @@ impl StateFile {
         if is_durable {
             file.as_file().sync_all()?;
         }
-        fault::check("state.persist")?;
+        failpoint::check("state.persist")?;
         file.persist(path)?;
-        fault::point("state.persisted");
+        failpoint::point("state.persisted");
         if is_durable {
             File::open(directory)?.sync_all()?;
         }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::super::private_fs;
 use super::error::StateError;
 use super::record::{MAX_RAW, Repair, SignedRecord};
-use crate::fault;
+use crate::failpoint;
 use crate::id::{EntryId, Oid};
 
 /// The version of a line's format.
@@ -375,7 +375,7 @@ pub(super) trait Sink {
 impl Sink for File {
     fn write_at(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()> {
         self.seek(SeekFrom::Start(offset))?;
-        fault::check("state.write")?;
+        failpoint::check("state.write")?;
         self.write_all(bytes)
     }
 
@@ -384,7 +384,7 @@ impl Sink for File {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        fault::check("state.sync")?;
+        failpoint::check("state.sync")?;
         self.sync_all()
     }
 }

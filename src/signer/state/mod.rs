@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::private_fs;
-use crate::fault;
+use crate::failpoint;
 use crate::file_lock::{self, Lock, LockError};
 use crate::id::{Digest, EntryId};
 
@@ -62,9 +62,9 @@ impl SignState {
         crate::private_directory::create(&dir)
             .map_err(StateError::io("create the directory", &dir))?;
         private_fs::close_dir(&dir).map_err(StateError::io("close to others", &dir))?;
-        fault::point("state.made");
+        failpoint::point("state.made");
         let lock = lock(&dir.join("lock"), wait, deadline)?;
-        fault::point("state.locked");
+        failpoint::point("state.locked");
         let (log, repair) = Log::open(&dir.join("signed.log"))?;
         sync_dirs(&dir, root)?;
         Ok(Self {

@@ -11,7 +11,7 @@ use crate::client::session::Session;
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, Result, parse_name, public_key};
 use crate::consensus::dsse_encoding;
-use crate::fault;
+use crate::failpoint;
 use crate::host::Host;
 use crate::id::{LedgerNonce, Oid};
 use crate::quote::Untrusted;
@@ -118,7 +118,7 @@ impl<'a> Claims<'a> {
         }
         self.ensure_not_behind(session)?;
         let report = self.push(record.id, Expect::Absent, Some(self.write(record)?))?;
-        fault::point("move.claimed");
+        failpoint::point("move.claimed");
         match self.claimant(record.id)? {
             Some(claimant) => Ok(claimant == record.claimant),
             None => Err(refused(&report)),

@@ -9,7 +9,7 @@ use crate::client::error::path_setting;
 use crate::client::session::service::PANEL_KEY;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Error, Result, has_service};
-use crate::fault;
+use crate::failpoint;
 use crate::host::Host;
 use crate::id::EntryId;
 use crate::repo::remove_all;
@@ -114,7 +114,7 @@ pub(crate) fn cancel(site: &Site<'_>, ledger: EntryId, record: Move) -> Result<(
 
 fn give_up(panel: &PanelHome, record: Move) -> Result<()> {
     record.advance(panel, MoveStage::Gone)?;
-    fault::point("move.gone");
+    failpoint::point("move.gone");
     remove_files(panel)
 }
 

@@ -32,7 +32,7 @@ use crate::start::owner::{Owner, require_key_or_word};
 use crate::start::request::{Site, usage};
 use crate::start::running::save_settings;
 use crate::start::stop::names;
-use crate::{fault, quote};
+use crate::{failpoint, quote};
 
 /// Exports the panel of a clone. The clone then works through the forge.
 pub(crate) fn export(site: &Site<'_>, file: &Path) -> Result<Answer<Stopped>> {
@@ -60,14 +60,14 @@ pub(crate) fn export(site: &Site<'_>, file: &Path) -> Result<Answer<Stopped>> {
     } else {
         site.require_owner("export the panel")?;
     }
-    fault::point("move.recorded");
+    failpoint::point("move.recorded");
     let mut notes = Vec::new();
     let ended = end_panel(site, &panel, &mut notes)?;
-    fault::point("move.stopped");
+    failpoint::point("move.stopped");
     if let Some(new_file) = new_file {
         write(site, &panel, new_file)?;
     }
-    fault::point("move.written");
+    failpoint::point("move.written");
     leave_for_forge(site, ledger)?;
     let view = Stopped {
         ended,

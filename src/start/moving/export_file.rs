@@ -20,7 +20,7 @@ use crate::client::{Error, Result};
 use crate::id::{Digest, EntryId, LedgerNonce};
 use crate::service::state::StateFile;
 use crate::start::request::usage;
-use crate::{fault, quote};
+use crate::{failpoint, quote};
 
 /// How the first line begins, and how it ends in this version of the format.
 const FORMAT: &str = "git-quorum panel ";
@@ -116,7 +116,7 @@ impl NewExport {
 
     /// Adds the checksum, and names the file once it is on the disk.
     pub fn finish(mut self) -> Result<()> {
-        let flushed = fault::check("move.writing").and_then(|()| self.file.flush());
+        let flushed = failpoint::check("move.writing").and_then(|()| self.file.flush());
         flushed.map_err(|error| Error::file(&self.path, error))?;
         let (checksum, _) = digest_and_size(&self.part)?;
         self.write(&format!("{checksum}\n"))?;

@@ -29,7 +29,7 @@ use crate::start::document::difference;
 use crate::start::request::{Site, Start, usage};
 use crate::start::running::has_failure;
 use crate::start::{copies, own_clone};
-use crate::{fault, quote};
+use crate::{failpoint, quote};
 
 /// Does what a move asks of `start`. Returns whether this run has brought the panel here. Fails if
 /// the clone's panel has left.
@@ -95,7 +95,7 @@ fn import(site: &Site<'_>, file: &Path) -> Result<()> {
             take_over(site, (export, file), &draft, record)?;
         }
     }
-    fault::point("move.arrived");
+    failpoint::point("move.arrived");
     Ok(site.repo.set_config(PANEL_KEY, &ledger.to_string())?)
 }
 
@@ -141,7 +141,7 @@ fn build(site: &Site<'_>, (export, file): (Export, &Path), draft: &PanelHome) ->
     remove(&draft.0)?;
     create_private_directory(&draft.0)?;
     export.unpack(&draft.0)?;
-    fault::point("move.unpacked");
+    failpoint::point("move.unpacked");
     let bundle = draft.0.join(BUNDLE);
     let signed = for_repair(SignedSettings::read(&draft.settings()))?;
     let Some(signed) = signed else {
@@ -193,7 +193,7 @@ fn claim(
 ) -> Result<()> {
     create_private_directory(&panel.0)?;
     record.advance(panel, MoveStage::Importing)?;
-    fault::point("move.claiming");
+    failpoint::point("move.claiming");
     if Claims::open(draft, site.host)?.claim(record, session)? {
         return Ok(());
     }
@@ -218,7 +218,7 @@ fn put_in_place(draft: &PanelHome, panel: &PanelHome) -> Result<()> {
         if from.exists() {
             fs::rename(&from, &to).map_err(|error| Error::file(&to, error))?;
         }
-        fault::point("move.placing");
+        failpoint::point("move.placing");
     }
     Ok(())
 }

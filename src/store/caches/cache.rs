@@ -12,7 +12,7 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use crate::fault;
+use crate::failpoint;
 use crate::id::Digest;
 use crate::repo::{FileKind, QUORUM_DIR, Repo, Sharing};
 
@@ -140,7 +140,7 @@ impl VerifiedCache {
         }
         // Append whole digests in one write, because other processes append whole digests too.
         let bytes: Vec<u8> = self.fresh.iter().flat_map(|d| *d.bytes()).collect();
-        fault::check("cache.append")?;
+        failpoint::check("cache.append")?;
         file.write_all(&bytes)
     }
 
@@ -152,7 +152,7 @@ impl VerifiedCache {
         known.sort();
         let bytes: Vec<u8> = known.into_iter().flat_map(|d| *d.bytes()).collect();
         file.write_all(&bytes)?;
-        fault::check("cache.persist")?;
+        failpoint::check("cache.persist")?;
         file.persist(&self.path)?;
         Ok(())
     }

@@ -23,7 +23,7 @@ use xxhash_rust::xxh3::xxh3_128;
 use super::layer_access::sources;
 use super::layer_file::{BlockWriter, LayerFile, SnapshotDamaged, is_known_as_damaged};
 use crate::consensus::Tally;
-use crate::fault;
+use crate::failpoint;
 use crate::file_lock::Lock;
 use crate::id::{EntryId, Oid};
 use crate::lazy_table::{Extent, Layer, TableReader, TableWriter, Tables};
@@ -224,9 +224,9 @@ fn write(
     file.write_all(&xxh3_128(&body).to_le_bytes())?;
     file.write_all(&body)?;
     // The head needs no sync: after a crash, its checksum exposes a half-written file.
-    fault::check("snapshot.head")?;
+    failpoint::check("snapshot.head")?;
     file.persist(head)?;
-    fault::point("snapshot.old-layers");
+    failpoint::point("snapshot.old-layers");
     remove_others(&directory, &layers);
     // The lock is still held, so this is what was just written.
     let written = Snapshot::read(repo.git_dir(), tally.dag().ledger());
@@ -282,7 +282,7 @@ fn write_layer(
     let name = file_name.to_string_lossy().into_owned();
     let seed = RandomState::new().hash_one(&name);
     let (length, tables) = write_tables(file.as_file(), seed, tally, below.len())?;
-    fault::check("snapshot.layer")?;
+    failpoint::check("snapshot.layer")?;
     // The head must not reach the disk before the layer does. Else a crash of the system would
     // leave damage that is only found while the ledger is in use.
     file.as_file().sync_data()?;

@@ -31,7 +31,7 @@ fn declared() -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for path in sources(&root) {
         let source = std::fs::read_to_string(&path).unwrap();
-        for call in ["fault::point(\"", "fault::check(\""] {
+        for call in ["failpoint::point(\"", "failpoint::check(\""] {
             let names = source
                 .split(call)
                 .skip(1)
@@ -61,9 +61,9 @@ fn a_test_crashes_at_every_fault_point() {
 #[test]
 fn a_release_build_contains_no_fault_points() {
     let directory = TestDir::on_disk();
-    let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/fault.rs");
+    let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/failpoint.rs");
     let main = format!(
-        "#[path = {:?}] mod fault;\nfn main() {{ fault::point(\"a.point.of.it\"); fault::check(\"a.point.of.it\").unwrap(); }}",
+        "#[path = {:?}] mod failpoint;\nfn main() {{ failpoint::point(\"a.point.of.it\"); failpoint::check(\"a.point.of.it\").unwrap(); }}",
         module.display().to_string()
     );
     std::fs::write(directory.path().join("main.rs"), main).unwrap();
