@@ -1,7 +1,7 @@
 //! URIs in attestations: the place of a repository in the form that SPDX and SLSA use, and the
 //! normal form that in-toto asks for (RFC 3986, section 6.2.2.1). Reads text only.
 
-use git_quorum_forge::GitAddress;
+use git_quorum_forge_types::GitAddress;
 
 /// Characters that a URI may contain as they are, beside letters and digits.
 const PLAIN: &[u8] = b"-._~:/?#[]@!$&'()*+,;=";

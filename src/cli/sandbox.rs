@@ -4,7 +4,7 @@
 
 use std::path::PathBuf;
 
-use git_quorum_forge::GitAddress;
+use git_quorum_forge_types::GitAddress;
 
 use super::{Failure, environment, shell};
 use crate::client::{Code, has_service, own_sign_state, service_remote};

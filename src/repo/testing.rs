@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use git_quorum_forge::testing::temp_root;
+use git_quorum_forge_types::testing::temp_root;
 use tempfile::TempDir;
 
 use super::{Environment, Repo};

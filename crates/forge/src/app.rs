@@ -11,7 +11,7 @@ use rustls::sign::Signer;
 use serde_json::json;
 
 use crate::http::crypto_provider;
-use crate::token::TokenSource;
+use crate::token_source::TokenSource;
 use crate::{Error, Result, Token, wire};
 
 /// By how many seconds this machine's clock may differ from GitHub's. GitHub refuses a claim that

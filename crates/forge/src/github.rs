@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 pub use self::installation::Installation;
 use crate::error::unless_missing;
 use crate::http::{Client, Method, Response};
-use crate::token::TokenSource;
+use crate::token_source::TokenSource;
 use crate::wire::{commit_argument, segment, utc};
 use crate::{
     Account, Address, Answer, App, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,

@@ -28,7 +28,7 @@ use self::pages::Pages;
 use self::pause::Pause;
 pub(crate) use self::response::Response;
 use crate::origin::Origin;
-use crate::token::TokenSource;
+use crate::token_source::TokenSource;
 use crate::{Error, Network, Result, Token, wire};
 
 /// The most bytes in a response. A page of 100 requests with long descriptions has about 8 MiB.
@@ -320,13 +320,12 @@ impl Client {
         Err(match status {
             401 => Error::Unauthorized,
             403 if response::is_barred_by_organization(open.headers(), &message) => {
-                Error::NotAdmitted {
-                    reason: format!(
-                        "the organization does not admit the token: {}",
-                        message.trim_end_matches('.')
-                    ),
-                    link: response::sign_on_link(open.headers()).map(|link| self.quote(link)),
-                }
+                let reason = format!(
+                    "the organization does not admit the token: {}",
+                    message.trim_end_matches('.')
+                );
+                let link = response::sign_on_link(open.headers()).map(|link| self.quote(link));
+                Error::not_admitted(reason, link)
             }
             403 => {
                 // The header lists what the call needs, and not what the token lacks.

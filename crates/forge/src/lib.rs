@@ -11,7 +11,6 @@ mod data;
 mod discussion;
 mod error;
 mod forge;
-mod git_address;
 mod gitea;
 mod github;
 mod http;
@@ -25,7 +24,7 @@ mod review_body;
 #[cfg(all(unix, any(test, feature = "testing")))]
 pub mod testing;
 pub mod text;
-mod token;
+mod token_source;
 mod wire;
 mod workflows;
 
@@ -34,9 +33,8 @@ pub use app::App;
 pub use connect::{connect, connect_as_app, connect_through, detect};
 pub use data::*;
 pub use discussion::{MergeEvent, Post, PostKind, Push, ReviewState, Thread};
-pub use error::{Error, Result};
 pub use forge::Forge;
-pub use git_address::{GitAddress, UrlParts};
+#[doc(inline)]
+pub use git_quorum_forge_types::{Account, Error, GitAddress, Result, Token, UrlParts};
 pub use github::Installation;
 pub use network::Network;
-pub use token::Token;

@@ -22,15 +22,14 @@
 
 mod project;
 mod server;
-mod temp_root;
 mod user;
 
 use std::time::{Duration, Instant};
 
+#[doc(hidden)]
+pub use git_quorum_forge_types::testing::temp_root;
 pub use project::Project;
 pub use server::Gitea;
-#[doc(hidden)]
-pub use temp_root::temp_root;
 pub use user::User;
 
 /// Repeats `attempt` until it returns a value, because Gitea does much of its work in queues.

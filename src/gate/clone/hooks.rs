@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum_forge::GitAddress;
+use git_quorum_forge_types::GitAddress;
 
 use super::forge;
 use super::forge_branch;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum_forge::GitAddress;
+use git_quorum_forge_types::GitAddress;
 
 use crate::repo::{Repo, RepoError};
 

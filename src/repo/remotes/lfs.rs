@@ -1,6 +1,6 @@
 //! Uploads the files of Git LFS to a remote. Starts `git lfs` only for commits that have some.
 
-use git_quorum_forge::GitAddress;
+use git_quorum_forge_types::GitAddress;
 
 use super::transport::checked;
 use crate::id::Oid;

@@ -71,7 +71,7 @@ impl Repo {
         let address = self.fetch_address(remote).ok()?;
         let path = self
             .work_dir()
-            .join(git_quorum_forge::GitAddress::parse(&address).local_path()?);
+            .join(git_quorum_forge_types::GitAddress::parse(&address).local_path()?);
         let mut with_suffix = path.clone().into_os_string();
         with_suffix.push(".git");
         let places = [path.join(".git"), path, with_suffix.into()];

@@ -2,7 +2,7 @@
 
 use std::process::{Command, Stdio};
 
-use git_quorum_forge::GitAddress;
+use git_quorum_forge_types::GitAddress;
 
 use crate::repo::Repo;
 

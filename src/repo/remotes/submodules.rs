@@ -1,6 +1,6 @@
 //! Finds out whether the commit of a submodule was pushed.
 
-use git_quorum_forge::GitAddress;
+use git_quorum_forge_types::GitAddress;
 
 use super::transport::{checked, fetch_options};
 use crate::id::Oid;

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use git_quorum_forge::GitAddress;
+use git_quorum_forge_types::GitAddress;
 
 use crate::failpoint;
 use crate::id::Oid;

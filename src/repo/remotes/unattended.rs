@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use git_quorum_forge::Token;
+use git_quorum_forge_types::Token;
 
 use crate::quote::shell_path;
 use crate::repo::settings::cache::SettingsCache;

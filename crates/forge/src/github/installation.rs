@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::HEADERS;
 use crate::http::{Client, Method, lock};
-use crate::token::TokenSource;
+use crate::token_source::TokenSource;
 use crate::{Address, App, Error, Kind, Network, Result, Token, wire};
 
 /// How many seconds before its end a token is replaced. A long push logs in several times.
@@ -157,7 +157,7 @@ impl Installation {
                 return Error::Unreachable { reason };
             }
         };
-        Error::NotAdmitted { reason, link: None }
+        Error::not_admitted(reason, None)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum_forge::Account;
+use git_quorum_forge_types::Account;
 
 use super::clearance::forge_state;
 use crate::audit::evidence_line::{MaintainerAct, Source};

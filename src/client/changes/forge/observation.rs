@@ -36,7 +36,7 @@ impl Observation {
 
 #[cfg(test)]
 mod tests {
-    use git_quorum_forge::Account;
+    use git_quorum_forge_types::Account;
 
     use super::*;
     use crate::client::changes::messages::notice_format::ObservedReview;

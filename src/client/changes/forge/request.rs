@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum_forge::GitAddress;
+use git_quorum_forge_types::GitAddress;
 use schemars::JsonSchema;
 use serde::Serialize;
 use url::Url;

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use git_quorum_forge::Account;
+use git_quorum_forge_types::Account;
 use serde::{Deserialize, Serialize};
 use toml_edit::DocumentMut;
 

@@ -1,6 +1,6 @@
 //! Who could decide on the forge, and when (`ledger-spec/records.md`, section 7).
 
-use git_quorum_forge::Account;
+use git_quorum_forge_types::Account;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use git_quorum_forge::Account;
+use git_quorum_forge_types::Account;
 
 use crate::client::changes::messages::notice_format::Observation;
 use crate::client::session::witnesses::Witnesses;

@@ -1,4 +1,5 @@
 //! Chooses where the tests and benchmarks of all crates create their repositories.
+#![allow(clippy::expect_used, clippy::panic, reason = "a failure ends the test")]
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;

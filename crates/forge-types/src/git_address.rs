@@ -127,7 +127,8 @@ impl<'a> UrlParts<'a> {
     }
 
     /// Returns `false` if the login has a character at which Git ends the host.
-    pub(crate) fn has_plain_login(self) -> bool {
+    #[doc(hidden)]
+    pub fn has_plain_login(self) -> bool {
         self.login.is_none_or(|it| !it.contains(['/', '?', '#']))
     }
 
