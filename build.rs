@@ -8,6 +8,8 @@
 //! Cargo compiles the whole crate again whenever this script has run, so the script watches no
 //! environment variable. After you install a program, run `touch build.rs`.
 //!
+//! Each crate whose tests need a program has a link to this file.
+//!
 //! The script also links the program that the tests run at a fixed address.
 
 use std::ffi::OsStr;
@@ -68,14 +70,14 @@ fn main() {
         }
     }
     // Tests start the program very often, and relocating a debug build takes a third of a short run.
-    if links_glibc_dynamically() {
+    if variable("CARGO_PKG_NAME") == "git-quorum" && links_glibc_dynamically() {
         println!("cargo:rustc-link-arg-bins=-no-pie");
     }
 }
 
-/// Whether this is a debug build in a clone. The published crate has no process tests.
+/// Whether this is a debug build in a clone. Only a published crate has `Cargo.toml.orig`.
 fn is_built_for_tests() -> bool {
-    variable("PROFILE") == "debug" && Path::new("tests").is_dir()
+    variable("PROFILE") == "debug" && !Path::new("Cargo.toml.orig").exists()
 }
 
 /// A static program that rustc has compiled for any address crashes if it is linked with `-no-pie`.

@@ -82,77 +82,33 @@
 //! - An enum gains a variant only if it is `#[non_exhaustive]`.
 //! - New JSON fields are no break. Give each pattern of a view a `..`.
 //!
-//! This promise also covers the public modules that these pages hide. They serve the program and
-//! its tests. New programs should use the items below.
+//! The promise covers what these pages show. It also covers the hidden items that releases up to
+//! 0.8.0 had, which `tests/released/api.rs` lists. Any other hidden item, and the crates from which
+//! this one re-exports, serve only the program.
 
-#[cfg(not(unix))]
-compile_error!("git-quorum runs only on Linux and macOS.");
-
-// Clippy sees the modules unhidden, because `missing_docs` skips hidden items.
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod analysis;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod audit;
-mod background;
-mod backoff;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod cli;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod client;
-mod confine;
-mod detection;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod doctor;
-mod failpoint;
+pub mod setup;
+
+#[doc(hidden)]
+pub use git_quorum_core::{charter, consensus, id, ledger, lines, mutation};
+#[doc(hidden)]
+pub use git_quorum_repository::{
+    analysis, audit, doctor, gate, install, interrupt, quote, repo, signer, store, wording,
+};
+#[doc(hidden)]
+pub use git_quorum_team::client;
+
 /// The released path of the failpoints.
 #[doc(hidden)]
 pub mod fault {
-    pub use crate::failpoint::{check, point};
+    pub use git_quorum_repository::failpoint::{check, point};
 }
-mod file_lock;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod gate;
-mod hint;
-mod host;
-#[cfg(feature = "panel")]
-mod http;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod install;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod interrupt;
-mod parallel;
-#[cfg(feature = "panel")]
-mod preview;
-mod private_directory;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod quote;
-mod reader;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod repo;
-#[cfg(feature = "panel")]
-mod reviewer;
-#[cfg(feature = "panel")]
-mod service;
-pub mod setup;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod signer;
-// Clippy recognizes test code only by a plain `cfg(test)`.
-#[cfg(test)]
-#[cfg(all(feature = "ci", feature = "panel"))]
-mod simulator;
-#[cfg(feature = "panel")]
-mod start;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod store;
-mod time;
-#[cfg_attr(not(clippy), doc(hidden))]
-pub mod wording;
-#[cfg(feature = "panel")]
-mod workflows;
 
-use git_quorum_core::lazy_table;
-#[doc(hidden)]
-pub use git_quorum_core::{charter, consensus, id, ledger, lines, mutation};
+#[cfg(feature = "panel")]
+use git_quorum_panel::{http, preview, service, start};
+use git_quorum_repository::{backoff, confine, hint, reader, time};
+use git_quorum_team::{background, detection, host};
 
 #[doc(inline)]
 pub use crate::{

@@ -16,10 +16,6 @@ use crate::quote;
 
 const VARIABLE: &str = "GIT_QUORUM_LOG";
 
-/// The start of this program's targets. Dependencies make no promise about secrets, so their events
-/// are never printed.
-const TARGET_PREFIX: &str = "git_quorum::";
-
 /// Starts the log, if it is asked for. `verbosity` is the number of `-v`, and overrides the variable.
 pub fn start(verbosity: u8) {
     let directives = match verbosity {
@@ -61,13 +57,20 @@ impl Filter {
 
     /// Returns the level of the longest name that the target begins with.
     fn level(&self, target: &str) -> LevelFilter {
-        let Some(module) = target.strip_prefix(TARGET_PREFIX) else {
+        let Some(module) = module_of(target) else {
             return LevelFilter::OFF;
         };
         let matching = self.0.iter().filter(|(name, _)| module.starts_with(name));
         let longest = matching.max_by_key(|(name, _)| name.len());
         longest.map_or(LevelFilter::OFF, |(_, level)| *level)
     }
+}
+
+/// Returns a target without the name of its crate, or `None` if that crate is a dependency. Those make
+/// no promise about secrets, so their events are never printed.
+fn module_of(target: &str) -> Option<&str> {
+    let (crate_name, module) = target.split_once("::")?;
+    crate_name.starts_with("git_quorum").then_some(module)
 }
 
 /// Prints each event as one line, and ignores spans.
@@ -89,7 +92,7 @@ impl Subscriber for Logger {
             "log: {:.3}s {} {}:{fields}\n",
             self.start.elapsed().as_secs_f64(),
             metadata.level(),
-            metadata.target().trim_start_matches(TARGET_PREFIX),
+            module_of(metadata.target()).unwrap_or_default(),
         );
         progress::clear();
         // A closed standard error must not stop the command.
@@ -132,10 +135,14 @@ mod tests {
     fn the_longest_name_decides_and_dependencies_are_never_logged() {
         let filter = Filter::parse("repo=debug, info, git_quorum::repo::refs=off").unwrap();
         for (target, level) in [
-            ("git_quorum::store::push", LevelFilter::INFO),
-            ("git_quorum::repo::process::git", LevelFilter::DEBUG),
-            ("git_quorum::repo::refs::hold", LevelFilter::OFF),
-            ("hyper_util", LevelFilter::OFF),
+            ("git_quorum::cli::hints", LevelFilter::INFO),
+            ("git_quorum_panel::service::daemon", LevelFilter::INFO),
+            (
+                "git_quorum_repository::repo::process::git",
+                LevelFilter::DEBUG,
+            ),
+            ("git_quorum_repository::repo::refs::hold", LevelFilter::OFF),
+            ("hyper_util::server", LevelFilter::OFF),
         ] {
             assert_eq!(filter.level(target), level, "{target}");
         }

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use testutils::proc_macro2::{Delimiter, TokenStream, TokenTree};
+use testutils::{SOURCES, project_root};
 
 /// The page with the rules, and the headings of its tables.
 const PAGE: &str = "docs/internals/layers.md";
@@ -19,14 +20,8 @@ const MODULES: &str = "## What each module may know";
 const PURE: &str = "## Pure code in the service";
 const WORDS: &str = "## Groups of words";
 
-/// The directories that hold the top-level modules. The program re-exports the modules of the core.
-const SOURCES: [&str; 2] = ["src", "crates/core/src"];
-
 /// The top-level module that exists only in tests.
 const SIMULATOR: &str = "simulator";
-
-/// The file that keeps released paths. It may re-export from any module.
-const RELEASED_PATHS: [&str; 2] = ["client", "released_paths"];
 
 /// Where a source file stands in the module tree, such as `["consensus", "tally"]`.
 type ModulePath = Vec<String>;
@@ -249,14 +244,10 @@ impl Crate {
                 continue;
             };
             let of_top_module = uses.entry(top_module.clone()).or_default();
-            let mut exports: Vec<_> = file.exports.values().collect();
-            if *module == RELEASED_PATHS {
-                exports.clear();
-            }
             for used in file
                 .paths
                 .iter()
-                .chain(exports)
+                .chain(file.exports.values())
                 .filter_map(|path| path.first())
             {
                 if used != top_module && top_modules.contains(used) {
@@ -393,13 +384,24 @@ fn words_of_groups(cell: &str) -> Vec<String> {
     words
 }
 
+/// Returns the top-level modules of a crate such as `crates/core`. Any other name is a module.
+fn modules_of(name: String) -> Vec<String> {
+    if !name.starts_with("crates/") {
+        return vec![name];
+    }
+    let root = std::fs::read_to_string(project_root().join(name).join("src/lib.rs")).unwrap();
+    let mut modules = SourceFile::read(&Vec::new(), &root).children;
+    modules.remove(SIMULATOR);
+    Vec::from_iter(modules)
+}
+
 /// Reads the table of modules: each module, the modules that it may know, and the words that it
 /// must not use.
 fn rules() -> BTreeMap<String, Rule> {
     let mut rules = BTreeMap::new();
     for row in table(MODULES) {
         for top_module in code_in(&row[0]) {
-            let allowed = code_in(&row[1]).into_iter().collect();
+            let allowed = code_in(&row[1]).into_iter().flat_map(modules_of).collect();
             let forbidden = words_of_groups(&row[2]);
             rules.insert(top_module, Rule { allowed, forbidden });
         }
@@ -560,21 +562,20 @@ fn only_the_edges_of_commands_use_the_released_views_of_evidence() {
 
 /// In these modules an error that vanishes can give a wrong verdict.
 const JUDGING: [&str; 7] = [
-    "audit",
-    "client/evidence",
-    "confine",
-    "doctor",
-    "gate",
-    "install",
-    "signer",
+    "crates/repository/src/audit",
+    "crates/team/src/client/evidence",
+    "crates/repository/src/confine",
+    "crates/repository/src/doctor",
+    "crates/repository/src/gate",
+    "crates/repository/src/install",
+    "crates/repository/src/signer",
 ];
 
 #[test]
 fn code_that_judges_says_why_it_discards_a_result() {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let mut files = Vec::new();
     for module in JUDGING {
-        list(&source.join(module), &mut files);
+        list(&project_root().join(module), &mut files);
     }
     let mut silent = Vec::new();
     for file in files {
@@ -704,20 +705,6 @@ mod proofs_that_the_test_can_fail {
         let expected = ["a/x/one uses a/y", "a/y uses a/z", "a/z uses a/x/two"];
         assert_eq!(circle.imports_in_circles_of("a"), expected);
         assert!(with_last_import("").imports_in_circles_of("a").is_empty());
-    }
-
-    #[test]
-    fn only_released_paths_may_name_a_forbidden_module_and_only_to_re_export() {
-        let rules = rules(&[("client", &[], &[]), ("service", &[], &[])]);
-        for (file, text, count) in [
-            ("client/released_paths", "pub use crate::service::X;", 0),
-            ("client/released_paths", "use crate::service::X;", 1),
-            ("client/other", "pub use crate::service::X;", 1),
-        ] {
-            let parent = ("client", "mod released_paths; mod other;");
-            let found = broken_rules(&program(&[parent, (file, text), ("service", "")]), &rules);
-            assert_eq!(found.len(), count, "{file}: {text}");
-        }
     }
 
     #[test]

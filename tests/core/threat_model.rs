@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-/// What is wrong with a test that a row names: `src/repo/refs/list.rs::name`, from the project's root.
+/// What is wrong with a test that a row names: `crates/repository/src/repo/refs/list.rs::name`, from the project's root.
 fn fault_of_test(root: &Path, test: &str) -> Option<&'static str> {
     let Some((file, name)) = test.split_once("::") else {
         return Some("names no file and function");

@@ -20,7 +20,7 @@ import traps
 from mock_api import FINDING, SEARCHED, WORD_FILE, Json, MockApi, tool_names
 from subscriptions import write_claude_login, write_codex_login
 
-PRESETS = tomllib.loads((Path(__file__).parents[2] / "src/reviewer/presets.toml").read_text())
+PRESETS = tomllib.loads((Path(__file__).parents[2] / "crates/panel/src/reviewer/presets.toml").read_text())
 SECONDS = 240
 
 QUOTA = "its quota is used up"

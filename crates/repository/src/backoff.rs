@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// Failures in a row. Times are in milliseconds since 1970.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Backoff {
+pub struct Backoff {
     pub failures: u32,
     last_failure: i64,
     pause: Duration,
@@ -32,12 +32,12 @@ impl Backoff {
 }
 
 /// Returns the time between two readings of a clock. A clock that is set back makes no wait endless.
-pub(crate) fn time_between(earlier: i64, later: i64) -> Duration {
+pub fn time_between(earlier: i64, later: i64) -> Duration {
     Duration::from_millis(later.abs_diff(earlier))
 }
 
 /// Returns the rest of a pause that began at `start`. Without a start, nothing is left.
-pub(crate) fn time_left(start: Option<i64>, pause: Duration, now: i64) -> Duration {
+pub fn time_left(start: Option<i64>, pause: Duration, now: i64) -> Duration {
     match start {
         Some(start) => pause.saturating_sub(time_between(start, now)),
         None => Duration::ZERO,

@@ -45,7 +45,7 @@ pub fn check(name: &'static str) -> io::Result<()> {
 }
 
 /// Returns how long to wait for something that may never respond. A test can shorten that time.
-pub(crate) fn deadline(usual: Duration) -> Duration {
+pub fn deadline(usual: Duration) -> Duration {
     #[cfg(debug_assertions)]
     if let Some(armed::Injection::Haste) = armed::injection() {
         return usual / 5;

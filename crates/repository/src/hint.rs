@@ -6,20 +6,20 @@
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hint {
     /// The advice in words. Each line is complete without the others.
-    pub(crate) text: String,
+    pub text: String,
     /// The line for a shell, where one command is the next step.
-    pub(crate) command: Option<String>,
+    pub command: Option<String>,
     /// What the command deletes or drops, as a sentence. Show it wherever `text` is left out.
-    pub(crate) warning: Option<String>,
+    pub warning: Option<String>,
     /// How Git is called to repeat the user's own command, if that is the next step. Only the
     /// command line knows the arguments, so it fills in `command`.
-    pub(crate) repeats_with: Option<String>,
-    pub(crate) rank: Rank,
+    pub repeats_with: Option<String>,
+    pub rank: Rank,
 }
 
 /// How much the source of a hint knows about the situation, from the least to the most.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Rank {
+pub enum Rank {
     /// It knows only the kind of failure.
     Usual,
     /// It knows the cause in a file, a key or Git, but not what the user wanted.
@@ -32,7 +32,7 @@ pub(crate) enum Rank {
 
 impl Hint {
     /// Advice without a single command.
-    pub(crate) fn words(text: impl Into<String>) -> Self {
+    pub fn words(text: impl Into<String>) -> Self {
         Self {
             text: text.into(),
             command: None,
@@ -43,12 +43,12 @@ impl Hint {
     }
 
     /// A command that needs no further words.
-    pub(crate) fn command(command: impl Into<String>) -> Self {
+    pub fn command(command: impl Into<String>) -> Self {
         let command = command.into();
         Self::both(command.clone(), command)
     }
 
-    pub(crate) fn both(text: impl Into<String>, command: impl Into<String>) -> Self {
+    pub fn both(text: impl Into<String>, command: impl Into<String>) -> Self {
         Self {
             command: Some(command.into()),
             ..Self::words(text)
@@ -56,18 +56,18 @@ impl Hint {
     }
 
     /// Words that lead to a command.
-    pub(crate) fn after(words: &str, command: impl Into<String>) -> Self {
+    pub fn after(words: &str, command: impl Into<String>) -> Self {
         let command = command.into();
         Self::both(format!("{words}: {command}"), command)
     }
 
     /// Words that lead to a command which deletes evidence or commits. `loss` begins with a verb.
-    pub(crate) fn destructive(words: &str, loss: &str, command: impl Into<String>) -> Self {
+    pub fn destructive(words: &str, loss: &str, command: impl Into<String>) -> Self {
         Self::after(&format!("{words}, which {loss}"), command).warning_of(Some(loss))
     }
 
     /// Words after which the user repeats her command. `git` is that program with its options.
-    pub(crate) fn repeating(text: impl Into<String>, git: impl Into<String>) -> Self {
+    pub fn repeating(text: impl Into<String>, git: impl Into<String>) -> Self {
         Self {
             repeats_with: Some(git.into()),
             ..Self::words(text)
@@ -75,13 +75,13 @@ impl Hint {
     }
 
     /// The same hint with a warning, if its command has a `loss`.
-    pub(crate) fn warning_of(self, loss: Option<&str>) -> Self {
+    pub fn warning_of(self, loss: Option<&str>) -> Self {
         let warning = loss.map(|loss| format!("The command {loss}."));
         Self { warning, ..self }
     }
 
     /// The same hint with its command in another form, also where the words end with it.
-    pub(crate) fn map_command(self, convert: impl FnOnce(&str) -> String) -> Self {
+    pub fn map_command(self, convert: impl FnOnce(&str) -> String) -> Self {
         let Some(old) = &self.command else {
             return self;
         };
@@ -96,13 +96,13 @@ impl Hint {
         }
     }
 
-    pub(crate) fn ranked(self, rank: Rank) -> Self {
+    pub fn ranked(self, rank: Rank) -> Self {
         Self { rank, ..self }
     }
 
     /// Chooses the next step. The higher rank wins. Among equals the later hint wins, because it
     /// comes from a layer that is closer to the user.
-    pub(crate) fn or(self, later: impl Into<Option<Self>>) -> Self {
+    pub fn or(self, later: impl Into<Option<Self>>) -> Self {
         match later.into() {
             Some(later) if later.rank >= self.rank => later,
             _ => self,

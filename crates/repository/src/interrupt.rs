@@ -63,7 +63,7 @@ pub fn handle_signals() {
 
 /// Makes this process independent of the terminal and the process group that started it. Its children
 /// do not inherit that `nohup` or a shell ignores a signal, nor the shell's umask.
-pub(crate) fn leave_session() {
+pub fn leave_session() {
     // This fails only in a process that already leads a group of its own.
     let _ = rustix::process::setsid();
     // The usual one, which systemd sets too. The data directory is private all the same.
@@ -101,7 +101,7 @@ fn end_on(signals: Vec<i32>) {
 }
 
 /// Leaves Ctrl-C to a pager while `wait` runs. There it only ends a search, as it does under Git.
-pub(crate) fn while_paging<T>(wait: impl FnOnce() -> T) -> T {
+pub fn while_paging<T>(wait: impl FnOnce() -> T) -> T {
     IS_PAGING.store(true, Ordering::SeqCst);
     let result = wait();
     IS_PAGING.store(false, Ordering::SeqCst);
@@ -109,7 +109,7 @@ pub(crate) fn while_paging<T>(wait: impl FnOnce() -> T) -> T {
 }
 
 /// Ends this process and its children as SIGTERM does, whatever its other threads wait for.
-pub(crate) fn ask_to_end() {
+pub fn ask_to_end() {
     processes::send(std::process::id(), Signal::TERM);
 }
 
@@ -151,12 +151,12 @@ pub fn expect_end() -> bool {
 }
 
 /// Gives the command this much time to remove its files after a signal. The first call counts.
-pub(crate) fn extend_grace(grace: Duration) {
+pub fn extend_grace(grace: Duration) {
     let _ = LONG_GRACE.set(grace);
 }
 
 /// Waits until no process below this one is left, or until `limit` has passed.
-pub(crate) fn wait_for_children(limit: Duration) {
+pub fn wait_for_children(limit: Duration) {
     let start = Instant::now();
     let own = std::process::id();
     while start.elapsed() < limit {

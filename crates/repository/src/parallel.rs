@@ -14,7 +14,7 @@ pub fn processors() -> usize {
 
 /// Calls `compute` with each index and item, and returns the results in the order of the items.
 /// A single item starts no thread.
-pub(crate) fn map<T: Sync, R: Send>(
+pub fn map<T: Sync, R: Send>(
     items: &[T],
     compute: impl Fn(usize, &T) -> R + Sync,
 ) -> impl Iterator<Item = R> {

@@ -6,6 +6,6 @@ use std::os::unix::fs::DirBuilderExt as _;
 use std::path::Path;
 
 /// Creates a directory and its missing parents for the user only. One that exists stays as it is.
-pub(crate) fn create(path: &Path) -> io::Result<()> {
+pub fn create(path: &Path) -> io::Result<()> {
     DirBuilder::new().mode(0o700).recursive(true).create(path)
 }

@@ -18,7 +18,7 @@ mod untrusted;
 
 use std::path::Path;
 
-pub(crate) use untrusted::Untrusted;
+pub use untrusted::Untrusted;
 
 /// The bytes that Git, C and the shell escape by a letter.
 const LETTERS: [(u8, char); 8] = [
@@ -76,7 +76,7 @@ pub fn paths<P: AsRef<Path>>(paths: impl IntoIterator<Item = P>) -> String {
 }
 
 /// Joins the first `most` items with commas. An ellipsis stands for the others.
-pub(crate) fn first_few(items: impl Iterator<Item = String>, most: usize) -> String {
+pub fn first_few(items: impl Iterator<Item = String>, most: usize) -> String {
     let mut shown: Vec<_> = items.take(most + 1).collect();
     if let Some(extra) = shown.get_mut(most) {
         *extra = "…".to_owned();
@@ -201,7 +201,7 @@ fn escape(byte: u8) -> String {
 }
 
 /// Removes the user and the password from every HTTP address in a text. A token can be either.
-pub(crate) fn without_credentials(text: &str) -> String {
+pub fn without_credentials(text: &str) -> String {
     let mut kept = String::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once("://") {

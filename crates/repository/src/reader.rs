@@ -156,7 +156,7 @@ pub fn to_text(name: &str, bytes: &[u8]) -> Result<String, ReadError> {
 }
 
 /// The same as [`to_text`], except that it replaces the bytes that are no text.
-pub(crate) fn to_text_lossy(bytes: &[u8]) -> String {
+pub fn to_text_lossy(bytes: &[u8]) -> String {
     to_text("", bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into())
 }
 

@@ -16,7 +16,7 @@ pub fn rfc3339(seconds: u64) -> String {
 }
 
 /// Writes a reading of the clock, in milliseconds since 1970. An earlier time counts as 1970.
-pub(crate) fn rfc3339_of_millis(millis: i64) -> String {
+pub fn rfc3339_of_millis(millis: i64) -> String {
     rfc3339(u64::try_from(millis / 1000).unwrap_or(0))
 }
 

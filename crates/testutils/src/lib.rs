@@ -54,6 +54,15 @@ pub fn program() -> &'static str {
     &PROGRAM
 }
 
+/// The directories that hold the top-level modules of the program, from the top of the sources.
+pub const SOURCES: [&str; 5] = [
+    "crates/core/src",
+    "crates/repository/src",
+    "crates/team/src",
+    "crates/panel/src",
+    "src",
+];
+
 /// Returns the top directory of git-quorum's sources.
 pub fn project_root() -> &'static Path {
     let this_crate = Path::new(env!("CARGO_MANIFEST_DIR"));

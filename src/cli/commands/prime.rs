@@ -22,7 +22,10 @@ const GUIDE: &str = include_str!("prime.txt");
 const AUTHOR_GUIDE: &str = include_str!("prime_author.txt");
 
 /// The line of the guide for a charter that knows comments.
-const COMMENT: &str = "  git quorum comment ID -m TEXT      ask or reply, without a verdict\n";
+const COMMENT: &str = concat!(
+    "  git quorum comment ID -m TEXT",
+    "      ask or reply, without a verdict\n"
+);
 
 /// What the guide adds if the charter has a check.
 const CHECKS: &str = "

@@ -13,7 +13,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, hints, progress, texts};
+use crate::cli::{CommandResult, progress, texts};
 use crate::client::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
 use crate::client::changes::proposing::owners_override::OwnersOverride;
 use crate::client::changes::proposing::propose::{
@@ -36,7 +36,8 @@ use crate::wording::counted;
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;
 
-const REVIEW_MEANWHILE: &str = "\nothers need your reviews too, so stay in: git quorum next --wait";
+const REVIEW_MEANWHILE: &str =
+    "\nothers need your reviews too, so prefer this to the step below: git quorum next --wait";
 
 /// How long `--wait` waits before it explains why nothing happens.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
@@ -196,13 +197,12 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     if args.overrides {
         owner = OwnersOverride::open(&shell::open_repo()?, &context, &write)?;
     }
-    let options = ProposeOptions {
-        keep_commits: args.keep_commits,
-        overrides: args.overrides && owner.is_none(),
-        asks_owner: args.ask_owner || owner.is_some(),
-        joins_queue: args.wait && !args.overrides,
-        merges_if_moved: true,
-    };
+    let mut options = ProposeOptions::default();
+    options.keep_commits = args.keep_commits;
+    options.overrides = args.overrides && owner.is_none();
+    options.asks_owner = args.ask_owner || owner.is_some();
+    options.joins_queue = args.wait && !args.overrides;
+    options.merges_if_moved = true;
     if args.wait {
         let repo = shell::open_repo()?;
         let order = ProposeWait {

@@ -192,12 +192,11 @@ fn judge_by_program(reviewer: &str, program: &ProgramArgs, args: JudgementArgs) 
 
 /// Signs a review.
 pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> CommandResult {
-    let said = ReviewOptions {
-        seen: args.seen,
-        anyway: approval.anyway,
-        overrules: parse_names(&approval.overrule)?,
-        overrides: approval.overrides,
-    };
+    let mut said = ReviewOptions::default();
+    said.seen = args.seen;
+    said.anyway = approval.anyway;
+    said.overrules = parse_names(&approval.overrule)?;
+    said.overrides = approval.overrides;
     let text = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
     let session = shell::open_session(&context)?;

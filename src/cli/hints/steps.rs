@@ -3,11 +3,10 @@
 use std::path::Path;
 
 use super::forge::forge;
-use crate::charter::MemberName;
 use crate::cli::shell::opened_repo;
 use crate::client::changes::attention::Need;
 use crate::client::session::project::{CREATE_IN_A_CLONE, WAYS_TO_BEGIN};
-use crate::client::{NextStep, Repeat, Replacement, Ruling};
+use crate::client::{NextStep, Repeat, Replacement};
 use crate::hint::Hint;
 use crate::id::{EntryId, Oid};
 use crate::quote::{shell_path, shell_word};
@@ -508,7 +507,7 @@ pub fn step(next: &NextStep) -> Hint {
             proposal,
             owner,
             ruling,
-        } => Hint::command(ruling_command(*proposal, owner, ruling)),
+        } => Hint::command(ruling.command(*proposal, owner)),
         NextStep::Pause {
             reviewer,
             owner,
@@ -532,28 +531,6 @@ pub fn choices(need: &Need) -> Vec<Hint> {
 fn kind(next: &NextStep) -> String {
     let text = format!("{next:?}");
     text.chars().take_while(char::is_ascii_alphabetic).collect()
-}
-
-/// The command works as it is, so it has a reason wherever the audit asks for one.
-fn ruling_command(proposal: EntryId, owner: &MemberName, ruling: &Ruling) -> String {
-    let id = proposal.short();
-    match ruling {
-        Ruling::Approve { overrides, seen } => {
-            let mut command = format!("git quorum approve {id} --as {owner}");
-            if let Some(seen) = seen {
-                command += &format!(" --seen {}", seen.short());
-            }
-            if *overrides {
-                command += " --override -m 'I have read it.'";
-            }
-            command
-        }
-        Ruling::Waive { check, version } => {
-            let version = version.short();
-            format!("git quorum check {version} --name {check} --as {owner} --pass -m Waived.")
-        }
-        Ruling::Reject => format!("git quorum reject {id} --as {owner} -m 'I do not want it.'"),
-    }
 }
 
 fn more_memory(file: &Path, option: &str) -> Hint {

@@ -169,12 +169,12 @@ fn steps() -> Vec<NextStep> {
         N::CompareWith(_) => Some(N::DistrustFile),
         N::DistrustFile => Some(N::DistrustLedger),
         N::DistrustLedger => Some(N::AskOperator),
-        N::AskOperator => Some(N::Forge(crate::client::ForgeStep {
-            url: "/srv/it's".to_owned(),
-            branch: "refs/heads/main".parse().unwrap(),
-            landed: oid,
-            action: crate::client::ForgeAction::Merge(oid),
-        })),
+        N::AskOperator => Some(N::Forge(crate::client::ForgeStep::new(
+            "/srv/it's",
+            "refs/heads/main".parse().unwrap(),
+            oid,
+            crate::client::ForgeAction::Merge(oid),
+        ))),
         N::Forge(_) => Some(N::Do("git quorum install".to_owned())),
         N::Do(_) => Some(N::CloneInFormat(crate::id::ObjectFormat::Sha256)),
         N::CloneInFormat(_) => Some(N::Repeat(Repeat {
@@ -197,13 +197,10 @@ fn steps() -> Vec<NextStep> {
             decided: Some(oid),
             found: Some(oid),
         }),
-        N::Ratify { .. } => Some(N::ResolveBypass(crate::client::Bypass {
-            name: "refs/heads/main".parse().unwrap(),
-            decided: Some(oid),
-            found: Some(oid),
-            lacks_decided: true,
-            proposal: None,
-        })),
+        N::Ratify { .. } => Some(N::ResolveBypass(crate::client::Bypass::example(
+            "refs/heads/main".parse().unwrap(),
+            oid,
+        ))),
         N::ResolveBypass(_) => Some(N::ApproveCharter {
             proposal: id,
             seen: Digest::new([9; 32]),
@@ -284,12 +281,12 @@ fn every_command_that_deletes_or_drops_something_has_a_warning() {
     let oid = Oid::new([8; 20]);
     let mut all = steps();
     for action in [ForgeAction::Overwrite(oid), ForgeAction::Follow(oid)] {
-        all.push(NextStep::Forge(ForgeStep {
-            url: "/srv/app".to_owned(),
-            branch: "refs/heads/main".parse().unwrap(),
-            landed: oid,
+        all.push(NextStep::Forge(ForgeStep::new(
+            "/srv/app",
+            "refs/heads/main".parse().unwrap(),
+            oid,
             action,
-        }));
+        )));
     }
     for with in [Replacement::Delete, Replacement::RevisedRewrite] {
         let proposal = EntryId::new([7; 32]);

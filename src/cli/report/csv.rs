@@ -357,7 +357,7 @@ fn forge_cells(
         optional(request.map(|it| &it.author)),
         optional(request.and_then(|it| it.url.as_ref())),
         optional(outcome.map(|(commit, _)| commit)),
-        optional(outcome.map(|(_, result)| texts::merges::result_code(result))),
+        optional(outcome.map(|(_, result)| result.code())),
         optional(gap.map(|it| texts::merges::cause(it.cause, 1))),
         optional(acknowledged.map(phrases::acknowledgement)),
     ]

@@ -1,6 +1,6 @@
 //! The merges and gaps of a forge branch, for people. Every function quotes what others wrote.
 
-use crate::audit::walk::{CommitResult, Counts};
+use crate::audit::walk::Counts;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
@@ -140,16 +140,6 @@ pub fn merge_result(merge: &MergeView, is_checked: bool) -> String {
         text += &format!(", after {commits}");
     }
     text
-}
-
-/// Returns the word of a result, as JSON has it.
-pub fn result_code(result: CommitResult) -> &'static str {
-    match result {
-        CommitResult::Backed => "backed",
-        CommitResult::MergedDifferently => "merged-differently",
-        CommitResult::Intermediate => "intermediate",
-        CommitResult::Gap => "gap",
-    }
 }
 
 /// Names a gap and its cause, with its request if one is known.

@@ -33,9 +33,10 @@ pub fn lines(patch: &str, stat: &[FileStat]) -> Text {
         text.push_str("\n    … and more, which is left out without --full:");
     }
     for file in left_out(stat) {
-        let part = match file.shown {
-            Coverage::Start => "the rest of",
-            Coverage::Whole | Coverage::Nothing => "all of",
+        let part = if file.shown == Coverage::Start {
+            "the rest of"
+        } else {
+            "all of"
         };
         text.push_str(&format!("\n    {part} {}", file_line(file)));
     }

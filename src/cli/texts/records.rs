@@ -7,8 +7,8 @@ use super::defects::with_reason;
 use super::{claims, merges};
 use crate::audit::account::Fate;
 use crate::client::evidence::records::{
-    ApprovalBasis, ChangeException, ChangeRecord, CheckOutcome, CheckRecord, ExceptionKind,
-    Finding, KnownDefect, ModelApproval, PersonApproval, Weight,
+    ApprovalBasis, ChangeException, ChangeRecord, CheckRecord, ExceptionKind, Finding, KnownDefect,
+    ModelApproval, PersonApproval, Weight,
 };
 use crate::client::evidence::wording::phrases::earlier_verdict;
 use crate::quote::{self, Untrusted};
@@ -131,12 +131,7 @@ pub fn model(approval: &ModelApproval) -> String {
 }
 
 pub fn person(approval: &PersonApproval) -> String {
-    let basis = match approval.basis {
-        ApprovalBasis::Signed => "signed",
-        ApprovalBasis::Maintainer => "as maintainer on the forge",
-        ApprovalBasis::Observed => "on the forge",
-        ApprovalBasis::EarlierHead => "an earlier head on the forge",
-    };
+    let basis = approval.basis.words();
     format!("{} ({basis})", approval.name)
 }
 
@@ -145,13 +140,7 @@ pub fn checks(record: &ChangeRecord) -> Vec<String> {
 }
 
 fn check(check: &CheckRecord) -> String {
-    let outcome = match check.outcome {
-        CheckOutcome::Passed => "passed",
-        CheckOutcome::Failed { .. } => "FAILED",
-        CheckOutcome::Waived { .. } => "WAIVED",
-        CheckOutcome::NotRun { .. } => "did not run",
-        CheckOutcome::NoResult => "had no result",
-    };
+    let outcome = check.outcome.words();
     let mut words = format!("{} {outcome}", check.name);
     if check.failures > 0 {
         words += &format!(" after {}", counted(check.failures, "failure"));

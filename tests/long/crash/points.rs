@@ -6,6 +6,7 @@ use std::process::Command;
 
 use testutils::fixtures::crash::harness::Mode;
 use testutils::test_dir::TestDir;
+use testutils::{SOURCES, project_root};
 
 use super::{client, gate, install, state};
 use crate::e2e::solo::moves;
@@ -27,9 +28,9 @@ fn sources(directory: &Path) -> Vec<PathBuf> {
 
 /// Returns the names of all fault points in the source.
 fn declared() -> BTreeSet<String> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let roots = SOURCES.map(|it| project_root().join(it));
     let mut found = BTreeSet::new();
-    for path in sources(&root) {
+    for path in roots.iter().flat_map(|root| sources(root)) {
         let source = std::fs::read_to_string(&path).unwrap();
         for call in ["failpoint::point(\"", "failpoint::check(\""] {
             let names = source
@@ -61,7 +62,7 @@ fn a_test_crashes_at_every_fault_point() {
 #[test]
 fn a_release_build_contains_no_fault_points() {
     let directory = TestDir::on_disk();
-    let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/failpoint.rs");
+    let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("crates/repository/src/failpoint.rs");
     let main = format!(
         "#[path = {:?}] mod failpoint;\nfn main() {{ failpoint::point(\"a.point.of.it\"); failpoint::check(\"a.point.of.it\").unwrap(); }}",
         module.display().to_string()

@@ -144,8 +144,10 @@ fn sees_each_edit(name: &str) {
 
 #[test]
 fn each_entry_of_the_list_has_a_project() {
-    let list: BTreeMap<String, serde::de::IgnoredAny> =
-        toml::from_str(include_str!("../../../src/repo/warm/kept/list.toml")).unwrap();
+    let list: BTreeMap<String, serde::de::IgnoredAny> = toml::from_str(include_str!(
+        "../../../crates/repository/src/repo/warm/kept/list.toml"
+    ))
+    .unwrap();
     let projects = catalog().projects.into_values();
     let tested = BTreeSet::from_iter(projects.flat_map(|project| project.entries));
     assert_eq!(tested, BTreeSet::from_iter(list.into_keys()));

@@ -1,6 +1,6 @@
 //! Makes histories with the members' commands, and audits them (`docs/internals/truth.md`).
 
-#[path = "../../../src/simulator/truth/log.rs"]
+#[path = "../../../crates/panel/src/simulator/truth/log.rs"]
 mod log;
 
 use testutils::fixtures::bypass::slip;

@@ -11,7 +11,7 @@ use regex_lite::Regex;
 use super::generated::check;
 use super::read;
 
-const GUARDED: &str = "src/client/charter/guarded_files.rs";
+const GUARDED: &str = "crates/team/src/client/charter/guarded_files.rs";
 const WIDTH: usize = 96;
 
 /// Returns the first group of each match. There must be one.
@@ -68,10 +68,13 @@ fn check_mentions(page: &str, names: Vec<String>) {
 
 #[test]
 fn the_files_that_guards_know_are_listed() {
-    let locks = constants("src/repo/objects/lock_files.rs", "LOCK_FILES");
+    let locks = constants(
+        "crates/repository/src/repo/objects/lock_files.rs",
+        "LOCK_FILES",
+    );
     check_list("guards", "lock files", first_column(&locks));
     let formats = constants(
-        "src/client/changes/hazards/binaries.rs",
+        "crates/team/src/client/changes/hazards/binaries.rs",
         "MEDIA|OTHER_FORMATS",
     );
     check_list("guards", "binary formats", words(&formats));
@@ -88,32 +91,44 @@ fn the_files_that_force_a_cold_build_are_listed() {
         ("build files", "BUILD_FILES"),
         ("build directories", "BUILD_DIRECTORIES"),
     ] {
-        let source = constants("src/repo/warm/plan.rs", constant);
+        let source = constants("crates/repository/src/repo/warm/plan.rs", constant);
         check_list("warm-checks", name, words(&source));
     }
 }
 
 #[test]
 fn the_tools_and_settings_that_reach_a_test_are_listed() {
-    let managers = constants("src/confine/readable.rs", "MANAGERS");
+    let managers = constants("crates/repository/src/confine/readable.rs", "MANAGERS");
     check_list("confinement", "toolchains", first_column(&managers));
-    let files = find_in("src/detection/tool_settings.toml", r"\npaths = (.*)");
+    let files = find_in(
+        "crates/team/src/detection/tool_settings.toml",
+        r"\npaths = (.*)",
+    );
     check_list("projects", "settings of tools", strings(&files.concat()));
-    let languages = find_in("src/detection/ecosystems.toml", r#"\nlanguage = "(.*)""#);
+    let languages = find_in(
+        "crates/team/src/detection/ecosystems.toml",
+        r#"\nlanguage = "(.*)""#,
+    );
     check_mentions("docs/reference/projects.md", languages);
-    let caches = find_in("src/repo/warm/kept/list.toml", r#"\n\["?(\w+)"#);
+    let caches = find_in(
+        "crates/repository/src/repo/warm/kept/list.toml",
+        r#"\n\["?(\w+)"#,
+    );
     check_mentions("docs/reference/warm-checks.md", caches);
 }
 
 #[test]
 fn the_names_that_matter_to_a_review_are_listed() {
     let renamed = constants(GUARDED, "OBEYED")
-        + &constants("src/reviewer/export.rs", "TOOL_SETTINGS|WORD_FILE");
+        + &constants(
+            "crates/panel/src/reviewer/export.rs",
+            "TOOL_SETTINGS|WORD_FILE",
+        );
     check_list("reviewer-contract", "renamed files", words(&renamed));
-    let network = constants("src/host/network.rs", "NETWORK");
+    let network = constants("crates/team/src/host/network.rs", "NETWORK");
     check_list("reviewer-environment", "network", words(&network));
     let directories = find_in(
-        "src/client/changes/checks/test_files.rs",
+        "crates/team/src/client/changes/checks/test_files.rs",
         r#"directories: (".*")"#,
     );
     check_list("prompts", "test directories", words(&directories.concat()));
@@ -122,7 +137,7 @@ fn the_names_that_matter_to_a_review_are_listed() {
 #[test]
 fn every_setting_of_a_reviewer_and_every_input_of_the_action_is_mentioned() {
     let settings = find_in(
-        "src/reviewer/settings.rs",
+        "crates/panel/src/reviewer/settings.rs",
         r"(?s)\nreviewer_settings! \{(.*?)\n\}",
     );
     let fields = captures(&settings.concat(), r"\n +(\w+):");
@@ -134,7 +149,7 @@ fn every_setting_of_a_reviewer_and_every_input_of_the_action_is_mentioned() {
 #[test]
 fn the_command_of_codex_is_that_of_its_preset() {
     let command = find_in(
-        "src/reviewer/presets.toml",
+        "crates/panel/src/reviewer/presets.toml",
         r"(?s)\[codex\]\n(command = .*?\n\])",
     )
     .concat();

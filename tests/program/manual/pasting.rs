@@ -121,8 +121,6 @@ fn faults(blocks: &[Block]) -> Vec<String> {
 fn every_block_of_commands_means_the_same_in_bash_and_in_zsh() {
     let mut names = vec![PathBuf::from("README.md")];
     names.extend(pages("docs"));
-    // Only contributors read this page, and its commands have comments.
-    names.retain(|name| name != Path::new("docs/internals/tests.md"));
     let all = Vec::from_iter(names.iter().flat_map(|name| blocks(name, &read(name))));
     assert!(all.len() > 200, "{}", all.len());
     let faults = faults(&all);

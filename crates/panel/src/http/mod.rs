@@ -10,7 +10,7 @@ mod server;
 mod token;
 
 pub(crate) use loopback::{is_silent, origin};
-pub(crate) use request::Request;
-pub(crate) use response::Response;
-pub(crate) use server::Server;
-pub(crate) use token::Token;
+pub use request::Request;
+pub use response::Response;
+pub use server::Server;
+pub use token::Token;

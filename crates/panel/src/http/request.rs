@@ -15,7 +15,7 @@ use super::Response;
 const BODY_PAUSE: Duration = Duration::from_secs(60);
 
 /// A request whose `Host` and `Origin` were accepted.
-pub(crate) struct Request {
+pub struct Request {
     pub(super) inner: hyper::Request<Incoming>,
     pub(super) runtime: Handle,
     /// The server's permits for requests that wait.

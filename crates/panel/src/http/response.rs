@@ -33,7 +33,7 @@ const HEADERS: [(&str, &str); 5] = [
 type Producer = Box<dyn FnOnce(&mut dyn Write) + Send>;
 
 /// What a handler returns.
-pub(crate) struct Response {
+pub struct Response {
     status: u16,
     content_type: &'static str,
     content: Content,

@@ -33,7 +33,7 @@ const STOP_POLL: Duration = Duration::from_secs(1);
 type Handler = Arc<dyn Fn(Request) -> Response + Send + Sync>;
 
 /// A socket that listens on 127.0.0.1.
-pub(crate) struct Server {
+pub struct Server {
     listener: std::net::TcpListener,
     port: u16,
     held: Arc<Semaphore>,

@@ -10,7 +10,7 @@ use crate::signer::{SignerError, new_nonce};
 
 /// 128 random bits in hexadecimal.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Token(String);
+pub struct Token(String);
 
 impl Token {
     pub fn random() -> Result<Self, SignerError> {

@@ -1,5 +1,5 @@
 //! `preview`: what the reviewers say about a change, without a ledger, a key or a service
-//! ([ADR 0027](../../docs/internals/adr/previews.md)).
+//! ([ADR 0027](../../../../docs/internals/adr/previews.md)).
 //!
 //! It writes nothing into the repository, and its verdicts count for no panel.
 
@@ -11,10 +11,8 @@ mod run;
 mod selection;
 mod view;
 
-pub(crate) use post::Posting;
-pub(crate) use reviewers::choose_reviewers;
-pub(crate) use run::{Observer, preview};
-pub(crate) use selection::Selection;
-pub(crate) use view::{
-    Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview,
-};
+pub use post::Posting;
+pub use reviewers::choose_reviewers;
+pub use run::{Observer, preview};
+pub use selection::Selection;
+pub use view::{Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview};

@@ -33,7 +33,7 @@ const SEARCH_PATHS: [&str; 9] = [
 ];
 
 /// A reviewer whose program is installed.
-pub(crate) struct Reviewer {
+pub struct Reviewer {
     pub name: MemberName,
     settings: ReviewerSettings,
     pub(super) route: Route,
@@ -43,7 +43,7 @@ pub(crate) struct Reviewer {
 
 /// Returns the reviewers that `--reviewer` names, or else the installed ones that `start` would
 /// choose. Relative paths start at `directory`.
-pub(crate) fn choose_reviewers(
+pub fn choose_reviewers(
     named: &[String],
     repo: &Repo,
     directory: &Path,

@@ -27,7 +27,7 @@ const POLL: Duration = Duration::from_millis(20);
 const INTERRUPTED: &str = "the preview was interrupted";
 
 /// Follows a preview, and can end it.
-pub(crate) trait Observer {
+pub trait Observer {
     /// Is called many times while reviewers read the change with this index.
     fn waiting(&self, index: usize, reviewers: &[&MemberName]);
 
@@ -48,7 +48,7 @@ struct Member<'a> {
 
 /// Reviews the selected changes. All files go into the scratch directory of `host`, which the caller
 /// removes. Relative paths of commands start at `directory`.
-pub(crate) fn preview(
+pub fn preview(
     selection: &Selection,
     reviewers: &[Reviewer],
     directory: &Path,

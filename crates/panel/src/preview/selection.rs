@@ -27,7 +27,7 @@ const NAMED: usize = 5;
 const CLAIM_BYTES: usize = 16_000;
 
 /// The changes to review.
-pub(crate) struct Selection {
+pub struct Selection {
     /// The repository. Its temporary objects hold the uncommitted edits.
     pub(super) repo: Repo,
     /// The full name of the default branch. `None` if it is not known.

@@ -11,7 +11,7 @@ use crate::service::state::Usage;
 
 /// What the reviewers said about some changes. Nothing of it is signed.
 #[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct Previewed {
+pub struct Previewed {
     pub reviewers: Vec<MemberName>,
     /// The changes. Those of a range begin with the oldest.
     pub changes: Vec<PreviewedChange>,
@@ -23,7 +23,7 @@ pub(crate) struct Previewed {
 
 /// One commit, or a branch as a whole.
 #[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct PreviewedChange {
+pub struct PreviewedChange {
     /// The commit that the change is compared with. `None` if it adds the first files.
     pub base: Option<Oid>,
     /// Its last commit. `None` if it includes uncommitted edits.
@@ -38,7 +38,7 @@ pub(crate) struct PreviewedChange {
 /// What a panel of these reviewers would do with a change, if its tests pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Fate {
+pub enum Fate {
     /// Every reviewer approves.
     Landed,
     /// A reviewer objects.
@@ -49,7 +49,7 @@ pub(crate) enum Fate {
 
 /// What one reviewer said about one change.
 #[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct PreviewedReview {
+pub struct PreviewedReview {
     pub reviewer: MemberName,
     pub verdict: Opinion,
     /// The findings and the summary as a panel would sign them, or why there is no result.
@@ -68,7 +68,7 @@ pub(crate) struct PreviewedReview {
 /// The verdict of a reviewer, if it has one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Opinion {
+pub enum Opinion {
     Approve,
     Reject,
     /// The reviewer failed, or was not asked. This never counts as an approval.
@@ -77,7 +77,7 @@ pub(crate) enum Opinion {
 
 /// A finding, and what became of its line.
 #[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct PreviewedFinding {
+pub struct PreviewedFinding {
     #[serde(flatten)]
     pub finding: Finding,
     /// For a blocking finding, the first later commit that changed or removed its line.

@@ -77,7 +77,7 @@ pub(crate) fn is_for_login(home: &Path, (name, value): &(OsString, OsString)) ->
 
 /// What stands between jobs and secrets on this machine.
 #[derive(Debug, Clone)]
-pub(crate) struct Isolation {
+pub struct Isolation {
     /// `None` if nothing holds, or if the user has turned it off.
     confinement: Option<Confinement>,
     /// The words of `quorum.runner`. Empty without one.

@@ -9,7 +9,7 @@ use crate::charter::MemberName;
 /// Why a reviewer reads only the patch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum PatchOnly {
+pub enum PatchOnly {
     /// Its preset or its own settings say so.
     Settings,
     /// It needs a shell to read files, and this kernel cannot keep a shell from sockets.

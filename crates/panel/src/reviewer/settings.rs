@@ -11,7 +11,7 @@ use crate::host::Words;
 /// A variable in which a program takes a key.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct ApiKey {
+pub struct ApiKey {
     pub name: String,
     /// The variable of the owner's shell, if that has another name.
     from: Option<String>,
@@ -31,7 +31,7 @@ macro_rules! reviewer_settings {
         /// The settings of a reviewer. A field that is `None` comes from the preset.
         #[derive(Debug, Clone, Default, Deserialize)]
         #[serde(deny_unknown_fields)]
-        pub(crate) struct ReviewerSettings {
+        pub struct ReviewerSettings {
             $($(#[$doc])* pub $field: Option<$kind>,)*
         }
 

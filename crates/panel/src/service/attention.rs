@@ -19,7 +19,7 @@ use crate::wording::counted;
 
 /// Returns what needs the owner, the most urgent first. `open` has all open proposals. Without the
 /// panel's health, only the ledger is read.
-pub(crate) fn attention(
+pub fn attention(
     session: &Session,
     open: &[ProposalView],
     health: Option<&PanelHealth>,
@@ -43,7 +43,7 @@ pub(crate) fn attention(
 }
 
 /// Hides the present notices of a panel, also on its dashboard.
-pub(crate) fn dismiss(session: &Session, home: &Home, health: &mut PanelHealth) -> Result<()> {
+pub fn dismiss(session: &Session, home: &Home, health: &mut PanelHealth) -> Result<()> {
     // Only present notices are kept, so the file does not grow.
     health.dismissed.clear();
     let open = session.open_proposals(usize::MAX)?.shown;

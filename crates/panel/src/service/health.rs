@@ -33,7 +33,7 @@ const FROZEN_AFTER: Duration = Duration::from_secs(3);
 
 /// The health of a panel on this machine.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct PanelHealth {
+pub struct PanelHealth {
     #[serde(flatten)]
     pub state: PanelState,
     /// Whether the panel can clear changes now.
@@ -67,7 +67,7 @@ pub(super) struct Dismissed {
 /// Whether a panel runs, and why not.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(tag = "state", rename_all = "kebab-case")]
-pub(crate) enum PanelState {
+pub enum PanelState {
     /// A process serves the panel.
     Running,
     /// The service opens the panel, and may first try its tests and reviewers.

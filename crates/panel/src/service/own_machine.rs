@@ -7,10 +7,7 @@ use crate::client::{Result, Session, public_key};
 use crate::service::state::PanelHome;
 
 /// Returns the machines as a panel here sees them. `None` unless there are several.
-pub(crate) fn roster(
-    session: &Session,
-    panel: Option<&PanelHome>,
-) -> Result<Option<MachineRoster>> {
+pub fn roster(session: &Session, panel: Option<&PanelHome>) -> Result<Option<MachineRoster>> {
     let Some(charter) = session.loaded.charter() else {
         return Ok(None);
     };

@@ -3,13 +3,12 @@
 use crate::client::changes::attention::Need;
 use crate::client::changes::attention::takeover::notice;
 use crate::client::{Context, Result, Session};
-use crate::hint::Hint;
 use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::service::state::{Home, StateFile};
 
 /// Returns the notice for a clone, also if `start --again` has run in another clone.
-pub(crate) fn notice_in_clone(
+pub fn notice_in_clone(
     session: &Session,
     home: Option<&Home>,
     context: &Context,

@@ -25,7 +25,7 @@ const LINE_BYTES: usize = 1000;
 
 /// The cause of a failed trial.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Cause {
+pub struct Cause {
     /// What the tests lack, in a sentence.
     pub why: String,
     /// What to do about it.

@@ -52,7 +52,7 @@ const NO_TESTS: &str = "Ran 0 tests*|No tests*found*|No test files found*|0 pass
 
 /// A panel that the service runs.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Started {
+pub struct Started {
     /// The id of the ledger.
     pub ledger: EntryId,
     /// Whether the ledger is new: no earlier run has protected the branch with it.
@@ -124,7 +124,7 @@ pub(crate) struct Started {
 
 /// A further author of a clone.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Author {
+pub struct Author {
     /// The member.
     pub name: MemberName,
     /// Its private key file.
@@ -132,7 +132,7 @@ pub(crate) struct Author {
 }
 
 /// Sets up a panel or changes it, starts the service, and waits for its proof.
-pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>> {
+pub fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>> {
     if site.repo.is_bare() {
         return Err(Error::new(Code::NoWorkTree, "This repository is bare.")
             .hint("run the command in a clone"));

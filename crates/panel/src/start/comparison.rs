@@ -14,7 +14,7 @@ use crate::repo::Repo;
 use crate::service::state::PanelHome;
 
 /// `start --show-ci`: changes nothing and runs nothing.
-pub(crate) fn show_ci(site: &Site<'_>, request: &Start) -> Result<Answer<Coverage>> {
+pub fn show_ci(site: &Site<'_>, request: &Start) -> Result<Answer<Coverage>> {
     let mut request = request.clone();
     let mut given = Vec::new();
     let mut session = None;

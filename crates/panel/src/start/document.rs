@@ -51,7 +51,7 @@ pub(super) const MAINTAINERS: &str = "maintainers";
 
 /// The settings of a panel, while they change.
 #[derive(Clone)]
-pub(crate) struct Document(DocumentMut);
+pub struct Document(DocumentMut);
 
 impl Document {
     /// Reads the settings file of a panel. If it is gone, its signed copy takes its place.

@@ -23,7 +23,7 @@ pub(super) fn are_divided(charter: &Charter) -> bool {
 
 /// Returns the patterns that a new panel guards, and this charter does not. There are none if it has
 /// no requirement `owner`, as in a team.
-pub(crate) fn unguarded_paths(charter: &Charter) -> Result<Vec<PathPattern>> {
+pub fn unguarded_paths(charter: &Charter) -> Result<Vec<PathPattern>> {
     let requirements = Requirements::of(charter);
     if requirements.owners.is_none() {
         return Ok(Vec::new());

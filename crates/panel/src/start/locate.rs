@@ -85,7 +85,7 @@ fn with_same_forge(site: &Site<'_>) -> Result<Option<EntryId>> {
 }
 
 /// Returns the address of the service's dashboard. `None` if the service has no panel for this clone.
-pub(crate) fn dashboard_of(repo: &Repo, home: &Home) -> Result<Option<String>> {
+pub fn dashboard_of(repo: &Repo, home: &Home) -> Result<Option<String>> {
     if !pinned_ledger(repo)?.is_some_and(|ledger| home.panel(ledger).is_in_use()) {
         return Ok(None);
     }

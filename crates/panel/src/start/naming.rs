@@ -186,11 +186,9 @@ fn land_commit(
         onto: Some(guidance.branch.to_owned()),
         ..Propose::new(commit.to_string(), instructed.subject)
     };
-    let options = ProposeOptions {
-        keep_commits: true,
-        overrides: true,
-        ..ProposeOptions::default()
-    };
+    let mut options = ProposeOptions::default();
+    options.keep_commits = true;
+    options.overrides = true;
     let mut writer = Writer::open(session, site.context, &owner.options())?;
     let change = propose_with(&mut writer, site.context, &request, &options)?
         .view

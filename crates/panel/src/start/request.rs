@@ -24,7 +24,7 @@ use crate::service::state::{
 
 /// The options of `start`. What they leave out stays as it is. Paths are absolute.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Start {
+pub struct Start {
     /// Each is a preset, `NAME=PRESET:MODEL`, or `NAME=COMMAND`.
     pub reviewers: Vec<String>,
     pub removed_reviewers: Vec<MemberName>,
@@ -68,7 +68,7 @@ pub(crate) struct Start {
 
 /// The values of `--protect` and `--unprotect`.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct BranchOptions {
+pub struct BranchOptions {
     pub protect: Vec<String>,
     pub unprotect: Vec<String>,
 }
@@ -81,14 +81,14 @@ impl BranchOptions {
 
 /// The GitHub App as which a panel logs in.
 #[derive(Debug, Clone)]
-pub(crate) struct AppOptions {
+pub struct AppOptions {
     pub id: u64,
     pub key_file: PathBuf,
 }
 
 /// The options for pull-request mode. An optional list replaces that of the settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct RequestOptions {
+pub struct RequestOptions {
     pub auto_merge: Option<Vec<String>>,
     pub expect: Option<Vec<String>>,
     pub ignore: Option<Vec<String>>,
@@ -113,7 +113,7 @@ pub(super) fn names_account(name: &str, account: &Account) -> bool {
 }
 
 /// The person at the terminal.
-pub(crate) trait Person {
+pub trait Person {
     /// Shows some lines and a question, and returns the line that she types.
     fn ask(&self, lines: &[String], question: &str) -> Result<String>;
 
@@ -128,7 +128,7 @@ pub(crate) trait Person {
 }
 
 /// The clone, the machine and the person of one run.
-pub(crate) struct Site<'a> {
+pub struct Site<'a> {
     pub repo: &'a Repo,
     pub context: &'a Context,
     pub home: &'a Home,

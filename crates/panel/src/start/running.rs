@@ -157,7 +157,7 @@ fn wait(
 }
 
 /// Says in a sentence when a change lands.
-pub(crate) fn rule_text(reviewers: &[MemberName], has_check: bool) -> String {
+pub fn rule_text(reviewers: &[MemberName], has_check: bool) -> String {
     let tests = if has_check { "the tests pass and " } else { "" };
     let verb = if reviewers.len() == 1 {
         "approves"

@@ -23,7 +23,7 @@ use crate::service::state::{SignedSettings, StateFile, checks_directory, own_wit
 use crate::store::find_ledgers;
 
 /// Ends the service of this user. Nothing lands until the next `start`.
-pub(crate) fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {
+pub fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {
     let ended = service.stop()?;
     StateFile::STARTED.remove(&service.home.0)?;
     for panel in service.home.panels()? {
@@ -41,7 +41,7 @@ pub(super) fn names(service: &Service<'_>) -> Result<Vec<String>> {
 }
 
 /// Undoes `start` in a clone. The ledger stays, in the clone and in the panel's directory.
-pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
+pub fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
     let (mut view, mut note) = (Stopped::default(), None);
     let situation = Situation::of(site)?;
     if works_through_forge(site, situation)? {

@@ -226,7 +226,7 @@ fn a_branch_that_looks_like_a_number_keeps_its_last_zero() {
 
 #[test]
 fn only_a_workflow_that_does_nothing_but_review_is_advice() {
-    let guide = include_str!("../../docs/guides/action.md");
+    let guide = include_str!("../../../../docs/guides/action.md");
     let advice = guide
         .split("```")
         .nth(1)

@@ -63,7 +63,7 @@ impl<'a> RefHistory<'a> {
     }
 
     /// Returns the commits that were read ahead.
-    pub(crate) fn into_ancestry(self) -> Ancestry<'a> {
+    pub fn into_ancestry(self) -> Ancestry<'a> {
         self.ancestry
     }
 

@@ -56,7 +56,7 @@ impl SourceSummary {
     }
 
     /// The same as [`SourceSummary::levels`], for a decision that rests on an override.
-    pub(crate) fn levels_by_override(&self) -> Vec<String> {
+    pub fn levels_by_override(&self) -> Vec<String> {
         self.levels_with("ORG_SOURCE_OVERRIDE".to_owned())
     }
 
@@ -70,7 +70,7 @@ impl SourceSummary {
     }
 
     /// The same as [`SourceSummary::to_statement`], with these levels and properties.
-    pub(crate) fn statement_with(&self, levels: &[String]) -> (String, Vec<u8>) {
+    pub fn statement_with(&self, levels: &[String]) -> (String, Vec<u8>) {
         let mut digest = json!({"gitCommit": self.commit});
         if self.value != self.commit
             && let Some(digests) = digest.as_object_mut()
@@ -114,12 +114,7 @@ impl SourceSummary {
 /// results up to that commit.
 ///
 /// It has a type of its own, so that no policy takes a branch with gaps for one that a gate guarded.
-pub(crate) fn merges_statement(
-    tally: &Tally,
-    period: &Period,
-    commit: Oid,
-    counts: Counts,
-) -> String {
+pub fn merges_statement(tally: &Tally, period: &Period, commit: Oid, counts: Counts) -> String {
     let statement = json!({
         "_type": "https://in-toto.io/Statement/v1",
         "predicate": {

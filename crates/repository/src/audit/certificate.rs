@@ -119,7 +119,7 @@ pub fn check(certificate: &Certificate) -> Result<Agreed, CertificateError> {
 }
 
 /// What a valid certificate proves.
-pub(crate) enum Proved {
+pub enum Proved {
     /// A quorum decided to move a ref, to change the charter, or to answer a question.
     Agreement(Agreed),
     /// A quorum allowed a forge to merge a change.
@@ -127,7 +127,7 @@ pub(crate) enum Proved {
 }
 
 /// The same as [`check`], also for the certificate of a clearance.
-pub(crate) fn check_either(certificate: &Certificate) -> Result<Proved, CertificateError> {
+pub fn check_either(certificate: &Certificate) -> Result<Proved, CertificateError> {
     if certificate.payload_type != PAYLOAD_TYPE {
         return Err(malformed("its payload has another type"));
     }

@@ -11,7 +11,7 @@ use crate::store::picked_versions;
 
 /// A commit that a tool made for one change: a merge or a cherry-pick.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct ToolCommit {
+pub struct ToolCommit {
     pub commit: Oid,
     /// The first parent.
     pub onto: Oid,
@@ -20,7 +20,7 @@ pub(crate) struct ToolCommit {
 
 /// Returns the commits of a renewal or batch, by the first versions of their changes. Empty for
 /// other proposals. Leaves out commits that cannot be read.
-pub(crate) fn tool_commits(
+pub fn tool_commits(
     tally: &Tally,
     objects: &Objects,
     id: EntryId,
@@ -52,7 +52,7 @@ pub(crate) fn tool_commits(
 }
 
 /// The same as [`tool_commits`], without merges.
-pub(crate) fn cherry_picks(
+pub fn cherry_picks(
     tally: &Tally,
     objects: &Objects,
     id: EntryId,
@@ -67,7 +67,7 @@ pub(crate) fn cherry_picks(
 
 /// Returns the cherry-picked change whose first commit is missing, if that keeps a decision from
 /// being compared. No protected ref leads to such a commit, so a whole clone can lack it.
-pub(crate) fn missing_first_version(
+pub fn missing_first_version(
     tally: &Tally,
     objects: &Objects,
     audit: &DecisionAudit,

@@ -32,7 +32,7 @@ pub struct DecisionAudit {
 }
 
 /// How many decisions of a long ledger are checked before the memory for them is freed.
-pub(crate) const DECISIONS_AT_ONCE: usize = 4096;
+pub const DECISIONS_AT_ONCE: usize = 4096;
 
 /// Checks every decision.
 ///

@@ -17,7 +17,7 @@ const COMMAND_NOT_RUN: &str = "the command of the charter did not run";
 ///
 /// Names stay texts, because an audit shows the signer's claim even if a name is invalid.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum EvidenceLine<'a> {
+pub enum EvidenceLine<'a> {
     /// The name and the version of the reviewer program.
     Program(&'a str),
     /// The model that the program used.
@@ -54,7 +54,7 @@ pub(crate) enum EvidenceLine<'a> {
 
 /// What a line of evidence claims to be. A malformed line keeps its kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum EvidenceKind {
+pub enum EvidenceKind {
     Program,
     Model,
     StandIn,
@@ -203,7 +203,7 @@ impl<'a> EvidenceLine<'a> {
 
 /// One line of a list that may be too long for the evidence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ListItem<'a> {
+pub enum ListItem<'a> {
     Named(&'a str),
     /// The number of items that did not fit.
     More(usize),
@@ -235,7 +235,7 @@ impl fmt::Display for ListItem<'_> {
 ///
 /// The signer has seen the act on the forge. The maintainer herself has signed nothing.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct MaintainerAct {
+pub struct MaintainerAct {
     pub login: String,
     /// The forge's permanent id of the account.
     pub account: String,
@@ -244,7 +244,7 @@ pub(crate) struct MaintainerAct {
 
 /// The post that holds an act, with its id on the forge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Source {
+pub enum Source {
     Comment(u64),
     Review(u64),
 }
@@ -305,7 +305,8 @@ impl NoCi {
     const ALL: [Self; 3] = [Self::Filtered, Self::NoneSoFar, Self::NotAwaited];
 
     /// Reads the evidence of a report. Returns `None` if it does not say that nothing ran.
-    pub(crate) fn of(evidence: &[String]) -> Option<Self> {
+    #[doc(hidden)]
+    pub fn of(evidence: &[String]) -> Option<Self> {
         Self::ALL
             .into_iter()
             .find(|why| evidence.contains(&EvidenceLine::NoCi(*why).text()))
@@ -322,7 +323,7 @@ impl NoCi {
 }
 
 /// The line that says how a reviewer's command ended. It has no label, and only people read it.
-pub(crate) struct TrialOutcome<'a> {
+pub struct TrialOutcome<'a> {
     /// How the command failed, in a sentence. `None` if it passed.
     pub failure: Option<&'a str>,
     pub log: Digest,

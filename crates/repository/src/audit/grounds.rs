@@ -10,7 +10,7 @@ use crate::ledger::{Dag, Entry, EntryIndex, Review, Statement, Verdict};
 
 /// The members whose word let a change be decided.
 #[derive(Debug, Default)]
-pub(crate) struct Grounds {
+pub struct Grounds {
     /// The members whose approvals count for the quorum.
     pub approvers: BTreeSet<MemberName>,
     /// The members whose override the deciding votes knew.
@@ -22,7 +22,7 @@ pub(crate) struct Grounds {
 
 /// Returns the grounds of a proposal under a charter. A batch has the overriders of all its parts,
 /// and the approvers of the part that has the fewest.
-pub(crate) fn grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
+pub fn grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
     let parts = tally.parts_or_itself(id).into_iter();
     let all: Vec<_> = parts
         .map(|part| grounds_of_change(tally, charter, part))
@@ -69,7 +69,7 @@ fn grounds_of_change(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
 }
 
 /// Returns all entries that override a change, by members whose override counts under the charter.
-pub(crate) fn overrides(tally: &Tally, charter: EntryId, id: EntryId) -> Vec<&Entry> {
+pub fn overrides(tally: &Tally, charter: EntryId, id: EntryId) -> Vec<&Entry> {
     let members = tally.overriders(charter, id);
     if members.is_empty() {
         return Vec::new();
@@ -84,7 +84,7 @@ pub(crate) fn overrides(tally: &Tally, charter: EntryId, id: EntryId) -> Vec<&En
 }
 
 /// Returns the approval of a change, in any version, that an entry has.
-pub(crate) fn approval_in<'a>(tally: &Tally, entry: &'a Entry, id: EntryId) -> Option<&'a Review> {
+pub fn approval_in<'a>(tally: &Tally, entry: &'a Entry, id: EntryId) -> Option<&'a Review> {
     entry
         .statements
         .iter()
@@ -127,7 +127,7 @@ impl Precommits {
 }
 
 /// The precommits that decided a change. Leaves out those that knew the decision already.
-pub(crate) struct DecidingVotes<'a> {
+pub struct DecidingVotes<'a> {
     tally: &'a Tally,
     entries: Vec<EntryIndex>,
 }

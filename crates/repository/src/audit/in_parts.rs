@@ -3,7 +3,7 @@
 use crate::consensus::Tally;
 
 /// Visits `size` items at a time, and frees what the tally has looked up after each such part.
-pub(crate) fn in_parts<T, E>(
+pub fn in_parts<T, E>(
     tally: &Tally,
     items: &[T],
     size: usize,

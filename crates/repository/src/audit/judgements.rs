@@ -8,13 +8,13 @@ use crate::id::EntryId;
 use crate::ledger::{Entry, Statement, Verdict};
 
 /// Returns a number that puts an entry after all that its author knew. It is 0 for an unknown entry.
-pub(crate) fn causal_rank(tally: &Tally, entry: EntryId) -> u64 {
+pub fn causal_rank(tally: &Tally, entry: EntryId) -> u64 {
     let dag = tally.dag();
     dag.find(entry).map_or(0, |it| dag.ancestor_count(it))
 }
 
 /// A statement about a proposal.
-pub(crate) struct Said<'a> {
+pub struct Said<'a> {
     /// The entry that contains the statement.
     pub entry: &'a Entry,
     pub statement: &'a Statement,
@@ -32,7 +32,7 @@ enum Matter {
 
 /// Returns everything that members said about a proposal in any version, votes aside. The earliest
 /// comes first.
-pub(crate) fn said_about(tally: &Tally, id: EntryId) -> Vec<Said<'_>> {
+pub fn said_about(tally: &Tally, id: EntryId) -> Vec<Said<'_>> {
     let mut found = in_lane_order(tally, id);
     let mut last_words = BTreeMap::new();
     for said in &found {
@@ -98,7 +98,7 @@ fn judgement(statement: &Statement) -> Option<(Matter, Verdict)> {
 /// The entries that judge a proposal in any version, by the time that they claim. Entries of one
 /// time come after their ancestors. Those of a member stay in the order in which the member made
 /// them, even if its clock was set back.
-pub(crate) fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
+pub fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
     let dag = tally.dag();
     let judged = tally.versions(id).chain(tally.deciding_batch(id));
     let distinct: BTreeSet<_> = judged.flat_map(|v| tally.judging(v)).collect();

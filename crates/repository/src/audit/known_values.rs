@@ -20,7 +20,7 @@ pub struct ProtectedValue {
 }
 
 impl ProtectedValue {
-    pub(crate) fn new(name: RefName, place: Location, value: Option<Oid>) -> Self {
+    pub fn new(name: RefName, place: Location, value: Option<Oid>) -> Self {
         Self { name, place, value }
     }
 }

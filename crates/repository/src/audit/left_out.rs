@@ -11,12 +11,7 @@ const DECISIONS_SEARCHED: usize = 32;
 /// with this value still lacks it. Returns `false` if commits are missing.
 ///
 /// The gate counts every decision before a landed one as landed, also across such a gap.
-pub(crate) fn is_left_out(
-    tally: &Tally,
-    objects: &Objects,
-    id: EntryId,
-    value: Option<Oid>,
-) -> bool {
+pub fn is_left_out(tally: &Tally, objects: &Objects, id: EntryId, value: Option<Oid>) -> bool {
     let (Some(proposal), Some(change)) = (tally.proposal(id), tally.ref_change(id)) else {
         return false;
     };

@@ -5,7 +5,7 @@ macro_rules! notice_kinds {
         /// The notice that a comment claims to be. Use it to tell notices from conversation,
         /// because a malformed or shortened notice keeps its kind.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        pub(crate) enum NoticeKind {
+        pub enum NoticeKind {
             $($kind,)*
         }
 

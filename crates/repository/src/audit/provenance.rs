@@ -9,10 +9,10 @@ use crate::ledger::{Review, Verdict, limits};
 
 /// How a line of evidence begins that names the earlier rejections which its member was shown
 /// (`ledger-spec/rejections.md`). A tool adds it, so it shows no work of the member.
-pub(crate) const REJECTIONS_SHOWN: &str = "rejections shown:";
+pub const REJECTIONS_SHOWN: &str = "rejections shown:";
 
 /// The program that made a review. Its signer claims this, and nothing checks it.
-pub(crate) struct Provenance {
+pub struct Provenance {
     /// The name and the version of the program.
     pub program: String,
     /// The model. `None` if neither the program nor its settings name one.
@@ -54,16 +54,13 @@ impl Provenance {
 }
 
 /// Returns whether a review is an approval that only reports the act of a maintainer.
-pub(crate) fn is_for_maintainer(review: &Review) -> bool {
+pub fn is_for_maintainer(review: &Review) -> bool {
     review.verdict == Verdict::Approve && EvidenceKind::Maintainer.occurs_in(&review.evidence)
 }
 
 /// Names a panel by the members whose keys it holds (`ledger-spec/records.md`, section 2). If that
 /// does not fit, the evidence names no panel, because a part of the list would understate it.
-pub(crate) fn name_panel<'a>(
-    evidence: &mut Vec<String>,
-    members: impl Iterator<Item = &'a MemberName>,
-) {
+pub fn name_panel<'a>(evidence: &mut Vec<String>, members: impl Iterator<Item = &'a MemberName>) {
     let names = Vec::from_iter(members.map(MemberName::as_str));
     let item = EvidenceLine::Panel(names).text();
     evidence.retain(|it| EvidenceKind::of(it) != Some(EvidenceKind::Panel));
@@ -73,7 +70,7 @@ pub(crate) fn name_panel<'a>(
 }
 
 /// Returns the members of the panel that has signed a review. `None` if the evidence names none.
-pub(crate) fn panel_of(evidence: &[String]) -> Option<BTreeSet<&str>> {
+pub fn panel_of(evidence: &[String]) -> Option<BTreeSet<&str>> {
     EvidenceLine::all_in(evidence).find_map(|line| match line {
         EvidenceLine::Panel(names) => Some(BTreeSet::from_iter(names)),
         _ => None,

@@ -13,7 +13,7 @@ use crate::repo::Objects;
 /// The later change is the exact inverse, or its last commit says `This reverts commit` about the
 /// last commit of the earlier one. Skips commits that cannot be read: this decides nothing, and
 /// `verify` reports such commits.
-pub(crate) fn reverts(
+pub fn reverts(
     tally: &Tally,
     objects: &Objects,
     decisions: impl Iterator<Item = EntryId>,

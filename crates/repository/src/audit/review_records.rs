@@ -18,7 +18,7 @@ use crate::store::Loaded;
 
 /// Returns the wanted changes of refs, each by its first version. Leaves out batches, because members
 /// review their parts.
-pub(crate) fn review_records(
+pub fn review_records(
     loaded: &Loaded,
     is_wanted: impl Fn(EntryId, &RefName) -> bool,
 ) -> Vec<ChangeRecord<'_>> {

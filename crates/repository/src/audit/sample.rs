@@ -7,7 +7,7 @@ use crate::id::{Digest, EntryId};
 /// Each decision gets a number: the SHA-256 of `git-quorum sample v1`, the seed and the id, each on
 /// a line. The decisions with the lowest numbers are drawn. So a decision's number does not depend
 /// on the others.
-pub(crate) fn draw(decisions: &[EntryId], size: usize, seed: &str) -> Vec<EntryId> {
+pub fn draw(decisions: &[EntryId], size: usize, seed: &str) -> Vec<EntryId> {
     let mut lowest = decisions.to_vec();
     lowest.sort_by_cached_key(|id| (random_rank(seed, *id), *id));
     lowest.truncate(size);
@@ -17,7 +17,7 @@ pub(crate) fn draw(decisions: &[EntryId], size: usize, seed: &str) -> Vec<EntryI
 }
 
 /// Returns whether the number of a decision is among the lowest `percent` of all possible numbers.
-pub(crate) fn is_drawn(decision: EntryId, percent: u8, seed: &str) -> bool {
+pub fn is_drawn(decision: EntryId, percent: u8, seed: &str) -> bool {
     let [first, second, ..] = *random_rank(seed, decision).bytes();
     u32::from(u16::from_be_bytes([first, second])) * 100 < u32::from(percent) << 16
 }

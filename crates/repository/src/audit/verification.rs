@@ -68,7 +68,7 @@ pub enum Violation {
 
 impl Violation {
     /// Returns the ref and where its value was found. `None` if it is about decisions only.
-    pub(crate) fn place(&self) -> Option<(&RefName, &Location)> {
+    pub fn place(&self) -> Option<(&RefName, &Location)> {
         match self {
             Self::NotBacked { name, place, .. } | Self::SetBack { name, place, .. } => {
                 Some((name, place))
@@ -78,7 +78,7 @@ impl Violation {
     }
 
     /// Returns the decisions that it is about.
-    pub(crate) fn decisions(&self) -> Vec<EntryId> {
+    pub fn decisions(&self) -> Vec<EntryId> {
         match self {
             Self::NotBacked { .. } => Vec::new(),
             Self::SetBack { from, .. } => vec![*from],

@@ -8,7 +8,7 @@ use crate::id::EntryId;
 
 /// A requirement or check that asks for less than under the charter before.
 #[derive(Debug, Clone)]
-pub(crate) struct Weakening {
+pub struct Weakening {
     pub kind: ConditionKind,
     pub name: MemberName,
     /// Whether no rule of this name is left.
@@ -20,7 +20,7 @@ pub(crate) struct Weakening {
 }
 
 /// Compares a proposed charter with the one that it follows. Empty for any other proposal.
-pub(crate) fn weakenings(tally: &Tally, proposal: EntryId) -> Vec<Weakening> {
+pub fn weakenings(tally: &Tally, proposal: EntryId) -> Vec<Weakening> {
     base_and_proposed(tally, proposal)
         .map_or(Vec::new(), |(before, after)| weaker_rules(before, after))
 }
@@ -80,13 +80,13 @@ fn is_kept(
 }
 
 /// Returns whether a proposed charter takes `override` away from a member.
-pub(crate) fn takes_override_from(tally: &Tally, proposal: EntryId, member: &MemberName) -> bool {
+pub fn takes_override_from(tally: &Tally, proposal: EntryId, member: &MemberName) -> bool {
     base_and_proposed(tally, proposal)
         .is_some_and(|(before, after)| before.may_override(member) && !after.may_override(member))
 }
 
 /// Returns whether a proposed charter gives a member `override`, or ends objections.
-pub(crate) fn weakens_policy(tally: &Tally, proposal: EntryId) -> bool {
+pub fn weakens_policy(tally: &Tally, proposal: EntryId) -> bool {
     base_and_proposed(tally, proposal)
         .is_some_and(|(before, after)| has_weaker_policy(before, after))
 }
@@ -224,7 +224,7 @@ fn loses_a_ref(rule: &Condition, before: &Charter, after: &Charter) -> bool {
 
 /// A change of the rules that an audit names (`ledger-spec/accounts.md`, section 8).
 #[derive(Debug, Clone)]
-pub(crate) enum RuleChange {
+pub enum RuleChange {
     /// The quorum, its share of the voters, or the number of tolerated faults is lower.
     Quorum {
         old: Threshold,
@@ -274,7 +274,7 @@ impl RuleChange {
 }
 
 /// Compares a proposed charter with the one that it follows. Empty for any other proposal.
-pub(crate) fn rule_changes(tally: &Tally, proposal: EntryId) -> Vec<RuleChange> {
+pub fn rule_changes(tally: &Tally, proposal: EntryId) -> Vec<RuleChange> {
     let Some((before, after)) = base_and_proposed(tally, proposal) else {
         return Vec::new();
     };
@@ -292,7 +292,7 @@ pub(crate) fn rule_changes(tally: &Tally, proposal: EntryId) -> Vec<RuleChange> 
 }
 
 /// The same for any two charters, but ignores new keys, which are the purpose of a successor.
-pub(crate) fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<RuleChange> {
+pub fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<RuleChange> {
     let mut changes = Vec::new();
     let old = before.threshold();
     let new = after.threshold();

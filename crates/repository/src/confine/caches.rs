@@ -1,7 +1,7 @@
 //! Where tools keep their caches in a job.
 
 /// The variables of download and build caches, and their directories in the job's cache.
-pub(crate) const CACHES: &[(&str, &str)] = &[
+pub const CACHES: &[(&str, &str)] = &[
     ("CARGO_HOME", "cargo"),
     ("npm_config_cache", "npm"),
     ("YARN_CACHE_FOLDER", "yarn"),

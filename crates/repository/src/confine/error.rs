@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 #[derive(Debug, thiserror::Error)]
 #[cfg_attr(not(target_os = "linux"), allow(dead_code))]
-pub(crate) enum ConfineError {
+pub enum ConfineError {
     #[error(
         "a confined command must not reach {path:?}, because that would expose {secret:?}. \
          Give it a directory without keys and clones."

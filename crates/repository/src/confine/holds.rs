@@ -2,7 +2,7 @@
 
 /// Each field is true if a confined process tried this on a decoy and failed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Holds {
+pub struct Holds {
     /// Reading a file outside the allowed paths.
     pub reading: bool,
     /// Emptying a file that is not writable.

@@ -27,21 +27,21 @@ use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
-pub(crate) use caches::CACHES;
+pub use caches::CACHES;
 pub(crate) use error::ConfineError;
 pub(crate) use holds::Holds;
 use paths::{Secrets, absolute, resolve};
 use policy::Restrictions;
-pub(crate) use policy::split;
+pub use policy::split;
 use readable::Defaults;
-pub(crate) use readable::MANAGERS;
+pub use readable::MANAGERS;
 
 /// The exit status of a helper that fails. Docker and `env` use it for their own errors too.
-pub(crate) const NOT_STARTED: u8 = 125;
+pub const NOT_STARTED: u8 = 125;
 
 /// What this machine can enforce, and what confined commands must never read.
 #[derive(Debug, Clone)]
-pub(crate) struct Confinement {
+pub struct Confinement {
     helper: PathBuf,
     environment: Vec<(OsString, OsString)>,
     secrets: Vec<PathBuf>,
@@ -144,7 +144,7 @@ impl Confinement {
 }
 
 /// Whether these words begin with a [`Confinement::prefix`].
-pub(crate) fn is_confined(words: &[OsString]) -> bool {
+pub fn is_confined(words: &[OsString]) -> bool {
     words.get(1).is_some_and(|word| word == policy::MODE)
 }
 
@@ -152,7 +152,7 @@ pub(crate) fn is_confined(words: &[OsString]) -> bool {
 ///
 /// Returns the exit status, unless a command has replaced this process. Call it before any thread
 /// starts: Landlock restricts one thread, and only a process with one thread gets namespaces.
-pub(crate) fn run_as_helper(args: &[OsString]) -> Option<Result<u8, ConfineError>> {
+pub fn run_as_helper(args: &[OsString]) -> Option<Result<u8, ConfineError>> {
     match args.get(1..)?.split_first()? {
         #[cfg(target_os = "linux")]
         (mode, words) if mode == policy::MODE => {

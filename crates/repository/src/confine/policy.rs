@@ -73,7 +73,7 @@ impl Restrictions {
 }
 
 /// Splits words into those of the helper and the command. Returns `None` if they have no helper.
-pub(crate) fn split(words: &[OsString]) -> Option<(&[OsString], &[OsString])> {
+pub fn split(words: &[OsString]) -> Option<(&[OsString], &[OsString])> {
     if words.get(1)? != MODE {
         return None;
     }

@@ -31,7 +31,7 @@ const SYSTEM: &[&str] = &[
 /// A version manager's variable, its default below the user's home, and the parts to read.
 ///
 /// The part `""` is the whole directory. Parts are named where logins lie beside them.
-pub(crate) const MANAGERS: &[(&str, &str, &[&str])] = &[
+pub const MANAGERS: &[(&str, &str, &[&str])] = &[
     ("RUSTUP_HOME", ".rustup", &[""]),
     ("PYENV_ROOT", ".pyenv", &[""]),
     ("PYTHONUSERBASE", ".local", &["lib"]),

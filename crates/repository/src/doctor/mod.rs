@@ -17,4 +17,4 @@ mod targets;
 pub use clone::examine_clone;
 pub use findings::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 pub use server::examine_server;
-pub(crate) use single_hook::{TRIAL_PUSH, try_single_hook};
+pub use single_hook::{TRIAL_PUSH, try_single_hook};

@@ -16,11 +16,11 @@ use crate::repo::{HOOKS_PATH, Repo, is_executable};
 const MOVED: &str = "the clone has moved, and your own hooks do not run either";
 
 /// What a user of Jujutsu must know.
-pub(crate) const JJ_RUNS_NO_HOOKS: &str = "jj runs no hooks, so nothing in this clone stops \
+pub const JJ_RUNS_NO_HOOKS: &str = "jj runs no hooks, so nothing in this clone stops \
     `jj bookmark set` or `jj git push`. Only a gate or the forge's branch protection does.";
 
 /// Whether Jujutsu works in this clone too.
-pub(crate) fn is_used_by_jj(repo: &Repo) -> bool {
+pub fn is_used_by_jj(repo: &Repo) -> bool {
     repo.work_dir().join(".jj").is_dir() || repo.git_dir().with_file_name(".jj").is_dir()
 }
 

@@ -7,7 +7,7 @@ use super::layout::{CLONE_HOOKS, InstallLayout};
 use crate::repo::{Repo, RepoError};
 
 /// The hooks of a repository that are not ours.
-pub(crate) struct ForeignHooks {
+pub struct ForeignHooks {
     /// The hooks that an earlier release moved, although they may work only in their own place.
     pub silenced: Vec<PathBuf>,
     /// Whether the server has a `pre-receive` of its own.

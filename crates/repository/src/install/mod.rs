@@ -21,18 +21,20 @@ mod single_hook;
 mod uninstall;
 mod upgrade;
 
-pub(crate) use active::{JJ_RUNS_NO_HOOKS, is_used_by_jj, unhooked_worktree};
+pub(crate) use active::unhooked_worktree;
+pub use active::{JJ_RUNS_NO_HOOKS, is_used_by_jj};
 pub use active::{is_installed, why_not_run};
 pub use clone::{CloneOptions, InstalledClone, install_clone};
 pub use error::InstallError;
-pub(crate) use foreign_hooks::ForeignHooks;
+pub use foreign_hooks::ForeignHooks;
 pub use forge::Forge;
 pub use manner::Manner;
 pub use script::lost_program;
-pub(crate) use server::incomplete_gate_file;
+pub use server::incomplete_gate_file;
 pub use server::{
     GateForm, InstalledServer, ServerOptions, install_gate, install_server, uninstall_server,
 };
 pub use single_hook::SingleHook;
 pub use uninstall::{Uninstalled, uninstall_clone};
-pub(crate) use upgrade::{complete_refspecs, lacking_refspecs};
+pub use upgrade::complete_refspecs;
+pub(crate) use upgrade::lacking_refspecs;

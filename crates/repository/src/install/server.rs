@@ -204,7 +204,7 @@ pub fn install_server(
 }
 
 /// Returns a file of an installed gate that is missing or has lost its end.
-pub(crate) fn incomplete_gate_file(repo: &Repo) -> Result<Option<PathBuf>, RepoError> {
+pub fn incomplete_gate_file(repo: &Repo) -> Result<Option<PathBuf>, RepoError> {
     let layout = InstallLayout::of(repo)?;
     if !asks_about_all_refs(repo)? {
         return Ok(Some(layout.config()));

@@ -11,7 +11,7 @@ const SEPARATORS: [&str; 4] = [": ", "; ", "  ", "\t"];
 /// A title, a reason or another free text that somebody else wrote. It has no `Display`, so that
 /// each place that prints it says how a reader sees where it ends.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Untrusted<'a>(pub &'a str);
+pub struct Untrusted<'a>(pub &'a str);
 
 impl Untrusted<'_> {
     /// Returns the text in quotation marks that it cannot close, for any place in a line.

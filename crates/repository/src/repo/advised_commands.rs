@@ -45,7 +45,7 @@ pub(crate) fn in_bare_repository(line: &str, git_dir: &Path) -> String {
 }
 
 /// Where the user goes on with a commit. No command of ours detaches her `HEAD` for that.
-pub(crate) enum Workplace {
+pub enum Workplace {
     /// A branch that ends at the commit, as a word for a shell.
     Branch(String),
     /// She works without a branch already.

@@ -19,7 +19,7 @@ fn begins_other_work(action: &str) -> bool {
 
 /// Which uncommitted changes a working tree may have when its branch moves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Edits {
+pub enum Edits {
     Forbidden,
     /// Those that the move does not touch. Git decides that, as in any fast-forward.
     OfOtherFiles,
@@ -27,7 +27,8 @@ pub(crate) enum Edits {
 
 impl Repo {
     /// Stores a commit that writes these files, with the user's name and signature. No ref moves.
-    pub(crate) fn commit_files(
+    #[doc(hidden)]
+    pub fn commit_files(
         &self,
         parent: Oid,
         files: &BTreeMap<String, Vec<u8>>,
@@ -55,10 +56,8 @@ impl Repo {
     }
 
     /// Runs the `commit-msg` hooks on a message. Returns it with their edits, or their output if they refuse it.
-    pub(crate) fn message_after_hooks(
-        &self,
-        message: &str,
-    ) -> Result<Result<String, String>, RepoError> {
+    #[doc(hidden)]
+    pub fn message_after_hooks(&self, message: &str) -> Result<Result<String, String>, RepoError> {
         // Some hooks read this file, whichever one they are given.
         let file = self.worktree_git_dir().join("COMMIT_EDITMSG");
         std::fs::write(&file, message).map_err(RepoError::io(&file))?;
@@ -74,7 +73,8 @@ impl Repo {
 
     /// Moves a branch forward, with the files if it is checked out here. It stays if that
     /// would lose a commit, an edit or an ignored file, or if another working tree has the branch.
-    pub(crate) fn fast_forward(&self, branch: &str, to: Oid) -> Result<Moved, RepoError> {
+    #[doc(hidden)]
+    pub fn fast_forward(&self, branch: &str, to: Oid) -> Result<Moved, RepoError> {
         let trees = self.checkouts()?.iter().filter(|it| it.0 == branch).count();
         self.advance(branch, to, trees)
     }
@@ -122,7 +122,8 @@ impl Repo {
     /// Moves a branch forward, in whichever working tree has it. It stays if that tree has
     /// uncommitted changes that `edits` does not allow, or is in the middle of a command such as a
     /// merge or a bisection.
-    pub(crate) fn catch_up(&self, branch: &str, to: Oid, edits: Edits) -> Result<Moved, RepoError> {
+    #[doc(hidden)]
+    pub fn catch_up(&self, branch: &str, to: Oid, edits: Edits) -> Result<Moved, RepoError> {
         if self.read(branch)? == Some(to) {
             return Ok(Ok(()));
         }
@@ -192,7 +193,8 @@ impl Repo {
 
     /// Returns whether tracked files differ from `HEAD`. A submodule does not count: it lags after
     /// each landing that moves it. Nor do the files of `goal`, which Git leaves if it is killed.
-    pub(crate) fn has_edits(&self, goal: Oid) -> Result<bool, RepoError> {
+    #[doc(hidden)]
+    pub fn has_edits(&self, goal: Oid) -> Result<bool, RepoError> {
         let changed = self.uncommitted()?.changed;
         if changed
             .iter()
@@ -208,11 +210,8 @@ impl Repo {
 
     /// Returns the short names of the tags that `tip` contains and `other` does not, each with
     /// the option of `git tag` that makes its kind: `a`, `s`, or none.
-    pub(crate) fn tags_between(
-        &self,
-        other: Oid,
-        tip: Oid,
-    ) -> Result<Vec<(String, String)>, RepoError> {
+    #[doc(hidden)]
+    pub fn tags_between(&self, other: Oid, tip: Oid) -> Result<Vec<(String, String)>, RepoError> {
         let kind = "%(if)%(contents:signature)%(then)s%(else)%(if)%(tag)%(then)a%(end)%(end)";
         let output = self
             .git("for-each-ref")
@@ -227,11 +226,8 @@ impl Repo {
     }
 
     /// Returns a remote's default branch, or its branch of this name, that contains a commit.
-    pub(crate) fn main_line_with(
-        &self,
-        commit: Oid,
-        branch: &str,
-    ) -> Result<Option<String>, RepoError> {
+    #[doc(hidden)]
+    pub fn main_line_with(&self, commit: Oid, branch: &str) -> Result<Option<String>, RepoError> {
         let output = self
             .git("for-each-ref")
             .args(["--format=%(refname:short)", &format!("--contains={commit}")])
@@ -242,7 +238,8 @@ impl Repo {
 
     /// Returns the subjects of the commits in `from..to` that change these paths, beginning with
     /// the first one that `from` conflicts with there.
-    pub(crate) fn subjects_of_conflict(
+    #[doc(hidden)]
+    pub fn subjects_of_conflict(
         &self,
         from: Oid,
         to: Oid,
@@ -276,7 +273,8 @@ impl Repo {
     }
 
     /// Returns the subjects of up to `count` commits from `tip` back, without those of merges.
-    pub(crate) fn recent_subjects(&self, tip: Oid, count: usize) -> Result<Vec<String>, RepoError> {
+    #[doc(hidden)]
+    pub fn recent_subjects(&self, tip: Oid, count: usize) -> Result<Vec<String>, RepoError> {
         let output = self
             .git("log")
             .args(["--no-show-signature", "--no-merges", "--format=%s"])
@@ -286,7 +284,8 @@ impl Repo {
     }
 
     /// Returns the full names that a branch had before `git branch -m`, the latest first.
-    pub(crate) fn earlier_names(&self, branch: &str) -> Result<Vec<String>, RepoError> {
+    #[doc(hidden)]
+    pub fn earlier_names(&self, branch: &str) -> Result<Vec<String>, RepoError> {
         let command = self
             .git("log")
             .args(["--walk-reflogs", "--no-show-signature"]);
@@ -301,12 +300,8 @@ impl Repo {
 
     /// Returns up to `most` values that a branch or `HEAD` had before `tip`, the latest first. The
     /// list ends where the user began other work there, by a checkout or a reset to another ref.
-    pub(crate) fn earlier_tips(
-        &self,
-        name: &str,
-        tip: Oid,
-        most: usize,
-    ) -> Result<Vec<Oid>, RepoError> {
+    #[doc(hidden)]
+    pub fn earlier_tips(&self, name: &str, tip: Oid, most: usize) -> Result<Vec<Oid>, RepoError> {
         let command =
             self.git("log")
                 .args(["--walk-reflogs", "--no-show-signature", "--format=%H %gs"]);
@@ -329,13 +324,15 @@ impl Repo {
     }
 
     /// Removes a remote with its tracking refs, and ends the tracking of its branches.
-    pub(crate) fn remove_remote(&self, name: &str) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn remove_remote(&self, name: &str) -> Result<(), RepoError> {
         self.git("remote").args(["remove", name]).run()?;
         Ok(())
     }
 
     /// Stores a commit without parents that has one file. No ref leads to it.
-    pub(crate) fn commit_of_one_file(&self, name: &str, text: &str) -> Result<Oid, RepoError> {
+    #[doc(hidden)]
+    pub fn commit_of_one_file(&self, name: &str, text: &str) -> Result<Oid, RepoError> {
         let objects = self.objects()?;
         let blob = objects.write_blob(text.as_bytes())?;
         let listing = format!("100644 blob {blob}\t{name}\n");

@@ -14,7 +14,7 @@ use crate::file_lock::{self, Lock};
 const LONGEST_TURN: Duration = Duration::from_secs(30);
 
 /// A lock that counts how often its holders have completed their work. Dropping it releases it.
-pub(crate) struct CloneLock {
+pub struct CloneLock {
     repo: Repo,
     path: PathBuf,
     /// `None` if the clone is read-only.
@@ -24,7 +24,8 @@ pub(crate) struct CloneLock {
 
 impl Repo {
     /// Opens the lock of this name, which all worktrees share. Does not acquire it.
-    pub(crate) fn clone_lock(&self, name: &str) -> CloneLock {
+    #[doc(hidden)]
+    pub fn clone_lock(&self, name: &str) -> CloneLock {
         let path = self.quorum_dir().join(name);
         CloneLock {
             repo: self.clone(),

@@ -31,7 +31,7 @@ const CHECKSUMS: [usize; 2] = [20, 32];
 /// A damaged file.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{} is cut off or damaged", quote::path(.file))]
-pub(crate) struct Damage {
+pub struct Damage {
     pub file: PathBuf,
     /// What repairs the repository.
     pub cure: String,

@@ -7,7 +7,7 @@ use std::path::Path;
 use super::RepoError;
 
 /// Returns the entries of a directory. A missing directory is empty, and an unreadable one is not.
-pub(crate) fn list_directory(path: &Path) -> Result<Vec<DirEntry>, RepoError> {
+pub fn list_directory(path: &Path) -> Result<Vec<DirEntry>, RepoError> {
     match fs::read_dir(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
         listing => listing
@@ -17,7 +17,7 @@ pub(crate) fn list_directory(path: &Path) -> Result<Vec<DirEntry>, RepoError> {
 }
 
 /// Returns whether two paths are equal, or lead to the same directory.
-pub(crate) fn is_same_directory(one: &Path, other: &Path) -> bool {
+pub fn is_same_directory(one: &Path, other: &Path) -> bool {
     match (one.canonicalize(), other.canonicalize()) {
         (Ok(one), Ok(other)) => one == other,
         _ => one == other,

@@ -158,7 +158,7 @@ impl RepoError {
         self.hint().map(|hint| hint.text)
     }
 
-    pub(crate) fn hint(&self) -> Option<Hint> {
+    pub fn hint(&self) -> Option<Hint> {
         let hint = match self {
             Self::NotARepository { .. } => Hint::words("run it inside a repository, or name one"),
             Self::NotSafe { dir, message } if message.contains("safe.bareRepository") => {
@@ -226,12 +226,12 @@ impl RepoError {
 
     /// Returns whether this repository's files have failed. That says nothing about the object or
     /// the proposal that was read.
-    pub(crate) fn is_about_storage(&self) -> bool {
+    pub fn is_about_storage(&self) -> bool {
         matches!(self, Self::Database { .. } | Self::Io { .. })
     }
 
     /// Returns the object that is missing or damaged. Returns `None` for any other error.
-    pub(crate) fn unreadable_object(&self) -> Option<Oid> {
+    pub fn unreadable_object(&self) -> Option<Oid> {
         match self {
             Self::Missing(oid) | Self::Shallow(oid) => Some(*oid),
             // An action on one object ends with its id.

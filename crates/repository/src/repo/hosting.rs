@@ -10,13 +10,13 @@ use super::{Environment, GitError, Repo, RepoError};
 
 /// What a client of the smart HTTP protocol wants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum GitService {
+pub enum GitService {
     Fetch,
     Push,
 }
 
 /// One request of that protocol.
-pub(crate) struct HttpCall {
+pub struct HttpCall {
     pub service: GitService,
     /// The header `Git-Protocol`.
     pub protocol: Option<String>,
@@ -25,7 +25,7 @@ pub(crate) struct HttpCall {
 }
 
 /// A Git process that has its request.
-pub(crate) struct RunningCall {
+pub struct RunningCall {
     child: Child,
     /// What comes before its output.
     preamble: String,
@@ -107,7 +107,8 @@ impl Drop for RunningCall {
 
 impl Repo {
     /// Creates a bare repository with these refspecs of this one. `branch` is a full name.
-    pub(crate) fn copy_to_bare(
+    #[doc(hidden)]
+    pub fn copy_to_bare(
         &self,
         path: &Path,
         branch: &str,
@@ -119,14 +120,16 @@ impl Repo {
     }
 
     /// Writes all refs with their objects to a bundle.
-    pub(crate) fn bundle_all(&self, file: &Path) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn bundle_all(&self, file: &Path) -> Result<(), RepoError> {
         let command = self.git("bundle").args(["create", "--quiet"]);
         command.arg(file).arg("--all").run()?;
         Ok(())
     }
 
     /// Creates a bare repository with all refs of a bundle, in the object format of this one.
-    pub(crate) fn unbundle_to_bare(
+    #[doc(hidden)]
+    pub fn unbundle_to_bare(
         &self,
         path: &Path,
         branch: &str,
@@ -160,12 +163,14 @@ impl Repo {
     }
 
     /// Opens another git directory, with the environment of this repository.
-    pub(crate) fn open_other(&self, git_dir: &Path) -> Result<Repo, RepoError> {
+    #[doc(hidden)]
+    pub fn open_other(&self, git_dir: &Path) -> Result<Repo, RepoError> {
         Repo::open_with(git_dir, self.with_lasting_settings().env)
     }
 
     /// Gives a bare repository these refspecs of this one.
-    pub(crate) fn copy_into(&self, bare: &Repo, refspecs: &[String]) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn copy_into(&self, bare: &Repo, refspecs: &[String]) -> Result<(), RepoError> {
         fetch_options(bare.git("fetch"))
             // Old histories have flaws, and she has these objects already.
             .config("fetch.fsckObjects", "false")

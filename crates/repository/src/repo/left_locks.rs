@@ -49,7 +49,8 @@ const SHARED_LOCKS: [&str; 3] = [
 impl Repo {
     /// Removes the stale locks that would stop a sync in a person's clone. Returns whether there were
     /// any. Does nothing where processes cannot be seen.
-    pub(crate) fn remove_stale_locks(&self) -> bool {
+    #[doc(hidden)]
+    pub fn remove_stale_locks(&self) -> bool {
         // The command that meets such a lock names it.
         self.try_removing_stale_locks().unwrap_or_else(|_| {
             tracing::warn!("stale locks not removed");
@@ -138,7 +139,7 @@ fn is_lock(path: &Path) -> bool {
 }
 
 /// Removes every stale lock of a repository without linked worktrees, which no person uses.
-pub(crate) fn remove_all_stale_locks(git_dir: &Path) -> Result<(), RepoError> {
+pub fn remove_all_stale_locks(git_dir: &Path) -> Result<(), RepoError> {
     let locks = locks_in(git_dir)?;
     if locks.is_empty() {
         return Ok(());

@@ -32,8 +32,9 @@ mod settings;
 mod sharing;
 mod snapshot;
 mod sources;
-#[cfg(test)]
-pub(crate) mod testing;
+#[cfg(any(test, feature = "testing"))]
+#[doc(hidden)]
+pub mod testing;
 mod text;
 mod warm;
 mod way_back;
@@ -41,19 +42,20 @@ mod work_tree;
 mod working_trees;
 mod yielding;
 
-pub(crate) use advised_commands::{Workplace, in_bare_repository};
-pub(crate) use branches::Edits;
-pub(crate) use clone_lock::CloneLock;
-pub(crate) use damage::Damage;
-pub(crate) use directory::{is_same_directory, list_directory};
+pub use advised_commands::Workplace;
+pub(crate) use advised_commands::in_bare_repository;
+pub use branches::Edits;
+pub use clone_lock::CloneLock;
+pub use damage::Damage;
+pub use directory::{is_same_directory, list_directory};
 pub use error::RepoError;
 pub(crate) use git_processes::git_processes_in;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
-pub(crate) use hosting::{GitService, HttpCall};
+pub use hosting::{GitService, HttpCall};
+pub use left_locks::remove_all_stale_locks;
 pub(crate) use left_locks::{
     REF_TIMEOUT, REF_TIMEOUT_KEY, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, locks_in,
-    remove_all_stale_locks,
 };
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};
@@ -65,25 +67,25 @@ pub use objects::compare::Printed;
 pub use objects::export::whole::Lacking;
 pub use objects::graph::CommitGraph;
 pub use objects::history::{CommitHead, Walked};
-pub(crate) use objects::links::{Destination, Links, Way};
-pub(crate) use objects::lock_files::lock_command;
+pub use objects::links::{Destination, Links, Way};
+pub use objects::lock_files::lock_command;
 pub use objects::merge::{Ident, MergeOutcome, TrialMerge};
-pub(crate) use objects::submodule_pointers::SubmodulePointer;
+pub use objects::submodule_pointers::SubmodulePointer;
 pub use objects::{Object, ObjectKind, Objects, blob_id, commit_id, keep_no_copies};
 pub use objects::{change, merge};
-pub(crate) use process::cause::FileObstacle;
+pub use process::cause::FileObstacle;
 pub use process::cause::{
     BadSetting, RemoteFeature, is_lasting_obstacle, remedy_of_failed_write, reports_failed_write,
 };
 pub use process::environment::{Environment, is_executable};
-pub(crate) use process::filter::Filtered;
+pub use process::filter::Filtered;
 pub use process::git;
 pub use process::git::GitError;
 pub use process::isolated::Prepared;
 pub use process::launch::{Ending, IsolatedCommand, Ran};
-pub(crate) use process::removal::{Scratch, remove as remove_all};
+pub use process::removal::{Scratch, remove as remove_all};
 pub use process::reused::ReusedFolder;
-pub(crate) use process::runner::{RUNNER, runner_prefix};
+pub use process::runner::{RUNNER, runner_prefix};
 pub use process::server_hooks::ServerHook;
 pub use process::start_error::StartError;
 pub use process::time_limit::Timeout;
@@ -94,25 +96,25 @@ pub use refs::lookup::{full_names_that_find, names_that_find};
 pub use refs::symbolic::Target;
 pub use refs::transaction::{Expect, RefEdit, RefError};
 pub use refs::{RefValue, valid_ref_name};
-pub(crate) use remotes::configured::remote_label;
+pub use remotes::configured::remote_label;
 pub use remotes::configured::{TrackingRef, public_address};
 pub use remotes::error::TransportError;
-pub(crate) use remotes::lfs::lfs_address;
+pub use remotes::lfs::lfs_address;
 pub use remotes::push::RefPush;
 pub use remotes::push_report::{PushReport, PushStatus};
-pub(crate) use remotes::service_request::HeldRequest;
-pub(crate) use remotes::submodules::submodule_url;
-pub(crate) use remotes::transport::service_key;
-pub(crate) use remotes::unattended::Login;
+pub use remotes::service_request::HeldRequest;
+pub use remotes::submodules::submodule_url;
+pub use remotes::transport::service_key;
+pub use remotes::unattended::Login;
 pub use repository::Repo;
-pub(crate) use root_cause::{git_output_behind, is_past_deadline, obstacle_behind};
+pub use root_cause::{git_output_behind, is_past_deadline, obstacle_behind};
 pub use settings::hooks::HOOKS_PATH;
 pub(crate) use settings::hooks_off::HOOK_EVENTS;
 pub use sharing::{FileKind, Sharing};
-pub(crate) use sharing::{QUORUM_DIR, STACKS_DIR};
-pub(crate) use snapshot::UntrackedFile;
+pub use sharing::{QUORUM_DIR, STACKS_DIR};
+pub use snapshot::UntrackedFile;
 pub use text::{clean_text, is_unprintable};
-pub(crate) use warm::{Checkout, Keeping, WarmDirectory, Warmth, prune_cache};
+pub use warm::{Checkout, Keeping, WarmDirectory, Warmth, prune_cache};
 
 // The released name.
 pub use WorkDone as Progress;

@@ -98,7 +98,8 @@ impl Repo {
 
     /// Opens a directory that the user or this program has named: a working tree, or a bare
     /// repository. With `safe.bareRepository`, Git would not discover the latter.
-    pub(crate) fn at(directory: &Path, env: Environment) -> Result<Repo, RepoError> {
+    #[doc(hidden)]
+    pub fn at(directory: &Path, env: Environment) -> Result<Repo, RepoError> {
         if directory.join("HEAD").is_file() && !directory.join(".git").exists() {
             return Self::open_with(directory, env);
         }
@@ -144,7 +145,8 @@ impl Repo {
     }
 
     /// Returns whether the repository was moved or deleted since it was opened.
-    pub(crate) fn is_gone(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_gone(&self) -> bool {
         !self.work_dir.exists() || !has_head(&self.own_dir)
     }
 
@@ -234,7 +236,8 @@ impl Repo {
     }
 
     /// Returns the same repository, in which a revision resolves as it does now, even if it moves.
-    pub(crate) fn pinning(&self, rev: &str) -> Result<Repo, RepoError> {
+    #[doc(hidden)]
+    pub fn pinning(&self, rev: &str) -> Result<Repo, RepoError> {
         Ok(Repo {
             pinned: self
                 .resolve(rev)?

@@ -13,7 +13,7 @@ use super::{GitError, RefError, RepoError, Timeout, TransportError};
 type AnyError = dyn Error + 'static;
 
 /// Returns why the system refused access to a file. `None` if the error has another cause.
-pub(crate) fn obstacle_behind(error: &AnyError) -> Option<FileObstacle> {
+pub fn obstacle_behind(error: &AnyError) -> Option<FileObstacle> {
     chain(error).find_map(|it| match it.downcast_ref::<io::Error>() {
         Some(system) => obstacle_of(system),
         None => FileObstacle::in_output(output_in(it)?),
@@ -21,12 +21,12 @@ pub(crate) fn obstacle_behind(error: &AnyError) -> Option<FileObstacle> {
 }
 
 /// Returns what Git or libgit2 printed about a failure. `None` if the error holds no such output.
-pub(crate) fn git_output_behind(error: &AnyError) -> Option<&str> {
+pub fn git_output_behind(error: &AnyError) -> Option<&str> {
     chain(error).find_map(output_in)
 }
 
 /// Returns whether the caller's own deadline has stopped Git, which says nothing about the remote.
-pub(crate) fn is_past_deadline(error: &AnyError) -> bool {
+pub fn is_past_deadline(error: &AnyError) -> bool {
     chain(error).any(|it| {
         matches!(
             it.downcast_ref(),

@@ -16,10 +16,10 @@ use super::{Repo, RepoError};
 const KEY: &str = "core.sharedRepository";
 
 /// The directory of our own files, directly inside a git directory.
-pub(crate) const QUORUM_DIR: &str = "quorum";
+pub const QUORUM_DIR: &str = "quorum";
 
 /// The directory of the files of stacks, beside [`QUORUM_DIR`].
-pub(crate) const STACKS_DIR: &str = "quorum-stacks";
+pub const STACKS_DIR: &str = "quorum-stacks";
 
 /// The permissions of files that the program creates in a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,7 +43,8 @@ pub enum FileKind {
 
 impl Repo {
     /// Returns the directory of our own files that all worktrees share. It may not exist yet.
-    pub(crate) fn quorum_dir(&self) -> PathBuf {
+    #[doc(hidden)]
+    pub fn quorum_dir(&self) -> PathBuf {
         self.git_dir().join(QUORUM_DIR)
     }
 
@@ -55,7 +56,8 @@ impl Repo {
     }
 
     /// Replaces a file that only saves work. A failure costs time, so it is only logged.
-    pub(crate) fn write_cache(&self, path: &Path, bytes: &[u8]) {
+    #[doc(hidden)]
+    pub fn write_cache(&self, path: &Path, bytes: &[u8]) {
         let sharing = self.sharing().map_err(io::Error::other);
         if let Err(error) = sharing.and_then(|sharing| sharing.write(path, bytes)) {
             tracing::debug!(file = ?path.file_name(), kind = %error.kind(), "not saved");
@@ -146,7 +148,7 @@ impl Sharing {
 
     /// The same for a directory of our own files, but never creates the git directory around it. If
     /// that was just moved, a new one in its place would swallow it when somebody moves it back.
-    pub(crate) fn create_own_folder(self, directory: &Path) -> io::Result<()> {
+    pub fn create_own_folder(self, directory: &Path) -> io::Result<()> {
         self.create_up_to(directory, |it| {
             it.ends_with(QUORUM_DIR) || it.ends_with(STACKS_DIR)
         })

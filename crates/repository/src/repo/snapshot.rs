@@ -13,7 +13,7 @@ use crate::quote;
 
 /// A file or a symbolic link that Git neither tracks nor ignores.
 #[derive(Debug)]
-pub(crate) struct UntrackedFile {
+pub struct UntrackedFile {
     path: Vec<u8>,
     pub bytes: u64,
 }
@@ -32,7 +32,8 @@ impl UntrackedFile {
 impl Repo {
     /// Returns the directory whose files Git reads in place of this working tree, because of
     /// `core.worktree`. `None` if Git reads this working tree.
-    pub(crate) fn redirected_work_tree(&self) -> Result<Option<PathBuf>, RepoError> {
+    #[doc(hidden)]
+    pub fn redirected_work_tree(&self) -> Result<Option<PathBuf>, RepoError> {
         if self.config("core.worktree")?.is_none() {
             return Ok(None);
         }
@@ -45,7 +46,8 @@ impl Repo {
     }
 
     /// Lists the untracked files, without nested repositories and devices.
-    pub(crate) fn untracked_files(&self) -> Result<Vec<UntrackedFile>, RepoError> {
+    #[doc(hidden)]
+    pub fn untracked_files(&self) -> Result<Vec<UntrackedFile>, RepoError> {
         let listing = self
             .git("ls-files")
             .config("core.fsmonitor", "false")
@@ -68,7 +70,8 @@ impl Repo {
 
     /// Lists the submodules with edits or another commit, and the untracked repositories. A
     /// snapshot has none of their files.
-    pub(crate) fn edited_repositories(&self) -> Result<Vec<PathBuf>, RepoError> {
+    #[doc(hidden)]
+    pub fn edited_repositories(&self) -> Result<Vec<PathBuf>, RepoError> {
         let private = self.directory_with_index()?;
         let status = self
             .git_aside("status", private.path())?
@@ -88,7 +91,8 @@ impl Repo {
     }
 
     /// Removes and returns those `files` that Git would ignore if `commit` were checked out.
-    pub(crate) fn take_ignored_in(
+    #[doc(hidden)]
+    pub fn take_ignored_in(
         &self,
         commit: Oid,
         files: &mut Vec<UntrackedFile>,
@@ -117,7 +121,8 @@ impl Repo {
 
     /// Commits the tracked files as they are on disk, and the `untracked` ones. Returns the commit,
     /// and a view of this repository that has it among its temporary objects.
-    pub(crate) fn snapshot(
+    #[doc(hidden)]
+    pub fn snapshot(
         &self,
         parent: Option<Oid>,
         untracked: &[UntrackedFile],

@@ -11,7 +11,8 @@ use crate::id::Oid;
 
 impl Repo {
     /// Returns the same repository, which also finds what these git directories have.
-    pub(crate) fn with_sources(self, git_dirs: impl IntoIterator<Item = PathBuf>) -> Repo {
+    #[doc(hidden)]
+    pub fn with_sources(self, git_dirs: impl IntoIterator<Item = PathBuf>) -> Repo {
         let mut sources: Vec<Repo> = Vec::new();
         for git_dir in git_dirs {
             match Repo::open_with(&git_dir, self.env.clone()) {
@@ -26,7 +27,8 @@ impl Repo {
     }
 
     /// Returns the working tree of the first source, where people bring what is missing.
-    pub(crate) fn source_directory(&self) -> Option<&Path> {
+    #[doc(hidden)]
+    pub fn source_directory(&self) -> Option<&Path> {
         self.sources.first().map(Repo::work_dir)
     }
 
@@ -40,7 +42,8 @@ impl Repo {
     ///
     /// People leave out submodules and large files that their tests do not need. So a check runs
     /// without what the first source lacks too, unless the change touches it.
-    pub(crate) fn needed_of(
+    #[doc(hidden)]
+    pub fn needed_of(
         &self,
         lacking: &Lacking,
         (from, to): (Option<Oid>, Oid),

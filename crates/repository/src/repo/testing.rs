@@ -1,5 +1,7 @@
 //! Creates real repositories for tests, isolated from the user's own settings. Knows nothing of
 //! ledgers.
+#![allow(clippy::unwrap_used, reason = "a failure ends the test")]
+#![allow(clippy::new_without_default, reason = "a sandbox creates files")]
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,10 +13,10 @@ use super::{Environment, Repo};
 use crate::id::Oid;
 
 /// A file for a commit: path, mode, content. The content of mode `160000` is a commit id.
-pub(crate) type File<'a> = (&'a [u8], &'a str, &'a [u8]);
+pub type File<'a> = (&'a [u8], &'a str, &'a [u8]);
 
 /// A directory for the repositories of one test. It is in memory if the system has such a place.
-pub(crate) struct Sandbox {
+pub struct Sandbox {
     dir: TempDir,
     env: Environment,
 }
@@ -171,6 +173,11 @@ impl Sandbox {
     }
 }
 
+pub fn lfs_pointer() -> String {
+    let digest = "ab".repeat(32);
+    format!("version https://git-lfs.github.com/spec/v1\noid sha256:{digest}\nsize 900000\n")
+}
+
 fn import_line((path, mode, content): &File<'_>) -> Vec<u8> {
     let quoted: String = path.iter().map(|b| format!("\\{b:03o}")).collect();
     if *mode == "160000" {
@@ -204,7 +211,7 @@ fn isolation(dir: &Path) -> Vec<(&'static str, PathBuf)> {
     ]
 }
 
-pub(crate) fn executable(path: &Path) {
+pub fn executable(path: &Path) {
     use std::os::unix::fs::PermissionsExt as _;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o755)).unwrap();
     release_programs(path);
@@ -214,7 +221,7 @@ pub(crate) fn executable(path: &Path) {
 ///
 /// A child that another test starts inherits our open files until it executes its program. So long,
 /// the system refuses to run a file that we have just written: "Text file busy".
-pub(crate) fn release_programs(path: &Path) {
+pub fn release_programs(path: &Path) {
     let copy = r#"for f; do cp -p "$f" "$f.copy" && mv "$f.copy" "$f" || exit; done"#;
     let status = Command::new("find")
         .arg(path)
@@ -226,11 +233,11 @@ pub(crate) fn release_programs(path: &Path) {
 }
 
 /// A generator of random numbers. They are the same in each run.
-pub(crate) struct Dice(pub(crate) u64);
+pub struct Dice(pub u64);
 
 impl Dice {
     /// Returns a number below `sides`.
-    pub(crate) fn roll(&mut self, sides: usize) -> usize {
+    pub fn roll(&mut self, sides: usize) -> usize {
         self.0 = self
             .0
             .wrapping_mul(6_364_136_223_846_793_005)

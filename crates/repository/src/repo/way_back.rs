@@ -14,7 +14,7 @@ const FILE: &str = "quorum-way-back";
 
 /// Where the user's own work is.
 #[derive(Default)]
-pub(crate) struct WayBack {
+pub struct WayBack {
     /// The full name of a branch, or the id of a commit. `None` if nothing was committed yet.
     pub place: Option<String>,
     /// The new ref of the commits that would have been on no branch.
@@ -24,7 +24,8 @@ pub(crate) struct WayBack {
 impl Repo {
     /// Finds the way back before HEAD moves to `next`, and gives a ref to commits that have none.
     /// After several checkouts in a row, the way leads to where HEAD was before the first one.
-    pub(crate) fn keep_way_back(&self, next: Oid) -> Result<WayBack, RefError> {
+    #[doc(hidden)]
+    pub fn keep_way_back(&self, next: Oid) -> Result<WayBack, RefError> {
         let mut way = WayBack::default();
         let Some(head) = self.resolve("HEAD")? else {
             return Ok(way);
@@ -60,7 +61,8 @@ impl Repo {
 
     /// Records that HEAD is at `commit` for inspection. Without the record, the next way back is
     /// only one step long, so a failure is ignored.
-    pub(crate) fn record_look(&self, commit: Oid, way: &WayBack) {
+    #[doc(hidden)]
+    pub fn record_look(&self, commit: Oid, way: &WayBack) {
         if let Some(place) = &way.place {
             let _ = fs::write(self.own_dir.join(FILE), format!("{commit} {place}"));
         }

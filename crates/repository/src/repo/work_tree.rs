@@ -6,7 +6,7 @@ use crate::id::Oid;
 
 /// The paths of a working tree that differ from its `HEAD`. Ignored files do not count.
 #[derive(Debug, Default)]
-pub(crate) struct Uncommitted {
+pub struct Uncommitted {
     /// Files that are changed, staged or deleted.
     pub changed: Vec<String>,
     /// Files and directories that Git does not track.
@@ -14,7 +14,8 @@ pub(crate) struct Uncommitted {
 }
 
 impl Repo {
-    pub(crate) fn uncommitted(&self) -> Result<Uncommitted, RepoError> {
+    #[doc(hidden)]
+    pub fn uncommitted(&self) -> Result<Uncommitted, RepoError> {
         let mut found = Uncommitted::default();
         if self.is_bare() {
             return Ok(found);
@@ -48,12 +49,14 @@ impl Repo {
     }
 
     /// Returns whether a merge, a rebase, a cherry-pick or a revert has stopped here.
-    pub(crate) fn is_halfway(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_halfway(&self) -> bool {
         self.is_merging() || self.is_picking()
     }
 
     /// Returns whether such a command has stopped at a conflict that is not resolved yet.
-    pub(crate) fn is_at_conflict(&self) -> Result<bool, RepoError> {
+    #[doc(hidden)]
+    pub fn is_at_conflict(&self) -> Result<bool, RepoError> {
         if !self.is_halfway() {
             return Ok(false);
         }
@@ -112,7 +115,8 @@ impl Repo {
 
     /// Checks out a commit, and moves the current branch there. Git refuses to overwrite a file that
     /// is in no commit.
-    pub(crate) fn move_head(&self, to: Oid) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn move_head(&self, to: Oid) -> Result<(), RepoError> {
         let head = self.head()?;
         let place = match head.as_ref().and_then(|it| it.strip_prefix("refs/heads/")) {
             Some(branch) => format!("--force-create={branch}"),

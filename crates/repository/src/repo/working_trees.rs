@@ -27,7 +27,8 @@ impl Repo {
     /// Returns the names that the main branch may have, the most likely first. Asks no remote.
     ///
     /// The branch that is checked out may be a topic, so it comes last.
-    pub(crate) fn likely_main_branches(&self, remote: &str) -> Result<Vec<String>, RepoError> {
+    #[doc(hidden)]
+    pub fn likely_main_branches(&self, remote: &str) -> Result<Vec<String>, RepoError> {
         let usual = ["main", "master"].map(str::to_owned);
         let default = self.default_branch(remote)?.into_iter();
         let full = default
@@ -37,7 +38,8 @@ impl Repo {
     }
 
     /// Returns the top directories of all working trees, also of deleted ones.
-    pub(crate) fn working_tree_paths(&self) -> Result<Vec<PathBuf>, RepoError> {
+    #[doc(hidden)]
+    pub fn working_tree_paths(&self) -> Result<Vec<PathBuf>, RepoError> {
         let list = self.git("worktree").args(["list", "--porcelain", "-z"]);
         let text = list.run()?.text();
         let paths = text
@@ -47,7 +49,8 @@ impl Repo {
     }
 
     /// Returns whether `directory` is the top of a working tree.
-    pub(crate) fn is_working_tree(directory: &Path) -> bool {
+    #[doc(hidden)]
+    pub fn is_working_tree(directory: &Path) -> bool {
         let git = directory.join(".git");
         git.is_file() || has_head(&git)
     }
@@ -81,7 +84,8 @@ impl Repo {
     /// Makes a linked working tree again whose directory was deleted or emptied. Its HEAD, reflog,
     /// index and settings are still in the git directory. Returns `None` if Git knows none at
     /// `directory`.
-    pub(crate) fn restore_worktree(&self, directory: &Path) -> Result<Option<Repo>, RepoError> {
+    #[doc(hidden)]
+    pub fn restore_worktree(&self, directory: &Path) -> Result<Option<Repo>, RepoError> {
         fs::create_dir_all(directory).map_err(RepoError::io(directory))?;
         let wanted = directory.canonicalize().map_err(RepoError::io(directory))?;
         for git_dir in self.worktrees()? {
@@ -120,7 +124,8 @@ impl Repo {
 
     /// Clones for a panel, without a checkout, the user's templates and her hooks. `is_local` says
     /// that `remote` is the path of the panel's repository, whose files are then copied.
-    pub(crate) fn clone_for_panel(
+    #[doc(hidden)]
+    pub fn clone_for_panel(
         &self,
         (remote, is_local): (&str, bool),
         directory: &Path,

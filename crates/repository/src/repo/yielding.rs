@@ -27,7 +27,8 @@ const RETRIES: usize = 5;
 
 impl Repo {
     /// Returns the same repository, except that it yields to the user's fetches.
-    pub(crate) fn yielding_to_fetches(&self) -> Repo {
+    #[doc(hidden)]
+    pub fn yielding_to_fetches(&self) -> Repo {
         Repo {
             yields_to: Some(Arc::new(OtherFetches::of(self.git_dir()))),
             ..self.clone()
@@ -48,7 +49,8 @@ impl Repo {
     }
 
     /// Returns whether the last sync has left a move of remote-tracking refs for the next one.
-    pub(crate) fn has_postponed_tracking(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_postponed_tracking(&self) -> bool {
         let fetches = self.yields_to.as_ref();
         fetches.is_some_and(|it| it.has_postponed_tracking.load(Ordering::Relaxed))
     }

@@ -255,7 +255,7 @@ impl SignerError {
         self.hint().map(|hint| hint.text)
     }
 
-    pub(crate) fn hint(&self) -> Option<Hint> {
+    pub fn hint(&self) -> Option<Hint> {
         let hint = match self {
             Self::File { path, .. } if path.iter().any(|part| part == "~") => Hint::words(
                 "your shell has not expanded the ~ in this path, so write $HOME in its place",

@@ -122,17 +122,17 @@ impl Signer {
     }
 
     /// Signs the settings of a panel. Like a checkpoint, they are no part of a ledger.
-    pub(crate) fn sign_settings(&self, pae: &[u8]) -> Result<[u8; 64], SignerError> {
+    pub fn sign_settings(&self, pae: &[u8]) -> Result<[u8; 64], SignerError> {
         self.sign_payload(SETTINGS, pae)
     }
 
     /// Signs the claim with which a machine takes over a panel. It is no part of a ledger either.
-    pub(crate) fn sign_move(&self, pae: &[u8]) -> Result<[u8; 64], SignerError> {
+    pub fn sign_move(&self, pae: &[u8]) -> Result<[u8; 64], SignerError> {
         self.sign_payload(MOVE, pae)
     }
 
     /// Tries a signature as long as that of a vote. Some smart cards sign only shorter messages.
-    pub(crate) fn try_long_signature(&self) -> Result<(), SignerError> {
+    pub fn try_long_signature(&self) -> Result<(), SignerError> {
         let payload = format!("{TRIAL_BYTES} {}", "0".repeat(TRIAL_BYTES));
         self.sign_and_check(&[TRIAL, payload.as_bytes()].concat())?;
         Ok(())

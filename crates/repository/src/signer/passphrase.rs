@@ -93,7 +93,7 @@ impl PassphraseSource {
     }
 
     /// Returns a source that only asks the person.
-    pub(crate) fn terminal_only(&self) -> Self {
+    pub fn terminal_only(&self) -> Self {
         Self {
             prompt: self.prompt.clone(),
             ..Self::none()
@@ -101,7 +101,7 @@ impl PassphraseSource {
     }
 
     /// Returns a source that asks nobody.
-    pub(crate) fn without_prompt(&self) -> Self {
+    pub fn without_prompt(&self) -> Self {
         Self {
             text: self.text.clone(),
             file: self.file.clone(),
@@ -110,7 +110,7 @@ impl PassphraseSource {
     }
 
     /// Returns a source that keeps what the person types for each key, until the source is dropped.
-    pub(crate) fn asking_once(&self) -> Self {
+    pub fn asking_once(&self) -> Self {
         let source = self.without_prompt();
         let Some(ask) = self.prompt.clone() else {
             return source;

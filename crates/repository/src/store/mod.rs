@@ -9,31 +9,32 @@ mod read;
 mod refs;
 mod requests;
 mod sync;
-#[cfg(test)]
-pub(crate) mod testing;
+#[cfg(any(test, feature = "testing"))]
+#[doc(hidden)]
+pub mod testing;
 
 pub use crate::parallel::processors;
 pub use append::{AppendError, Appender, HomeLane, Lacking, NewEntry};
 pub use caches::cache::Trust;
 pub use caches::layer_access::despite_damage;
-pub(crate) use caches::layer_access::{lazily_despite_damage, reading_lazily};
+pub use caches::layer_access::{lazily_despite_damage, reading_lazily};
 pub use caches::layer_file::SnapshotDamaged;
-pub(crate) use caches::merge_cache::{Carrying, Claim};
+pub use caches::merge_cache::{Carrying, Claim};
 pub use changes::batch::{MergedParts, can_form_batch, fitting_parts, merge_parts, merged_paths};
 pub use changes::binding::{
     Binding, BindingError, BoundField, ProposedMove, check_binding, check_binding_within,
     compute_binding,
 };
 pub use changes::carrier::Carrier;
-pub(crate) use changes::carrier::Fit;
+pub use changes::carrier::Fit;
 pub use changes::changed_paths::ChangedPaths;
-pub(crate) use changes::dates::{is_dated_after, is_dated_too_late};
-pub(crate) use changes::effect::has_effect;
+pub use changes::dates::{is_dated_after, is_dated_too_late};
+pub use changes::effect::has_effect;
 pub use changes::file_plan::FileConflict;
 pub use changes::lineage::NamedCommit;
-pub(crate) use changes::overlap::{Overlap, overlap};
+pub use changes::overlap::{Overlap, overlap};
 pub use changes::renewal::RenewalCommit;
-pub(crate) use changes::renewal::{commit_message, is_well_formed, well_formed_author};
+pub use changes::renewal::{commit_message, is_well_formed, well_formed_author};
 pub use changes::soundness::{Soundness, examine};
 #[allow(deprecated)]
 pub use deprecated::{Train, make_train, meets_later_change, push};
@@ -42,33 +43,33 @@ pub use read::incoming::load_with_incoming;
 pub use read::inherited::inherited_entries;
 pub use read::load::{LoadError, Refreshed, find_ledgers, load, load_from_genesis, load_from_tips};
 pub use read::loaded::{BadEntry, LaneProblem, Loaded};
-pub(crate) use read::loaded::{OWNER_MEMBER, charter_in_force, is_ledger_of_start};
+pub use read::loaded::{OWNER_MEMBER, charter_in_force, is_ledger_of_start};
 pub use read::other_copy::{OtherCopy, read_other_copy};
-pub(crate) use read::stamps::LedgerStamps;
-pub(crate) use refs::kept_chain::{KeptChain, KeptError};
-pub(crate) use refs::kept_refs::{keeper_of, kept_on_remote};
+pub use read::stamps::LedgerStamps;
+pub use refs::kept_chain::{KeptChain, KeptError};
+pub use refs::kept_refs::{keeper_of, kept_on_remote};
 pub use refs::portable::portable_refs;
-pub(crate) use refs::proposal_refs::kept_versions;
-pub(crate) use refs::proposal_refs::{
+pub use refs::proposal_refs::kept_versions;
+pub use refs::proposal_refs::{
     Purpose, holds_first_versions, is_exempt_from_ref, picked_versions, purpose_of_ref,
 };
-pub(crate) use refs::upgrade::{Upgrade, lane_end, lane_of};
+pub use refs::upgrade::{Upgrade, lane_end, lane_of};
 pub use requests::clearance::{MergedOnto, merged_onto};
 pub use requests::forge_proposal::{ForgeDraft, local_proposal, request_proposal};
 pub use requests::receipt::receipt_for;
 pub use requests::request_head::{brings_merge_commit, describe_head};
-pub(crate) use requests::request_head::{lists_authors, supported_heads};
+pub use requests::request_head::{lists_authors, supported_heads};
 pub use sync::exchange::{
     Exchange, ExchangeError, exchange, fetch_genesis, is_genesis_name, shown_refs,
 };
 pub use sync::kept::{KeptRemote, KeptRemotes, Resettled, resettle};
 pub use sync::lane_events::{LaneEvent, LaneRegression, lane_regressions};
-pub(crate) use sync::probe::{GateProbe, probe_gate};
-pub(crate) use sync::push::push_kept;
+pub use sync::probe::{GateProbe, probe_gate};
+pub use sync::push::push_kept;
 pub use sync::push::{push_others, push_own};
 pub use sync::push_outcome::{Detour, PushOutcome};
 pub use sync::ref_update::RefUpdate;
-pub(crate) use sync::refused::MemberPush;
+pub use sync::refused::MemberPush;
 pub use sync::refused::RefusedProposal;
 pub use sync::tracking::Untracked;
 

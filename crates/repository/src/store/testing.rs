@@ -1,4 +1,5 @@
 //! Builds ledgers in repositories for unit tests.
+#![allow(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
@@ -8,7 +9,7 @@ use crate::repo::{Expect, RefEdit, Repo};
 
 /// Stores a ledger of one member with a lane of `entries` entries. The entry with the sequence
 /// number `forged` has a false signature.
-pub(crate) fn line(entries: u64, forged: Option<u64>) -> (Sandbox, Repo, EntryId) {
+pub fn line(entries: u64, forged: Option<u64>) -> (Sandbox, Repo, EntryId) {
     let sandbox = Sandbox::new();
     let repo = sandbox.bare("r");
     let objects = repo.objects().unwrap();

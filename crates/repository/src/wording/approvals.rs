@@ -13,7 +13,7 @@ pub fn approval_count(approvals: usize, quorum: usize) -> String {
 }
 
 /// Returns a clause that names who overrides the quorum. Empty if nobody does.
-pub(crate) fn override_clause<'a>(overriders: impl IntoIterator<Item = &'a MemberName>) -> String {
+pub fn override_clause<'a>(overriders: impl IntoIterator<Item = &'a MemberName>) -> String {
     let names = with_commas(overriders);
     if names.is_empty() {
         return names;
@@ -22,7 +22,7 @@ pub(crate) fn override_clause<'a>(overriders: impl IntoIterator<Item = &'a Membe
 }
 
 /// Says who approved a change, and who overrode the quorum.
-pub(crate) fn approved_by<'a>(
+pub fn approved_by<'a>(
     approvers: impl IntoIterator<Item = &'a MemberName>,
     overriders: impl IntoIterator<Item = &'a MemberName>,
 ) -> String {

@@ -3,7 +3,7 @@
 use crate::charter::{Forge, ForgeAccount, ForgeBranch};
 
 /// Returns everything that a charter says about the forge, one fact a line.
-pub(crate) fn describe_forge(forge: &Forge) -> Vec<String> {
+pub fn describe_forge(forge: &Forge) -> Vec<String> {
     let branches = forge.branches.iter().map(describe_branch);
     let accounts = forge.accounts.iter().map(describe_account);
     branches.chain(accounts).collect()

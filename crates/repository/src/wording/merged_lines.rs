@@ -4,7 +4,7 @@ use super::names::kind_name;
 use crate::charter::Charter;
 
 /// Returns the options that give the team a check like that of `team new --check`.
-pub(crate) fn options_of_check(charter: &Charter) -> String {
+pub fn options_of_check(charter: &Charter) -> String {
     let mut options = holders_of_check(charter);
     if charter.threshold().n > 1 && charter.version().has_policy {
         options += " --merge-lines";
@@ -29,7 +29,7 @@ fn holders_of_check(charter: &Charter) -> String {
 
 /// Returns the commands that propose to merge lines. `None` if the charter does that for some
 /// files, or cannot.
-pub(crate) fn how_to_merge_lines(charter: &Charter) -> Option<String> {
+pub fn how_to_merge_lines(charter: &Charter) -> Option<String> {
     if !charter.workflow().lines.is_empty() || charter.members().len() < 2 {
         return None;
     }

@@ -14,16 +14,14 @@ mod workflow;
 mod wrap;
 
 pub use approvals::approval_count;
-pub(crate) use approvals::{approved_by, override_clause};
+pub use approvals::{approved_by, override_clause};
 pub use charter::{charter_changes, describe_condition, describe_scope};
 pub use discount::{discount_detail, discount_reason};
 pub use fault::{broken_slot, fault_kind, fault_rule, fault_sentence};
-pub(crate) use forge::describe_forge;
-pub(crate) use merged_lines::{how_to_merge_lines, options_of_check};
-pub(crate) use names::{
-    and_more, counted, describe_threshold, duration, quorum_size, with_and, with_or,
-};
+pub use forge::describe_forge;
+pub use merged_lines::{how_to_merge_lines, options_of_check};
+pub use names::{and_more, counted, describe_threshold, duration, quorum_size, with_and, with_or};
 pub use names::{kind_name, with_commas};
-pub(crate) use policy::describe_policy;
+pub use policy::describe_policy;
 pub use workflow::describe_workflow;
-pub(crate) use wrap::fill_lines;
+pub use wrap::fill_lines;

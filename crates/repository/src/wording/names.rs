@@ -26,12 +26,12 @@ pub fn with_commas(items: impl IntoIterator<Item = impl ToString>) -> String {
 }
 
 /// Joins items as in "a, b and c".
-pub(crate) fn with_and(items: impl IntoIterator<Item = impl ToString>) -> String {
+pub fn with_and(items: impl IntoIterator<Item = impl ToString>) -> String {
     with_last("and", items)
 }
 
 /// Joins items as in "a, b or c".
-pub(crate) fn with_or(items: impl IntoIterator<Item = impl ToString>) -> String {
+pub fn with_or(items: impl IntoIterator<Item = impl ToString>) -> String {
     with_last("or", items)
 }
 
@@ -46,7 +46,7 @@ fn with_last(word: &str, items: impl IntoIterator<Item = impl ToString>) -> Stri
 }
 
 /// Returns the end of a list that leaves out `count` items. Empty if it leaves out none.
-pub(crate) fn and_more(count: usize) -> String {
+pub fn and_more(count: usize) -> String {
     match count {
         0 => String::new(),
         _ => format!(" and {count} more"),
@@ -54,7 +54,7 @@ pub(crate) fn and_more(count: usize) -> String {
 }
 
 /// Returns a number with its noun, such as "1 file", "2 keys" or "3 entries".
-pub(crate) fn counted(count: usize, noun: &str) -> String {
+pub fn counted(count: usize, noun: &str) -> String {
     if count == 1 {
         return format!("1 {noun}");
     }
@@ -65,19 +65,19 @@ pub(crate) fn counted(count: usize, noun: &str) -> String {
 }
 
 /// Writes the size of a quorum, as in "3 make a quorum".
-pub(crate) fn quorum_size(size: usize) -> String {
+pub fn quorum_size(size: usize) -> String {
     let verb = if size == 1 { "makes" } else { "make" };
     format!("{size} {verb} a quorum")
 }
 
 /// Writes how many members vote, how many of them may be faulty, and how many make a quorum.
-pub(crate) fn describe_threshold(voters: usize, faulty: usize, quorum: usize) -> String {
+pub fn describe_threshold(voters: usize, faulty: usize, quorum: usize) -> String {
     let members = counted(voters, "voting member");
     format!("{members}, {faulty} may be faulty, {}", quorum_size(quorum))
 }
 
 /// Writes a number of seconds in the largest unit that fits.
-pub(crate) fn duration(seconds: u64) -> String {
+pub fn duration(seconds: u64) -> String {
     match seconds {
         0..120 => format!("{seconds} s"),
         120..7200 => format!("{} min", seconds / 60),

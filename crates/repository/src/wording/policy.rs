@@ -9,7 +9,7 @@ const OBJECTIONS: &str = "one rejection stops a change, until it is answered or 
 const OVERRIDE: &str = "can replace the approvals of a quorum, and end objections";
 
 /// Returns everything that the policy of a charter says, one fact a line.
-pub(crate) fn describe_policy(charter: &Charter) -> Vec<String> {
+pub fn describe_policy(charter: &Charter) -> Vec<String> {
     let mut facts = plain_facts(charter, &Policy::default());
     if charter.policy().objections {
         facts.push(OBJECTIONS.to_owned());

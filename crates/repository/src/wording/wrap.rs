@@ -2,7 +2,7 @@
 
 /// Fills lines of `width` characters with words. A single word that is too long stays whole.
 /// `first` begins the first line, and `rest` the others.
-pub(crate) fn fill_lines<'a>(
+pub fn fill_lines<'a>(
     words: impl Iterator<Item = &'a str>,
     width: usize,
     (first, rest): (&str, &str),

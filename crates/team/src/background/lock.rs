@@ -9,7 +9,7 @@ use crate::client::file::{create_private_directory, directory_of};
 use crate::client::{Error, Result};
 
 /// Locks a file until the value is dropped. Returns `None` if another process keeps it locked.
-pub(crate) fn acquire(path: &Path) -> Result<Option<File>> {
+pub fn acquire(path: &Path) -> Result<Option<File>> {
     let file = File::create(path).map_err(|error| Error::file(path, error))?;
     // `is_held` takes the lock for a moment.
     for _ in 0..20 {
@@ -23,7 +23,7 @@ pub(crate) fn acquire(path: &Path) -> Result<Option<File>> {
 }
 
 /// Locks a file until the value is dropped, after another process has released it.
-pub(crate) fn wait_for(path: &Path) -> Result<File> {
+pub fn wait_for(path: &Path) -> Result<File> {
     create_private_directory(directory_of(path))?;
     let file = File::create(path).map_err(|error| Error::file(path, error))?;
     // A file system without locks keeps nobody out.
@@ -31,7 +31,7 @@ pub(crate) fn wait_for(path: &Path) -> Result<File> {
     Ok(file)
 }
 
-pub(crate) fn is_held(path: &Path) -> Result<bool> {
+pub fn is_held(path: &Path) -> Result<bool> {
     match File::open(path) {
         Ok(file) => Ok(matches!(
             file.try_lock_shared(),

@@ -57,7 +57,7 @@ pub(super) fn value_in<'a>(variables: &'a str, name: &str) -> Option<&'a str> {
 
 /// Returns the command that keeps this user's systemd running. It names the user, so that root can
 /// run it.
-pub(crate) fn linger_command(host: &Host) -> String {
+pub fn linger_command(host: &Host) -> String {
     let name = host.variable("USER").and_then(|it| it.to_str());
     let user = name.map_or_else(|| user_id().to_string(), str::to_owned);
     format!("loginctl enable-linger {}", quote::shell_word(&user))

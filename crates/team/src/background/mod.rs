@@ -3,16 +3,16 @@
 //! A team's watcher is such a process, and so is the service of the panels.
 
 mod launchd;
-pub(crate) mod lock;
+pub mod lock;
 mod login;
-pub(crate) mod process;
+pub mod process;
 mod registration;
 mod stopped;
 mod units;
 mod watcher;
 
-pub(crate) use login::linger_command;
-pub(crate) use registration::{Manager, Registration};
-pub(crate) use stopped::Stopped;
-pub(crate) use units::Unit;
-pub(crate) use watcher::{BackgroundWatcher, WatchCommand, WatcherOptions};
+pub use login::linger_command;
+pub use registration::{Manager, Registration};
+pub use stopped::Stopped;
+pub use units::Unit;
+pub use watcher::{BackgroundWatcher, WatchCommand, WatcherOptions};

@@ -10,18 +10,18 @@ use crate::failpoint;
 use crate::host::Host;
 
 /// How long a process may take to show that it runs.
-pub(crate) const START_TIME: Duration = Duration::from_secs(30);
+pub const START_TIME: Duration = Duration::from_secs(30);
 
 /// The variables that a service manager passes on. A detached process inherits more.
 const PASSED: [&str; 4] = ["PATH", "TMPDIR", "XDG_CONFIG_HOME", "XDG_DATA_HOME"];
 
 /// How long a process or its manager may take to respond to a request or a signal.
-pub(crate) fn response_time() -> Duration {
+pub fn response_time() -> Duration {
     failpoint::deadline(Duration::from_secs(15))
 }
 
 /// The service of a user, or the watcher of a clone.
-pub(crate) trait Daemon {
+pub trait Daemon {
     fn host(&self) -> &Host;
 
     fn unit(&self) -> Unit;
@@ -62,7 +62,7 @@ pub(crate) trait Daemon {
 }
 
 /// Returns the values of the usual variables for a unit, and of further ones.
-pub(crate) fn passed_variables(host: &Host, further: &[&str]) -> Vec<(String, String)> {
+pub fn passed_variables(host: &Host, further: &[&str]) -> Vec<(String, String)> {
     let mut variables = Vec::new();
     for name in PASSED.iter().chain(further) {
         if let Some(value) = host.variable(name).and_then(|it| it.to_str()) {
@@ -73,7 +73,7 @@ pub(crate) fn passed_variables(host: &Host, further: &[&str]) -> Vec<(String, St
 }
 
 /// Returns a silent command without the variables that belong to one clone or one member.
-pub(crate) fn silent_command(host: &Host, program: &Path) -> Command {
+pub fn silent_command(host: &Host, program: &Path) -> Command {
     let mut command = Command::new(program);
     command.env_clear();
     for (name, value) in &host.environment {
@@ -89,7 +89,7 @@ pub(crate) fn silent_command(host: &Host, program: &Path) -> Command {
 }
 
 /// Starts a command that outlasts this one.
-pub(crate) fn spawn_detached(command: &mut Command) -> Result<()> {
+pub fn spawn_detached(command: &mut Command) -> Result<()> {
     // It must not keep what the caller has open, such as the lock of `flock`.
     #[cfg(target_os = "linux")]
     close_fds::set_fds_cloexec_threadsafe(3, &[]);
@@ -98,7 +98,7 @@ pub(crate) fn spawn_detached(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-pub(crate) fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
+pub fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
     let started = Instant::now();
     while started.elapsed() < limit {
         if let Some(found) = look() {

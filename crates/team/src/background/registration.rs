@@ -19,7 +19,7 @@ use crate::host::Host;
 /// What keeps the service running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Manager {
+pub enum Manager {
     /// A unit of `systemd --user`, which starts at each login.
     Systemd,
     /// An agent of launchd, which starts at each login.
@@ -29,7 +29,7 @@ pub(crate) enum Manager {
 }
 
 /// A process in the background, with its unit.
-pub(crate) struct Registration<'a> {
+pub struct Registration<'a> {
     daemon: &'a dyn Daemon,
     host: &'a Host,
     unit: Unit,

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 /// What has ended.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct Stopped {
+pub struct Stopped {
     /// Whether this run has ended the service.
     pub ended: bool,
     /// The repositories that still have a panel.

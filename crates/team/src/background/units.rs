@@ -6,7 +6,7 @@ pub(super) const AGENT_SOCKET: &str = "SSH_AUTH_SOCK";
 
 /// A process for a service manager to run.
 #[derive(Clone)]
-pub(crate) struct Unit {
+pub struct Unit {
     /// Its name for systemd, without `.service`.
     pub name: String,
     /// Its name for launchd.

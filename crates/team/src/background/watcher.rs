@@ -64,7 +64,7 @@ const FINAL_STATUSES: [u8; 4] = [
 /// The two commands that start a watcher.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum WatchCommand {
+pub enum WatchCommand {
     /// Watches for all members whose keys the clone has.
     #[default]
     TeamWatch,
@@ -92,7 +92,7 @@ impl fmt::Display for WatchCommand {
 
 /// What a watcher is started with. Version 0.8.0 wrote only `arguments` and `variables`.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(crate) struct WatcherOptions {
+pub struct WatcherOptions {
     #[serde(default)]
     pub command: WatchCommand,
     /// The options of that command.
@@ -105,7 +105,7 @@ pub(crate) struct WatcherOptions {
 }
 
 /// The watcher of a clone and its worktrees.
-pub(crate) struct BackgroundWatcher<'a> {
+pub struct BackgroundWatcher<'a> {
     host: &'a Host,
     git_dir: PathBuf,
     /// The working tree in which it runs.

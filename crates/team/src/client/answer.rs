@@ -70,7 +70,8 @@ impl<V> Answer<V> {
     }
 
     /// The same answer with another view.
-    pub(crate) fn map<W>(self, convert: impl FnOnce(V) -> W) -> Answer<W> {
+    #[doc(hidden)]
+    pub fn map<W>(self, convert: impl FnOnce(V) -> W) -> Answer<W> {
         Answer {
             view: convert(self.view),
             outcome: self.outcome,

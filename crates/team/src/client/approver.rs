@@ -6,7 +6,7 @@ use crate::charter::{Charter, Condition, Holders, MemberKind, MemberName};
 pub(crate) const APPROVER: &str = "approver";
 
 /// Returns whether a member is a person without a vote, whose role every change needs.
-pub(crate) fn is_approver(charter: &Charter, name: &MemberName) -> bool {
+pub fn is_approver(charter: &Charter, name: &MemberName) -> bool {
     let Some(member) = charter.member(name) else {
         return false;
     };
@@ -17,7 +17,7 @@ pub(crate) fn is_approver(charter: &Charter, name: &MemberName) -> bool {
 }
 
 /// Returns the approvers of a charter.
-pub(crate) fn approvers(charter: &Charter) -> Vec<&MemberName> {
+pub fn approvers(charter: &Charter) -> Vec<&MemberName> {
     let names = charter.members().iter().map(|it| &it.name);
     names.filter(|it| is_approver(charter, it)).collect()
 }

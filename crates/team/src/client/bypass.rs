@@ -18,3 +18,17 @@ pub struct Bypass {
     /// The change id of an open proposal that ratifies or undoes the move.
     pub proposal: Option<EntryId>,
 }
+
+impl Bypass {
+    /// Returns a bypass that has lost the decided value, for the tests of our crates.
+    #[doc(hidden)]
+    pub fn example(name: RefName, value: Oid) -> Self {
+        Self {
+            name,
+            decided: Some(value),
+            found: Some(value),
+            lacks_decided: true,
+            proposal: None,
+        }
+    }
+}

@@ -39,7 +39,8 @@ impl Context {
         }
     }
 
-    pub(crate) fn sign_state_root(&self) -> Result<&Path, Error> {
+    #[doc(hidden)]
+    pub fn sign_state_root(&self) -> Result<&Path, Error> {
         self.sign_state.as_deref().map_err(|why| {
             let message = format!("There is no directory for the sign state: {why}.");
             Error::new(Code::SignState, message)

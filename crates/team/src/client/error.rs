@@ -77,7 +77,8 @@ impl Error {
     }
 
     /// Offers a hint. It becomes the next step, unless an earlier one knows more.
-    pub(crate) fn hint(self, hint: impl Into<Hint>) -> Self {
+    #[doc(hidden)]
+    pub fn hint(self, hint: impl Into<Hint>) -> Self {
         let offered = hint.into();
         let hint = match self.hint {
             Some(earlier) => earlier.or(offered),
@@ -97,7 +98,8 @@ impl Error {
     }
 
     /// Returns the best hint that was offered. `None` if a typed step was named after it.
-    pub(crate) fn offered_hint(&self) -> Option<&Hint> {
+    #[doc(hidden)]
+    pub fn offered_hint(&self) -> Option<&Hint> {
         self.hint.as_deref()
     }
 
@@ -112,7 +114,8 @@ impl Error {
         Self { is_kept, ..self }
     }
 
-    pub(crate) fn is_kept(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_kept(&self) -> bool {
         self.is_kept
     }
 
@@ -150,7 +153,8 @@ impl Error {
     }
 
     /// Whether a full disk can be the cause. Git does not always say so. Missing permissions stay.
-    pub(crate) fn may_be_full_disk(&self) -> bool {
+    #[doc(hidden)]
+    pub fn may_be_full_disk(&self) -> bool {
         matches!(
             self.code,
             Code::CannotWrite | Code::Io | Code::Git | Code::SignState
@@ -160,11 +164,13 @@ impl Error {
     }
 
     /// Returns why the system refused access to a file. `None` if the error has another cause.
-    pub(crate) fn file_obstacle(&self) -> Option<FileObstacle> {
+    #[doc(hidden)]
+    pub fn file_obstacle(&self) -> Option<FileObstacle> {
         self.obstacle.or_else(|| obstacle_behind(self))
     }
 
-    pub(crate) fn with_obstacle(self, obstacle: Option<FileObstacle>) -> Self {
+    #[doc(hidden)]
+    pub fn with_obstacle(self, obstacle: Option<FileObstacle>) -> Self {
         Self { obstacle, ..self }
     }
 
@@ -176,7 +182,8 @@ impl Error {
     }
 
     /// Offers the hint that the cause has, if any.
-    pub(crate) fn hint_of_cause(self, hint: Option<Hint>) -> Self {
+    #[doc(hidden)]
+    pub fn hint_of_cause(self, hint: Option<Hint>) -> Self {
         match hint {
             Some(hint) => self.hint(hint.ranked(Rank::Cause)),
             None => self,
@@ -365,7 +372,7 @@ impl From<AppendError> for Error {
 }
 
 /// A path as a setting can hold it: absolute and UTF-8.
-pub(crate) fn path_setting(path: &std::path::Path) -> Result<String> {
+pub fn path_setting(path: &std::path::Path) -> Result<String> {
     if !path.is_absolute() {
         let message = format!("{} is not an absolute path.", path.display());
         return Err(Error::new(Code::BadPath, message));

@@ -1,7 +1,7 @@
 //! The beginning of a text that can be long.
 
 /// The longest reason, in characters. A review can be much longer.
-pub(crate) const REASON: usize = 100;
+pub const REASON: usize = 100;
 
 /// The first line of a text, cut to this many characters.
 pub fn start_of(text: &str, limit: usize) -> String {
@@ -14,7 +14,7 @@ pub fn start_of(text: &str, limit: usize) -> String {
 }
 
 /// Like [`start_of`], for a sentence that quotes others. Closes a quotation in which it is cut.
-pub(crate) fn start_with_quotations(sentence: &str, limit: usize) -> String {
+pub fn start_with_quotations(sentence: &str, limit: usize) -> String {
     let mut start = start_of(sentence, limit);
     if start.matches('"').count() % 2 == 1 {
         start.push('"');
@@ -23,7 +23,7 @@ pub(crate) fn start_with_quotations(sentence: &str, limit: usize) -> String {
 }
 
 /// Returns a text of at most `bytes` bytes. A text that was cut ends with a mark, if that fits.
-pub(crate) fn clipped(mut text: String, bytes: usize) -> String {
+pub fn clipped(mut text: String, bytes: usize) -> String {
     if text.len() <= bytes {
         return text;
     }

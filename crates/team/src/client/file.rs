@@ -33,7 +33,7 @@ fn unreadable(error: ReadError) -> Error {
 }
 
 /// Returns a value as one line of JSON, as files hold it.
-pub(crate) fn json_line(value: &impl Serialize) -> Result<String> {
+pub fn json_line(value: &impl Serialize) -> Result<String> {
     let text = serde_json::to_string(value).map_err(|error| Error::internal(error.to_string()))?;
     Ok(text + "\n")
 }
@@ -65,7 +65,7 @@ fn write_atomically(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
 }
 
 /// Writes a file that only the user may read, whole or not at all. It may exist.
-pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
+pub fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
     let failed = |error| Error::file(path, error);
     let mut file = tempfile::NamedTempFile::new_in(directory_of(path)).map_err(failed)?;
     file.write_all(bytes).map_err(failed)?;
@@ -74,7 +74,7 @@ pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
 }
 
 /// Returns the SHA-256 of a file and its size in bytes, without holding the file in memory.
-pub(crate) fn digest_and_size(path: &Path) -> Result<(Digest, u64)> {
+pub fn digest_and_size(path: &Path) -> Result<(Digest, u64)> {
     let mut hash = Sha256::new();
     let copied = std::fs::File::open(path).and_then(|mut file| std::io::copy(&mut file, &mut hash));
     let bytes = copied.map_err(|error| Error::file(path, error))?;
@@ -82,7 +82,7 @@ pub(crate) fn digest_and_size(path: &Path) -> Result<(Digest, u64)> {
 }
 
 /// Removes a file, unless it is missing.
-pub(crate) fn remove_if_present(path: &Path) -> Result<()> {
+pub fn remove_if_present(path: &Path) -> Result<()> {
     match std::fs::remove_file(path) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(Error::file(path, error)),
         _ => Ok(()),
@@ -90,12 +90,12 @@ pub(crate) fn remove_if_present(path: &Path) -> Result<()> {
 }
 
 /// Creates a directory that only the user may enter, unless it exists.
-pub(crate) fn create_private_directory(path: &Path) -> Result<()> {
+pub fn create_private_directory(path: &Path) -> Result<()> {
     crate::private_directory::create(path).map_err(|error| Error::file(path, error))
 }
 
 /// Returns the directory that holds `path`, or `.` for a bare name.
-pub(crate) fn directory_of(path: &Path) -> &Path {
+pub fn directory_of(path: &Path) -> &Path {
     match path.parent() {
         Some(directory) if !directory.as_os_str().is_empty() => directory,
         _ => Path::new("."),

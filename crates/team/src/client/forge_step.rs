@@ -5,18 +5,30 @@ use crate::id::Oid;
 
 /// A step that concerns the forge of a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct ForgeStep {
     /// The address of the forge. It holds no secret.
-    pub(crate) url: String,
-    pub(crate) branch: RefName,
+    pub url: String,
+    pub branch: RefName,
     /// The commit that landed last.
-    pub(crate) landed: Oid,
-    pub(crate) action: ForgeAction,
+    pub landed: Oid,
+    pub action: ForgeAction,
+}
+
+impl ForgeStep {
+    pub fn new(url: &str, branch: RefName, landed: Oid, action: ForgeAction) -> Self {
+        Self {
+            url: url.to_owned(),
+            branch,
+            landed,
+            action,
+        }
+    }
 }
 
 /// What to do. Each commit is the one that the branch has on the forge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ForgeAction {
+pub enum ForgeAction {
     /// See whether the forge responds.
     Connect,
     /// Give the panel a login, and let it try again.

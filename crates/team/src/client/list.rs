@@ -39,7 +39,8 @@ impl<T> Bounded<T> {
     }
 
     /// Converts the items that are shown.
-    pub(crate) fn map<U>(self, convert: impl FnMut(T) -> U) -> Bounded<U> {
+    #[doc(hidden)]
+    pub fn map<U>(self, convert: impl FnMut(T) -> U) -> Bounded<U> {
         Bounded {
             shown: self.shown.into_iter().map(convert).collect(),
             more: self.more,

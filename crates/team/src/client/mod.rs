@@ -9,33 +9,33 @@
 //! `examples/orchestrator.rs` is a complete program.
 
 mod answer;
-pub(crate) mod approver;
+pub mod approver;
 mod bypass;
 pub mod changes;
 pub mod charter;
 mod clock;
 mod code;
 mod context;
-pub(crate) mod design;
+pub mod design;
 pub mod entry;
-pub(crate) mod error;
+pub mod error;
 pub mod evidence;
-pub(crate) mod excerpt;
-pub(crate) mod file;
+pub mod excerpt;
+pub mod file;
 mod forge_step;
 mod input;
 mod list;
-pub(crate) mod masking;
+pub mod masking;
 mod next_step;
-pub(crate) mod note;
+pub mod note;
 pub mod overview;
 mod pasted_key;
 pub mod questions;
 mod released_paths;
-pub(crate) mod reviewer_answer;
+pub mod reviewer_answer;
 pub mod runtime;
 mod schema;
-pub(crate) mod session;
+pub mod session;
 pub mod setup;
 mod withdrawn_question;
 
@@ -48,15 +48,15 @@ pub use clock::{Clock, SystemClock};
 pub use code::{Code, Exit, Retry};
 pub use context::{Context, WriteOptions};
 pub use error::{Error, Result};
-pub(crate) use forge_step::ForgeAction;
+pub use forge_step::ForgeAction;
 pub use forge_step::ForgeStep;
 pub use git_quorum_owners::{Effect, Place, Remark};
 pub use input::{parse_key, parse_name, public_key};
 pub use list::{Bounded, SHOWN};
 pub use next_step::{NextStep, Repeat, Replacement, Ruling};
 pub use note::{CharterWarning, Note, describe_lane_event};
-pub(crate) use note::{describe_refused_proposal, replace_refused};
-pub(crate) use pasted_key::pasted_key;
+pub use note::{describe_refused_proposal, replace_refused};
+pub use pasted_key::pasted_key;
 #[doc(hidden)]
 pub use released_paths::{
     actions, charter_edit, charter_file, charter_first_check, charter_workflow, owed, reviewer,
@@ -64,11 +64,11 @@ pub use released_paths::{
 };
 pub use runtime::seen_tasks::SeenTasks;
 pub use session::identity::Identity;
-pub(crate) use session::identity::own_sign_state;
-pub(crate) use session::identity::{check_may_judge, configured_owner};
+pub use session::identity::own_sign_state;
+pub use session::identity::{check_may_judge, configured_owner};
 pub use session::participant::{Observer, Participant};
 pub use session::remote::{GitRemote, Remote};
-pub(crate) use session::service::{has_service, service_remote};
+pub use session::service::{has_service, service_remote};
 pub use session::workspace::{MemberClone, Workspace};
 pub use session::writer::Writer;
 pub use session::{Session, check_whole, choose_remote, find_id, pinned_ledger, usual_remote};

@@ -453,6 +453,30 @@ pub enum Ruling {
     Reject,
 }
 
+impl Ruling {
+    /// The command works as it is, so it has a reason wherever the audit asks for one.
+    pub fn command(&self, proposal: EntryId, owner: &MemberName) -> String {
+        let id = proposal.short();
+        match self {
+            Self::Approve { overrides, seen } => {
+                let mut command = format!("git quorum approve {id} --as {owner}");
+                if let Some(seen) = seen {
+                    command += &format!(" --seen {}", seen.short());
+                }
+                if *overrides {
+                    command += " --override -m 'I have read it.'";
+                }
+                command
+            }
+            Self::Waive { check, version } => {
+                let version = version.short();
+                format!("git quorum check {version} --name {check} --as {owner} --pass -m Waived.")
+            }
+            Self::Reject => format!("git quorum reject {id} --as {owner} -m 'I do not want it.'"),
+        }
+    }
+}
+
 /// How to propose something in place of a rejected, stale or superseded proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Repeat {
@@ -486,7 +510,7 @@ pub enum Replacement {
 
 impl NextStep {
     /// Returns a step that has only words. An error takes a `Hint` instead, which keeps a command.
-    pub(crate) fn words(text: impl Into<String>) -> Self {
+    pub fn words(text: impl Into<String>) -> Self {
         Self::Do(text.into())
     }
 

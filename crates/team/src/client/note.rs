@@ -266,7 +266,7 @@ impl Note {
     }
 
     /// Why something could not be fetched. `None` if the note is about something else.
-    pub(crate) fn why_not_fetched(&self) -> Option<&str> {
+    pub fn why_not_fetched(&self) -> Option<&str> {
         match self {
             Note::Remote {
                 event: LaneEvent::NotFetched { message, .. },
@@ -279,7 +279,7 @@ impl Note {
     /// Returns the obstacle that Git named when a part of a sync failed, if any.
     ///
     /// These public variants cannot gain a field, so Git's output is available only in their text.
-    pub(crate) fn file_obstacle(&self) -> Option<FileObstacle> {
+    pub fn file_obstacle(&self) -> Option<FileObstacle> {
         match self {
             Note::NotPassedOn { why, .. } | Note::NotMoved { why, .. } => {
                 FileObstacle::in_output(why)
@@ -345,7 +345,7 @@ pub enum CharterWarning {
 }
 
 /// Describes that a remote refuses the commit of a proposal, and quotes the remote.
-pub(crate) fn describe_refused_proposal(
+pub fn describe_refused_proposal(
     remote: &str,
     refused: &RefusedProposal,
     is_withdrawn: bool,
@@ -360,7 +360,7 @@ pub(crate) fn describe_refused_proposal(
 }
 
 /// Returns the advice for a withdrawn proposal whose commit a remote refuses.
-pub(crate) fn replace_refused(id: EntryId) -> String {
+pub fn replace_refused(id: EntryId) -> String {
     format!(
         "remove what the remote refuses from every commit of the change (git commit --amend, or \
          git rebase -i), then: git quorum propose --replaces {}",

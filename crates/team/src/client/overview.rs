@@ -270,7 +270,7 @@ pub fn proposal_status(
 }
 
 /// Reads how far the change with these digits is. It may be stacked.
-pub(crate) fn change_status(session: &Session, typed: &str) -> Result<Answer<ProposalStatus>> {
+pub fn change_status(session: &Session, typed: &str) -> Result<Answer<ProposalStatus>> {
     let Some(stacked) = session.stacked(typed)? else {
         return proposal_status(session, session.change(typed)?, SHOWN);
     };

@@ -16,7 +16,7 @@ const MESSAGE_BYTES: u64 = 16 * 1024;
 
 /// Reads a key from a text, or from the file that the text names. Quotes, comments and line breaks
 /// do not matter, and the word `ssh-ed25519` may be missing.
-pub(crate) fn pasted_key(text: &str) -> Result<PublicKey> {
+pub fn pasted_key(text: &str) -> Result<PublicKey> {
     let path = Path::new(text);
     let Ok(file) = path.metadata() else {
         let is_key = ["AAAA", "PRIVATE KEY"].iter().any(|it| text.contains(it));

@@ -13,20 +13,20 @@ const FILE_BYTES: u64 = 1 << 23;
 
 /// The lines of the shell that prepare and run the tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Tests {
+pub struct Tests {
     pub setup: Option<String>,
     pub check: String,
 }
 
 /// The files of a commit, and the programs of the machine.
-pub(crate) struct Project<'a> {
+pub struct Project<'a> {
     pub files: BTreeSet<String>,
     pub read: &'a dyn Fn(&str) -> String,
     pub has_program: &'a dyn Fn(&str) -> bool,
 }
 
 /// Calls `act` with the files of a commit.
-pub(crate) fn in_commit<T>(
+pub fn in_commit<T>(
     repo: &Repo,
     commit: Oid,
     has_program: &dyn Fn(&str) -> bool,

@@ -3,11 +3,11 @@
 use crate::charter::PathPattern;
 use crate::client::Result;
 use crate::id::Oid;
-pub(crate) use crate::repo::Way;
+pub use crate::repo::Way;
 use crate::repo::{Destination, Links, Objects};
 
 /// Follows a path of a commit. Returns `None` if it leaves the repository, or goes in a circle.
-pub(crate) fn follow(objects: &Objects, commit: Oid, path: &str) -> Result<Option<Way>> {
+pub fn follow(objects: &Objects, commit: Oid, path: &str) -> Result<Option<Way>> {
     Ok(match objects.follow(commit, path)? {
         Destination::Inside(way) => Some(way),
         Destination::Outside | Destination::Circle => None,
@@ -15,7 +15,7 @@ pub(crate) fn follow(objects: &Objects, commit: Oid, path: &str) -> Result<Optio
 }
 
 /// Adds patterns for all that the links below `patterns` lead to.
-pub(crate) fn cover_targets(
+pub fn cover_targets(
     objects: &Objects,
     commit: Oid,
     patterns: &mut Vec<PathPattern>,

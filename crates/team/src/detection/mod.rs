@@ -2,10 +2,10 @@
 //!
 //! Nothing here runs a command of the project, or knows of ledgers and panels.
 
-pub(crate) mod ci;
+pub mod ci;
 pub(crate) mod ecosystems;
-pub(crate) mod files;
-pub(crate) mod links;
-pub(crate) mod patterns;
-pub(crate) mod test_variables;
-pub(crate) mod tool_settings;
+pub mod files;
+pub mod links;
+pub mod patterns;
+pub mod test_variables;
+pub mod tool_settings;

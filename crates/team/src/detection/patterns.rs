@@ -7,13 +7,13 @@ use crate::charter::wildcard;
 use crate::client::{Error, Result};
 
 /// Parses a table that is part of this program.
-pub(crate) fn table<T: DeserializeOwned>(text: &str) -> Result<T> {
+pub fn table<T: DeserializeOwned>(text: &str) -> Result<T> {
     toml::from_str(text).map_err(|error| Error::internal(error.to_string()))
 }
 
 /// Returns whether a text matches one of the patterns between `|`. `*` stands for any text, and
 /// case does not matter.
-pub(crate) fn matches(patterns: &str, text: &str) -> bool {
+pub fn matches(patterns: &str, text: &str) -> bool {
     patterns.split('|').any(|pattern| {
         let (pattern, text) = (pattern.as_bytes(), text.as_bytes());
         wildcard(pattern, text, |it| *it == b'*', u8::eq_ignore_ascii_case)
@@ -21,17 +21,14 @@ pub(crate) fn matches(patterns: &str, text: &str) -> bool {
 }
 
 /// Returns the words of a text: letters, digits, and the characters in `others`.
-pub(crate) fn words<'a>(
-    text: &'a str,
-    others: &'a str,
-) -> impl DoubleEndedIterator<Item = &'a str> {
+pub fn words<'a>(text: &'a str, others: &'a str) -> impl DoubleEndedIterator<Item = &'a str> {
     let parts = text.split(|it: char| !it.is_alphanumeric() && !others.contains(it));
     parts.filter(|word| !word.is_empty())
 }
 
 /// Returns the lines of a file. JSON and TOML become one line `a.b = value` for each setting, so
 /// their layout does not matter. If they are malformed, they have no lines.
-pub(crate) fn lines_of(name: &str, text: &str) -> Vec<String> {
+pub fn lines_of(name: &str, text: &str) -> Vec<String> {
     let text = text.trim_start_matches('\u{feff}');
     let parsed = match name.rsplit_once('.') {
         Some((_, "json")) => serde_json::from_str(text).unwrap_or_default(),

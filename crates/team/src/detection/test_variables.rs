@@ -16,7 +16,7 @@ use crate::host::toolchains::manager_roots;
 use crate::repo::Repo;
 
 /// The variables that lead jobs to their toolchains, and choose the encoding of file names.
-pub(crate) const TOOLS: [&str; 7] = [
+pub const TOOLS: [&str; 7] = [
     "PATH",
     "RUSTUP_HOME",
     "GOROOT",
@@ -32,7 +32,7 @@ const INSTALLED_TOOLS: [&str; 2] = ["PIPX_HOME", "UV_TOOL_DIR"];
 /// Returns the variables of a member's tests: under `check` or a watcher, confined or not.
 ///
 /// A host that has only the result as its variables gives the same result again.
-pub(crate) fn test_variables(host: &Host, repo: &Repo) -> Result<Vec<(OsString, OsString)>> {
+pub fn test_variables(host: &Host, repo: &Repo) -> Result<Vec<(OsString, OsString)>> {
     let mut variables = BTreeMap::from_iter(host.options.environment.iter().cloned());
     // A container has toolchains of its own.
     if runner(repo)?.is_some() {
@@ -55,7 +55,7 @@ pub(crate) fn test_variables(host: &Host, repo: &Repo) -> Result<Vec<(OsString, 
 }
 
 /// Returns the variables that lead to her tools and through her network.
-pub(crate) fn tool_variables(host: &Host) -> Vec<(&'static str, String)> {
+pub fn tool_variables(host: &Host) -> Vec<(&'static str, String)> {
     let mut variables = Vec::new();
     for name in TOOLS.into_iter().chain(NETWORK) {
         let Some(text) = host.variable(name).and_then(|it| it.to_str()) else {

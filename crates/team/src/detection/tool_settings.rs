@@ -33,7 +33,7 @@ struct Files {
 
 /// What the tests get of the settings of the owner's tools.
 #[derive(Debug, Default)]
-pub(crate) struct ToolSettings {
+pub struct ToolSettings {
     pub variables: BTreeMap<String, String>,
     /// The text for each path in the home of a job.
     pub home: BTreeMap<String, String>,

@@ -23,7 +23,7 @@ const SCRIPT_ENDINGS: [&str; 13] = [
 
 /// A command whose files were found.
 #[derive(Debug)]
-pub(crate) struct Installation {
+pub struct Installation {
     pub program: PathBuf,
     pub args: Vec<OsString>,
     /// The first argument that is a file.
@@ -87,7 +87,7 @@ impl Installation {
     }
 }
 
-pub(crate) fn find_program(name: &str, base: &Path, host: &Host) -> Result<PathBuf> {
+pub fn find_program(name: &str, base: &Path, host: &Host) -> Result<PathBuf> {
     let path = host.variable("PATH").unwrap_or_default().to_string_lossy();
     let candidates: Vec<_> = if name.contains('/') {
         vec![base.join(name)]

@@ -2,9 +2,9 @@
 //! toolchains, and the files of a command.
 
 mod installation;
-pub(crate) mod network;
+pub mod network;
 mod notifier;
-pub(crate) mod toolchains;
+pub mod toolchains;
 mod words;
 
 use std::ffi::{OsStr, OsString};
@@ -13,13 +13,13 @@ use std::path::{Path, PathBuf};
 use crate::client::Result;
 use crate::client::runtime::jobs::RunOptions;
 use crate::repo::Repo;
-pub(crate) use installation::{Installation, find_program};
-pub(crate) use notifier::Notifier;
-pub(crate) use words::Words;
+pub use installation::{Installation, find_program};
+pub use notifier::Notifier;
+pub use words::Words;
 
 /// What the process provides to jobs.
 #[derive(Debug, Clone)]
-pub(crate) struct Host {
+pub struct Host {
     /// The path of this program.
     pub program: PathBuf,
     /// All variables of the user.
@@ -85,7 +85,7 @@ impl Host {
 }
 
 /// Returns the working trees, the git directory and the configured key of a clone.
-pub(crate) fn secrets_of_clone(repo: &Repo) -> Result<Vec<PathBuf>> {
+pub fn secrets_of_clone(repo: &Repo) -> Result<Vec<PathBuf>> {
     let mut paths = vec![repo.work_dir().to_owned(), repo.git_dir().to_owned()];
     // In a linked worktree, this is the main working tree.
     if repo.git_dir().ends_with(".git") {
@@ -95,17 +95,16 @@ pub(crate) fn secrets_of_clone(repo: &Repo) -> Result<Vec<PathBuf>> {
     Ok(paths)
 }
 
-#[cfg(test)]
 impl Host {
-    /// Returns the host of a user who has only these variables.
-    pub(crate) fn with_variables(variables: &[(&str, &str)]) -> Self {
+    /// Returns the host of a user who has only these variables, for the tests of our crates.
+    pub fn with_variables(variables: &[(&str, &str)]) -> Self {
         Self {
             program: "git-quorum".into(),
             environment: Vec::from_iter(variables.iter().map(|it| (it.0.into(), it.1.into()))),
             options: RunOptions {
                 environment: Vec::new(),
                 time_limit: std::time::Duration::ZERO,
-                scratch: std::env::temp_dir(),
+                scratch: "/tmp".into(),
             },
             secrets: Vec::new(),
             is_unconfined: true,

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 /// The variables that name proxies and certificates.
-pub(crate) const NETWORK: [&str; 18] = [
+pub const NETWORK: [&str; 18] = [
     "CODEX_CA_CERTIFICATE",
     "CURL_CA_BUNDLE",
     "GIT_SSL_CAINFO",
@@ -24,12 +24,12 @@ pub(crate) const NETWORK: [&str; 18] = [
     "no_proxy",
 ];
 
-pub(crate) fn is_proxy(name: &str) -> bool {
+pub fn is_proxy(name: &str) -> bool {
     NETWORK.contains(&name) && name.to_ascii_lowercase().ends_with("_proxy")
 }
 
 /// Returns the address of a proxy without its user and password. The scheme may be missing.
-pub(crate) fn without_login(address: &str) -> String {
+pub fn without_login(address: &str) -> String {
     let Some((start, host)) = address.rsplit_once('@') else {
         return address.to_owned();
     };
@@ -40,7 +40,7 @@ pub(crate) fn without_login(address: &str) -> String {
 }
 
 /// Returns the addresses of the proxies that have a login.
-pub(crate) fn addresses_with_login(variables: &[(OsString, OsString)]) -> Vec<String> {
+pub fn addresses_with_login(variables: &[(OsString, OsString)]) -> Vec<String> {
     let mut addresses = Vec::new();
     for (name, value) in variables {
         let address = value.to_string_lossy();
@@ -53,7 +53,7 @@ pub(crate) fn addresses_with_login(variables: &[(OsString, OsString)]) -> Vec<St
 
 /// Returns what must be masked of the proxies: each address with a login, and its password. A login
 /// without a colon is a token.
-pub(crate) fn proxy_secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
+pub fn proxy_secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
     let mut secrets = Vec::new();
     for address in addresses_with_login(variables) {
         let (start, _) = address.rsplit_once('@').unwrap_or_default();

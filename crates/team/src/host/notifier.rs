@@ -23,7 +23,7 @@ const QUEUED: usize = 1000;
 const OUTPUT_BYTES: usize = 1 << 20;
 
 /// The user's own command, so it runs unconfined and with her variables.
-pub(crate) struct Notifier {
+pub struct Notifier {
     queue: SyncSender<String>,
     failures: Receiver<String>,
 }

@@ -55,7 +55,7 @@ pub(crate) fn in_home(host: &Host, path: &str) -> Option<PathBuf> {
 }
 
 /// Returns the variables that lead to her version managers from another home.
-pub(crate) fn manager_roots(host: &Host) -> Vec<(&'static str, PathBuf)> {
+pub fn manager_roots(host: &Host) -> Vec<(&'static str, PathBuf)> {
     let mut roots = Vec::new();
     for (name, usual, parts) in MANAGERS {
         let own = host.variable(name).map(PathBuf::from);
@@ -73,12 +73,12 @@ fn is_version(name: &str) -> bool {
 }
 
 /// Returns whether a variable decides which versions a manager chooses.
-pub(crate) fn chooses_versions(name: &str) -> bool {
+pub fn chooses_versions(name: &str) -> bool {
     is_version(name) || MISE_SETTINGS.contains(&name)
 }
 
 /// Returns the variables with which her shell chooses versions. A service does not inherit them.
-pub(crate) fn version_choices(host: &Host) -> BTreeMap<String, String> {
+pub fn version_choices(host: &Host) -> BTreeMap<String, String> {
     let mut choices = BTreeMap::new();
     if let Some(directory) = in_home(host, ".config/mise").filter(|it| it.is_dir()) {
         choices.insert(MISE_CONFIG_DIR.to_owned(), directory.display().to_string());
@@ -95,7 +95,7 @@ pub(crate) fn version_choices(host: &Host) -> BTreeMap<String, String> {
 
 /// Returns the variables with which a program gets her default versions, in any home and in any
 /// directory. They include `PATH` if a manager has named directories for it.
-pub(crate) fn toolchain_variables(host: &Host) -> BTreeMap<OsString, OsString> {
+pub fn toolchain_variables(host: &Host) -> BTreeMap<OsString, OsString> {
     let mut variables = asdf_defaults(host);
     for (name, root) in manager_roots(host) {
         variables.insert(name.into(), root.into());

@@ -8,7 +8,7 @@ const OPERATORS: [&str; 8] = ["|", "||", "&", "&&", ";", "<", ">", ">>"];
 /// A program and its arguments. No shell reads them.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "Written")]
-pub(crate) struct Words {
+pub struct Words {
     pub program: String,
     pub args: Vec<String>,
 }

@@ -247,22 +247,7 @@ impl<'a> Story<'a> {
 
     /// Explains a change that was asked about by its id or its number.
     fn proposal(&self, record: &ChangeRecord) -> Text {
-        let name = record.name.short();
-        let outcome = match record.state {
-            ChangeState::Landed if record.commit.is_none() => format!("deleted {name}"),
-            ChangeState::Landed | ChangeState::Merged => {
-                format!("came into {name} as {}", phrases::commit(record))
-            }
-            ChangeState::Gap => format!("came into {name} WITHOUT APPROVAL"),
-            ChangeState::Missing | ChangeState::Decided => {
-                format!("was approved, but has not landed on {name}")
-            }
-            ChangeState::Unknown => {
-                format!("was approved, but nothing here shows that it landed on {name}")
-            }
-            ChangeState::Rejected => "was rejected".to_owned(),
-            ChangeState::Undecided => "is not decided".to_owned(),
-        };
+        let outcome = phrases::what_became_of(record);
         Text::of(
             Role::Id,
             record.change_id.map_or(String::new(), |id| id.short()),

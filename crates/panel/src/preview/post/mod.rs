@@ -22,7 +22,7 @@ use crate::service::forge::requests::{layout, markdown};
 use job::Job;
 
 /// The pull request that a job reviews.
-pub(crate) struct Posting<'a> {
+pub struct Posting<'a> {
     host: &'a Host,
     job: Job,
     forge: Box<dyn Forge>,

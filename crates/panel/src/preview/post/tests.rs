@@ -86,12 +86,7 @@ fn review(name: &str, verdict: Opinion, findings: &[&str]) -> PreviewedReview {
         .iter()
         .zip(1..)
         .map(|(what, line)| PreviewedFinding {
-            finding: Finding {
-                blocking: true,
-                file: "a.py".to_owned(),
-                line: Some(line),
-                what: (*what).to_owned(),
-            },
+            finding: Finding::blocking("a.py", line, what),
             changed_in: None,
         });
     PreviewedReview {

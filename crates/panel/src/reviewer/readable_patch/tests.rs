@@ -1,7 +1,6 @@
 use super::*;
-use crate::client::changes::hazards::binaries::tests::lfs_pointer;
 use crate::repo::objects::patch::Pathspecs;
-use crate::repo::testing::Sandbox;
+use crate::repo::testing::{Sandbox, lfs_pointer};
 
 const LIMIT: usize = 20_000;
 

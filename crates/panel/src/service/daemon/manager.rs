@@ -20,7 +20,7 @@ use crate::service::state::home::{Address, Home};
 const BLOCK_BYTES: u64 = 128 * 1024;
 
 /// The service of a user, as a command sees it.
-pub(crate) struct Service<'a> {
+pub struct Service<'a> {
     pub home: &'a Home,
     pub host: &'a Host,
 }

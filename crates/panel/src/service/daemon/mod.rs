@@ -6,5 +6,5 @@ mod manager;
 mod run;
 mod supervisor;
 
-pub(crate) use manager::Service;
-pub(crate) use run::run_service;
+pub use manager::Service;
+pub use run::run_service;

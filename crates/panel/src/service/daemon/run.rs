@@ -32,7 +32,7 @@ const RAISED_OPEN_FILES: u64 = 4096;
 ///
 /// `pages` returns the handler of the dashboard. That gets the requests which have shown the token,
 /// with the rest of their path.
-pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'static>(
+pub fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'static>(
     context: &Context,
     (home, request): (&Home, &Serve),
     pages: impl FnOnce(&Address) -> P,

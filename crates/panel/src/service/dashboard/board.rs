@@ -26,7 +26,7 @@ const CHANGES: usize = 200;
 /// How many refs and faults it has.
 const FEW: usize = 5;
 
-pub(crate) struct Board {
+pub struct Board {
     pub ledger: EntryId,
     pub voters: Vec<MemberName>,
     pub threshold: Threshold,
@@ -51,7 +51,7 @@ pub(crate) struct Board {
 }
 
 /// A duty that no sync does.
-pub(crate) struct OwnTurn {
+pub struct OwnTurn {
     pub change_id: EntryId,
     pub title: String,
     pub duty: Duty,

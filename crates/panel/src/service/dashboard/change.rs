@@ -25,7 +25,7 @@ use crate::service::state::Usage;
 /// How much of a patch a page has, in bytes.
 const PATCH_BYTES: usize = 300_000;
 
-pub(crate) struct Change {
+pub struct Change {
     pub progress: Progress,
     pub record: ProposalFacts,
     /// The commit that it has or will have on its ref. `None` while only the forge knows that.
@@ -44,7 +44,7 @@ pub(crate) struct Change {
     pub transcripts: Vec<Transcript>,
 }
 
-pub(crate) struct Comment {
+pub struct Comment {
     pub entry: EntryId,
     pub member: MemberName,
     /// Seconds since 1970.
@@ -53,7 +53,7 @@ pub(crate) struct Comment {
 }
 
 /// What a proposal changes.
-pub(crate) enum Content {
+pub enum Content {
     /// The patch of the first version. Reviewers read that one, so findings name its lines.
     Proposed(Vec<NumberedFile>),
     /// The patch of a renewal, because the commits of the first version are not here.

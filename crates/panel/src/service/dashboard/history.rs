@@ -22,13 +22,13 @@ use crate::id::EntryId;
 use crate::ledger::Verdict;
 
 /// A part of the history.
-pub(crate) struct History {
+pub struct History {
     pub landed: Vec<Landed>,
     pub has_older: bool,
 }
 
 /// A change that its ref holds, or a decided charter.
-pub(crate) struct Landed {
+pub struct Landed {
     pub change_id: EntryId,
     pub record: ProposalFacts,
     /// The branch that its author has named.
@@ -46,7 +46,7 @@ pub(crate) struct Landed {
 const NOTED: usize = 50;
 
 /// The same for known defects. The audit has all of them.
-pub(crate) const SEARCHED_FOR_DEFECTS: usize = 200;
+pub const SEARCHED_FOR_DEFECTS: usize = 200;
 
 impl Reader {
     /// Returns the known defects of the last landed changes, the newest first.

@@ -1,13 +1,13 @@
 //! What the dashboard shows, as plain data. All of it is a projection of the status of changes, and
 //! of the files that a panel writes about itself. Nothing here signs, fetches or writes.
 
-pub(crate) mod board;
-pub(crate) mod change;
+pub mod board;
+pub mod change;
 mod design;
-pub(crate) mod history;
-pub(crate) mod progress;
+pub mod history;
+pub mod progress;
 mod reader;
 mod sensor;
-pub(crate) mod transcript;
+pub mod transcript;
 
-pub(crate) use reader::Reader;
+pub use reader::Reader;

@@ -15,7 +15,7 @@ use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::Verdict;
 
 /// A change with its steps.
-pub(crate) struct Progress {
+pub struct Progress {
     pub view: ProposalView,
     /// The branch that its author has named.
     pub branch: Option<String>,
@@ -27,7 +27,7 @@ pub(crate) struct Progress {
     pub findings: Vec<SignedFinding>,
 }
 
-pub(crate) struct Step {
+pub struct Step {
     pub name: MemberName,
     pub kind: StepKind,
     pub state: StepState,
@@ -36,7 +36,7 @@ pub(crate) struct Step {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum StepKind {
+pub enum StepKind {
     Check,
     Review,
     Requirement,
@@ -44,7 +44,7 @@ pub(crate) enum StepKind {
 
 /// The most telling state comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum StepState {
+pub enum StepState {
     Failed,
     /// A job of the panel works on it.
     Running,

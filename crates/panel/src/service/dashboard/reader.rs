@@ -12,7 +12,7 @@ use crate::service::health::PanelHealth;
 use crate::service::state::RunningJob;
 
 /// A ledger as it was at one moment, with what its panel said about itself then.
-pub(crate) struct Reader {
+pub struct Reader {
     pub(super) session: Session,
     /// `None` if no panel on this machine serves the ledger.
     pub(super) panel_directory: Option<PathBuf>,

@@ -20,7 +20,7 @@ use crate::service::state::directory::Tail;
 const SHOWN_BYTES: u64 = 1 << 20;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub enum Kind {
     Prompt,
     Answer,
     /// Everything that a reviewer program printed.
@@ -44,7 +44,7 @@ impl Kind {
 }
 
 /// A file that exists.
-pub(crate) struct Transcript {
+pub struct Transcript {
     /// The reviewer or the check.
     pub name: MemberName,
     pub kind: Kind,

@@ -29,7 +29,7 @@ const CONTENT: [&str; 3] = ["secret", "protected file", "signature"];
 /// `forge` is the commit that the branch has there. `words` are untrusted text of the forge or of git.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "state", rename_all = "kebab-case")]
-pub(crate) enum MirrorCondition {
+pub enum MirrorCondition {
     /// The forge has what has landed.
     Current,
     /// A push is due, and nothing is known against it.

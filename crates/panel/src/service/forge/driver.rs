@@ -34,7 +34,7 @@ pub(crate) trait PanelClone: MirrorClone + RequestClone {
 
 /// What the settings of a panel say about its forge.
 #[derive(Clone)]
-pub(crate) struct DriverSettings {
+pub struct DriverSettings {
     pub mirror: MirrorSettings,
     pub requests: Option<RequestSettings>,
     /// The members whose keys the panel has.

@@ -1,5 +1,5 @@
 //! All that a running panel does with its forge
-//! ([ADR 0029](../../../docs/internals/adr/forge-driver.md)).
+//! ([ADR 0029](../../../../../docs/internals/adr/forge-driver.md)).
 //!
 //! The `driver` compares the ledger with what the forge showed last, and hands out a `task` when
 //! the `schedule` allows one. Only tasks use the network, and no step waits for one. `running` gives
@@ -26,7 +26,7 @@ mod publishing;
 mod ref_limit;
 mod relay;
 mod remote;
-pub(crate) mod requests;
+pub mod requests;
 mod rival;
 mod running;
 mod schedule;
@@ -39,10 +39,11 @@ mod updates;
 
 pub(crate) use api_error::code_of_api_error;
 pub(crate) use clone::CloneState;
-pub(crate) use condition::MirrorCondition;
-pub(crate) use direct::delivery::Delivery;
-pub(crate) use direct::dry_push::{DryPush, ForgeBranch, dry_push, is_forge_ahead};
-pub(crate) use direct::state::MirrorState;
+pub use condition::MirrorCondition;
+pub use direct::delivery::Delivery;
+pub use direct::dry_push::{DryPush, ForgeBranch};
+pub(crate) use direct::dry_push::{dry_push, is_forge_ahead};
+pub use direct::state::MirrorState;
 pub(crate) use git_login::GitLogin;
 pub(crate) use identity::Identity;
 pub(crate) use remote::ForgeRemote;

@@ -1,5 +1,5 @@
 //! Polls the forge for what members have pushed there
-//! ([ADR 0025](../../../docs/internals/adr/ledger-on-a-forge.md)).
+//! ([ADR 0025](../../../../../docs/internals/adr/ledger-on-a-forge.md)).
 //!
 //! A poll runs beside the visits, and never calls the API. If it finds no news, it reads nothing but
 //! one listing. If a visit has just listed the refs, the poll uses that listing in place of its own.

@@ -20,7 +20,7 @@ const PUSH_INTERVAL: u64 = 10;
 /// Where a panel pushes what has landed.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct MirrorSettings {
+pub struct MirrorSettings {
     /// The address of the repository on the forge.
     pub url: String,
     /// The protected branch. `None` means the only one.

@@ -31,7 +31,7 @@ use crate::service::state::directory::home_in;
 use crate::service::state::memory::{Memory, Record};
 
 /// A review by a program.
-pub(crate) struct ByHand {
+pub struct ByHand {
     /// The name of the reviewer.
     name: MemberName,
     settings: ReviewerSettings,
@@ -148,7 +148,7 @@ fn with_shell(process: &Host) -> Host {
 /// while the program runs.
 ///
 /// It runs even if a verdict is remembered, and its verdict takes the place of that one.
-pub(crate) fn review_by_program(
+pub fn review_by_program(
     session: Session,
     context: &Context,
     (request, host): (&ByHand, &Host),

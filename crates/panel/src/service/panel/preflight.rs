@@ -84,7 +84,7 @@ pub(crate) fn log_in(
         announce(name);
         let mut login = Command::new(&program);
         login.args(args).current_dir(&home).envs(toolchains);
-        login.env("HOME", home_of(&host, reviewer, &home));
+        login.env("HOME", home_of(host, reviewer, &home));
         for variable in OWN_LOGIN {
             login.env_remove(variable);
         }

@@ -26,7 +26,7 @@ use crate::service::state::directory::new_scratch;
 
 /// What was tried, and how it ended.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Proof {
+pub struct Proof {
     /// Each check, run on the protected branch.
     pub checks: BTreeMap<MemberName, Trial>,
     /// The file with the whole output of each check.
@@ -50,7 +50,7 @@ pub(crate) struct Proof {
 /// How one run ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "result", rename_all = "kebab-case")]
-pub(crate) enum Trial {
+pub enum Trial {
     /// The check passed, or the reviewer gave a verdict.
     Passed,
     /// The reviewer is not logged in. `words` are untrusted text.

@@ -15,7 +15,7 @@ use crate::signer::new_nonce;
 
 /// How the service fared with a panel.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub(crate) struct Report {
+pub struct Report {
     /// The request that it answers, and the process that wrote it.
     pub request: String,
     pub process: u32,
@@ -28,7 +28,7 @@ pub(crate) struct Report {
 
 /// What one run of `start` has tried. The other results are those of earlier runs.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
-pub(crate) struct TriedNow {
+pub struct TriedNow {
     /// The checks that ran.
     pub checks: Vec<MemberName>,
     /// The reviewers that ran.

@@ -23,7 +23,7 @@ use crate::service::state::Readiness;
 use crate::time::rfc3339_of_millis;
 
 /// What to serve.
-pub(crate) struct Serve {
+pub struct Serve {
     /// The settings files, as absolute paths.
     pub files: Vec<PathBuf>,
     /// How many jobs run at once.
@@ -39,7 +39,7 @@ pub(crate) struct Serve {
 
 /// Something that happened in a panel.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct PanelEvent {
+pub struct PanelEvent {
     /// The name of the panel's settings file, without its ending. In the service, of its repository.
     pub panel: String,
     /// When it happened, in RFC 3339 form.
@@ -67,7 +67,7 @@ impl PanelEvent {
 }
 
 /// One report of a panel to the process.
-pub(crate) enum PanelNews {
+pub enum PanelNews {
     Event(PanelEvent),
     /// Each note is reported once.
     Note(Note),

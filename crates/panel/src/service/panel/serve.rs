@@ -16,7 +16,7 @@ const LOOK: Duration = Duration::from_millis(100);
 ///
 /// # Errors
 /// If the settings of any panel cannot work: then none starts. Also if every panel has failed.
-pub(crate) fn serve(
+pub fn serve(
     context: &Context,
     request: &Serve,
     mut report: impl FnMut(PanelNews) -> ControlFlow<()>,

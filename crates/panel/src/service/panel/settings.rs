@@ -35,7 +35,7 @@ const FILE_BYTES: usize = 1 << 20;
 /// The settings of a panel. Its paths are absolute.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Settings {
+pub struct Settings {
     /// The settings file.
     #[serde(skip)]
     pub file: PathBuf,
@@ -97,7 +97,7 @@ pub(crate) struct Settings {
 /// A member that runs the commands of the charter's checks.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct TesterSettings {
+pub struct TesterSettings {
     key: PathBuf,
     /// Variables, each as `NAME` or `NAME=VALUE`.
     #[serde(default)]

@@ -34,7 +34,7 @@ const OF_REQUESTS: [&str; 12] = [
 
 /// What the ledger prescribes for the panel of one machine.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct TeamDuties {
+pub struct TeamDuties {
     voters: Vec<MemberName>,
     team: Option<TeamSettings>,
 }

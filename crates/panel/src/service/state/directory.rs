@@ -161,7 +161,7 @@ impl Directory {
 
 /// The end of a file, without the codes for colours. It is untrusted.
 #[derive(Default)]
-pub(crate) struct Tail {
+pub struct Tail {
     pub text: String,
     /// How many bytes come before it.
     pub left_out: u64,

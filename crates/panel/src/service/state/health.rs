@@ -21,7 +21,7 @@ use crate::quote;
 
 /// The state of a panel. It holds no time that moves, so an idle panel never rewrites it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Health {
+pub struct Health {
     /// The reviewers, by name.
     pub reviewers: BTreeMap<MemberName, ReviewerHealth>,
     /// The reviews and checks that run now.
@@ -52,7 +52,7 @@ pub(crate) struct Health {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct ReviewerHealth {
+pub struct ReviewerHealth {
     pub state: ReviewerState,
     /// Why its last run had no result. `None` after a verdict.
     pub cause: Option<String>,
@@ -74,7 +74,7 @@ pub(crate) struct ReviewerHealth {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum ReviewerState {
+pub enum ReviewerState {
     Ready,
     Reviewing,
     /// The owner has paused it.
@@ -86,7 +86,7 @@ pub(crate) enum ReviewerState {
 
 /// The owner's limits on reviews, and how many changes each of them holds up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Limits {
+pub struct Limits {
     /// How many reviews run at once. `None` if they share the jobs of the service.
     pub parallel_reviews: Option<NonZeroU16>,
     /// How many runs of reviewers each author gets in a day.
@@ -99,7 +99,7 @@ pub(crate) struct Limits {
 
 /// The runs of a reviewer, and what its program reports about them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Usage {
+pub struct Usage {
     pub runs: u32,
     /// How many of the runs have reported a cost.
     #[serde(default)]
@@ -111,7 +111,7 @@ pub(crate) struct Usage {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct RunningJob {
+pub struct RunningJob {
     /// The reviewer or tester.
     pub member: MemberName,
     /// `None` for a review.
@@ -126,7 +126,7 @@ pub(crate) struct RunningJob {
 
 /// The result of a check on the main branch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct MainCheck {
+pub struct MainCheck {
     pub check: MemberName,
     /// The short name of the branch.
     pub branch: String,

@@ -17,15 +17,15 @@ const PANELS: &str = "panels";
 
 /// The data directory of a user.
 #[derive(Debug, Clone)]
-pub(crate) struct Home(pub PathBuf);
+pub struct Home(pub PathBuf);
 
 /// The directory of one panel.
 #[derive(Debug, Clone)]
-pub(crate) struct PanelHome(pub PathBuf);
+pub struct PanelHome(pub PathBuf);
 
 /// What a panel guards.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Label {
+pub struct Label {
     /// What people call the repository.
     pub name: String,
     /// The full name of the protected branch.
@@ -33,7 +33,7 @@ pub(crate) struct Label {
 }
 
 /// A panel that has a marker.
-pub(crate) struct InUse {
+pub struct InUse {
     pub ledger: EntryId,
     pub home: PanelHome,
     /// An error if the marker cannot be read. The panel does not run then.
@@ -42,7 +42,7 @@ pub(crate) struct InUse {
 
 /// Where the service listens. It outlasts the process, because clones and bookmarks hold it.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Address {
+pub struct Address {
     pub port: u16,
     /// Opens the dashboard. No clone has it.
     pub token: Token,

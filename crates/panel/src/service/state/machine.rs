@@ -12,7 +12,7 @@ use crate::client::{Result, Session, public_key};
 /// What the charter says about a machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum MachineState {
+pub enum MachineState {
     /// It has joined, and no owner has admitted it yet.
     Waiting,
     /// It reviews and votes.

@@ -1,7 +1,7 @@
 //! The files of the service and of its panels.
 
 pub(crate) mod checks_directory;
-pub(crate) mod directory;
+pub mod directory;
 mod file;
 pub(crate) mod health;
 pub(crate) mod home;
@@ -10,19 +10,21 @@ pub(crate) mod memory;
 mod moves;
 pub(crate) mod portable;
 mod readiness;
-pub(crate) mod request;
+pub mod request;
 mod rival;
 pub(crate) mod signed;
 mod upkeep;
 
 pub(crate) use file::{StateFile, for_repair};
-pub(crate) use health::{
-    Health, Limits, MainCheck, ReviewerHealth, ReviewerState, RunningJob, Usage,
-};
-pub(crate) use home::{Address, Home, Label, PanelHome};
-pub(crate) use machine::{MachineState, check_signature, own_witness};
+pub use health::{Health, ReviewerHealth, ReviewerState, RunningJob, Usage};
+pub(crate) use health::{Limits, MainCheck};
+pub(crate) use home::Label;
+pub use home::{Address, Home, PanelHome};
+pub use machine::MachineState;
+pub(crate) use machine::{check_signature, own_witness};
 pub(crate) use memory::Record;
 pub(crate) use moves::{Move, MoveStage};
-pub(crate) use readiness::{HealthStatus, Readiness};
+pub use readiness::HealthStatus;
+pub(crate) use readiness::Readiness;
 pub(crate) use rival::{REPLACE_MACHINE, Rival};
 pub(crate) use signed::SignedSettings;

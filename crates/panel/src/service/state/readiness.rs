@@ -9,7 +9,7 @@ use crate::wording::counted;
 
 /// Whether a panel can clear changes now.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Readiness {
+pub struct Readiness {
     /// The verdict. Only `failing` makes a health check fail.
     pub status: HealthStatus,
     /// How many more machines may fail. Absent unless a running panel is one of several.
@@ -22,7 +22,7 @@ pub(crate) struct Readiness {
 /// The verdict on a panel.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum HealthStatus {
+pub enum HealthStatus {
     /// Nothing is known to be down.
     #[default]
     Healthy,

@@ -18,7 +18,7 @@ pub(crate) const LABEL: &str = "quorum";
 
 /// An open pull request for a protected branch. Its texts are untrusted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct OpenRequest {
+pub struct OpenRequest {
     /// Its number on the forge.
     pub number: u64,
     pub title: String,
@@ -37,7 +37,7 @@ pub(crate) struct OpenRequest {
 // If a request has several live proposals, the latest variant counts.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "state", rename_all = "kebab-case")]
-pub(crate) enum HeadState {
+pub enum HeadState {
     /// The forge has not answered, or objects have not arrived.
     Unknown,
     /// The branch has the head already.
@@ -94,7 +94,7 @@ pub(crate) enum HeadState {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum CiHold {
+pub enum CiHold {
     /// Somebody with write access must start or approve a run.
     NeedsWriter,
     /// Every expected workflow was skipped.
@@ -106,7 +106,7 @@ pub(crate) enum CiHold {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum UnprovableMerge {
+pub enum UnprovableMerge {
     /// The head has a merge commit, which would take earlier merges off the first-parent line.
     FastForward,
     /// The head has more commits than a tip can list.
@@ -127,7 +127,7 @@ impl UnprovableMerge {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Decision {
+pub enum Decision {
     /// Whether the files for CI and agents may change.
     Approval,
     /// Whether to accept or dismiss the blocking findings.
@@ -139,7 +139,7 @@ pub(crate) enum Decision {
 /// What keeps the panel from merging a cleared request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "cause", rename_all = "kebab-case")]
-pub(crate) enum NotMerged {
+pub enum NotMerged {
     /// A writer has requested changes.
     ChangesRequested { by: String },
     /// Somebody has pushed to a bot's branch.
@@ -220,7 +220,7 @@ impl NotMerged {
 
 /// The person who must act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Actor {
+pub enum Actor {
     Author,
     Maintainer,
     Owner,

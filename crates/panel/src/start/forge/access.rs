@@ -42,11 +42,11 @@ const GITHUB_PERMISSIONS: &str = "write access to Contents, Pull requests, Commi
 const ACCEPT_PERMISSIONS: &str = "and accept the new permissions where it is installed";
 
 /// How a repository gets rules for its branches.
-pub(crate) const PLAN_ADVICE: &str = "upgrade the plan, or make the repository public";
+pub const PLAN_ADVICE: &str = "upgrade the plan, or make the repository public";
 
 /// The result of one read.
 #[derive(Debug, Clone)]
-pub(crate) struct Read {
+pub struct Read {
     /// What was read, such as `commit statuses`.
     pub what: &'static str,
     /// The forge's name for the permission.
@@ -57,7 +57,7 @@ pub(crate) struct Read {
 
 /// What a token can read of one repository. A value is `None` if its read has failed.
 #[derive(Debug, Clone)]
-pub(crate) struct Access {
+pub struct Access {
     pub kind: Kind,
     /// The reads that gave a result. A repository without requests has no reviews to read.
     pub reads: Vec<Read>,
@@ -81,7 +81,7 @@ pub(crate) struct Access {
 
 impl Access {
     /// Returns the state before any read.
-    pub(crate) fn untried(kind: Kind, rules_url: String) -> Self {
+    pub fn untried(kind: Kind, rules_url: String) -> Self {
         Self {
             kind,
             reads: Vec::new(),

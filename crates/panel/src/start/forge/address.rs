@@ -42,7 +42,7 @@ pub(crate) fn lasting(repo: &Repo, address: &str) -> Result<String> {
 }
 
 /// Names the addresses that `git push` reaches and the mirror does not.
-pub(crate) fn note_on_mirror(repo: &Repo, branch: &str, mirror: &str) -> Result<Option<Note>> {
+pub fn note_on_mirror(repo: &Repo, branch: &str, mirror: &str) -> Result<Option<Note>> {
     let mut others = push_addresses(repo, Some(branch))?;
     let advice = if others.iter().any(|it| it == mirror) {
         "Update those with `git push`."

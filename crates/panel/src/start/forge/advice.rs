@@ -5,7 +5,7 @@ use crate::quote;
 
 /// What is amiss, and the cure. Both begin in lower case, and may hold untrusted text.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Advice {
+pub struct Advice {
     /// The name of the finding in `doctor`.
     pub check: &'static str,
     pub problem: String,

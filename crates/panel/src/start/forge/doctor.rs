@@ -14,7 +14,7 @@ use crate::service::panel::settings::Settings;
 use crate::service::state::{Home, SignedSettings, check_signature, for_repair};
 
 /// What the forge shows to a panel, and how its settings fit that.
-pub(crate) struct ExaminedForge {
+pub struct ExaminedForge {
     pub access: Access,
     pub maintainers: Vec<Account>,
     /// `None` if the forge does not respond.
@@ -27,11 +27,7 @@ pub(crate) struct ExaminedForge {
 ///
 /// # Errors
 /// If the token cannot be read. A failed call is part of the result.
-pub(crate) fn examine_forge(
-    session: &Session,
-    home: &Home,
-    host: &Host,
-) -> Result<Option<ExaminedForge>> {
+pub fn examine_forge(session: &Session, home: &Home, host: &Host) -> Result<Option<ExaminedForge>> {
     let panel = home.panel(session.ledger());
     let file = panel.settings();
     if session.loaded.tally.periods().is_empty() {

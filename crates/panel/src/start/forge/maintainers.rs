@@ -18,7 +18,7 @@ pub(crate) const TRUST: &str = "Maintainers sign nothing, so you trust the forge
                                 that uses a maintainer's account.";
 
 /// How to keep the panel's account apart from the maintainers.
-pub(crate) const OWN_ACCOUNT_ADVICE: &str = "create an account for the panel, give it write \
+pub const OWN_ACCOUNT_ADVICE: &str = "create an account for the panel, give it write \
                                              access, and pass its token: git quorum start \
                                              --token-file FILE";
 

@@ -20,7 +20,7 @@ const BODY: &str = "git-quorum reviews the changes of this repository. These fil
 
 /// The pull request that `start` has opened.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct OwnRequest {
+pub struct OwnRequest {
     /// Its number.
     pub number: u64,
     /// Its page.

@@ -14,7 +14,7 @@ use crate::wording::with_and;
 
 /// How a panel handles pull requests.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct RequestMode {
+pub struct RequestMode {
     /// The name of the commit status that the panel posts.
     pub status: &'static str,
     /// Whether the forge requires that status for a merge. `None` if this run has not asked the

@@ -6,7 +6,7 @@ use crate::service::forge::requests::STATUS;
 
 /// From whom the rules of a branch accept our status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum StatusSource {
+pub enum StatusSource {
     OwnApp,
     /// Anybody, although the panel has an App.
     AnyWriter,

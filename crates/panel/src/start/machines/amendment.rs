@@ -30,7 +30,7 @@ const POLL: Duration = Duration::from_secs(2);
 
 /// The machines of a ledger, and what they share.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Team {
+pub struct Team {
     /// The names of the machines.
     pub machines: Vec<MemberName>,
     /// How many of them may be down or lie.

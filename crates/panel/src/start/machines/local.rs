@@ -36,7 +36,7 @@ const CHANGE_FOR_ALL: &str =
 
 /// The machine on which `start` has run.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct OwnMachine {
+pub struct OwnMachine {
     /// The name of the machine and of its reviewer.
     pub name: MemberName,
     /// What the charter says about it.

@@ -23,7 +23,7 @@ use crate::wording::with_and;
 
 /// The machines that come and go with one charter.
 #[derive(Debug, Default)]
-pub(crate) struct MachineChange {
+pub struct MachineChange {
     pub tickets: Vec<String>,
     pub removed: Vec<MemberName>,
     /// The reviewer that a single panel keeps.
@@ -36,7 +36,7 @@ pub(crate) struct MachineChange {
 }
 
 /// Changes the machines. Leaves out what an earlier run has done.
-pub(crate) fn change_machines(site: &Site<'_>, change: &MachineChange) -> Result<Answer<Team>> {
+pub fn change_machines(site: &Site<'_>, change: &MachineChange) -> Result<Answer<Team>> {
     let session = open_ledger(site)?;
     let charter = session.charter()?.1;
     let mut notes = Vec::new();

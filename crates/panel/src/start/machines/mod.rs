@@ -16,4 +16,4 @@ pub(super) mod settings;
 mod tests;
 mod ticket;
 
-pub(crate) use amendment::Team;
+pub use amendment::Team;

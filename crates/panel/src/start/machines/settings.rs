@@ -21,7 +21,7 @@ use crate::start::request::{BranchOptions, RequestOptions, Site, Start};
 
 /// A change of the team's settings. What it leaves out stays as it is. Times are in seconds.
 #[derive(Debug, Default)]
-pub(crate) struct SettingsChange {
+pub struct SettingsChange {
     pub branches: BranchOptions,
     pub requests: RequestOptions,
     pub wait_for_reviewer: Option<u32>,
@@ -37,7 +37,7 @@ pub(crate) struct SettingsChange {
     pub timeout: Duration,
 }
 
-pub(crate) fn change_settings(site: &Site<'_>, change: &SettingsChange) -> Result<Answer<Team>> {
+pub fn change_settings(site: &Site<'_>, change: &SettingsChange) -> Result<Answer<Team>> {
     let session = open_ledger(site)?;
     require_machines(session.charter()?.1)?;
     let mut settings = team_document(site, &session)?;

@@ -69,7 +69,7 @@ pub(crate) fn leave_for_forge(site: &Site<'_>, ledger: EntryId) -> Result<()> {
 }
 
 /// Removes the keys of each exported panel that another machine has claimed.
-pub(crate) fn finish_moves(home: &Home, host: &Host) -> Result<()> {
+pub fn finish_moves(home: &Home, host: &Host) -> Result<()> {
     for ledger in home.ledgers()? {
         let panel = home.panel(ledger);
         if let Err(error) = finish_move(&panel, host) {

@@ -35,7 +35,7 @@ use crate::start::stop::names;
 use crate::{failpoint, quote};
 
 /// Exports the panel of a clone. The clone then works through the forge.
-pub(crate) fn export(site: &Site<'_>, file: &Path) -> Result<Answer<Stopped>> {
+pub fn export(site: &Site<'_>, file: &Path) -> Result<Answer<Stopped>> {
     let _lock = lock(site)?;
     if is_in_clone(site, file) {
         let message = "The file holds the panel's keys, and in this clone it could be committed.";

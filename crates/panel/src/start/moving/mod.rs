@@ -1,5 +1,5 @@
 //! Moves a panel to another machine
-//! ([ADR 0024](../../../docs/internals/adr/moving-a-panel.md)).
+//! ([ADR 0024](../../../../../docs/internals/adr/moving-a-panel.md)).
 
 pub(super) mod claim;
 pub(super) mod departure;

@@ -1,8 +1,5 @@
 //! How many members may be away while changes still land (`ledger-spec/duties.md`, "Absences").
 
-#[cfg(test)]
-mod tests;
-
 use std::collections::BTreeMap;
 
 use crate::charter::{Charter, Condition, Member, MemberName, RefPattern, Threshold};
@@ -13,7 +10,7 @@ const NAMED: usize = 3;
 
 /// Returns how many members may be away, whoever they are, so that each of the others can still
 /// land a change without an override. `None` if some member cannot, even with everybody present.
-pub(crate) fn may_be_away(charter: &Charter) -> Option<usize> {
+pub fn may_be_away(charter: &Charter) -> Option<usize> {
     let mut fewest = fewest_to_block_quorum(charter);
     for condition in charter.rules().conditions() {
         if is_for_every_change(charter, condition) {
@@ -24,7 +21,7 @@ pub(crate) fn may_be_away(charter: &Charter) -> Option<usize> {
 }
 
 /// Returns that figure in a sentence, followed by the narrower conditions that allow fewer.
-pub(crate) fn describe_absences(charter: &Charter) -> String {
+pub fn describe_absences(charter: &Charter) -> String {
     let Some(away) = may_be_away(charter) else {
         return "Some members cannot get the approvals and checks that a change needs, even if \
                 nobody is away."
@@ -61,7 +58,7 @@ pub(crate) fn describe_absences(charter: &Charter) -> String {
 }
 
 /// Says which machines must run. They are also needed after their members have approved.
-pub(crate) fn describe_machines(charter: &Charter) -> String {
+pub fn describe_machines(charter: &Charter) -> String {
     let Threshold { n, q, .. } = charter.threshold();
     let mut text = format!(
         "Votes follow the last approval, so a change lands only while {q} of {} can sync.",

@@ -4,8 +4,6 @@ mod findings;
 mod part;
 mod routes;
 mod silence;
-#[cfg(test)]
-mod tests;
 
 use std::collections::BTreeMap;
 
@@ -16,7 +14,7 @@ use crate::charter::{Charter, Condition, Member, MemberName};
 use crate::wording::describe_scope;
 pub use findings::{Finding, FindingKind};
 pub use part::{Neighbour, Part, Turn};
-pub(crate) use routes::example_path;
+pub use routes::example_path;
 pub use routes::{Route, Routes};
 pub use silence::{Silence, Stopper};
 

@@ -132,7 +132,7 @@ fn example_files<'a>(conditions: &[&'a Condition]) -> Vec<Example<'a>> {
 }
 
 /// Returns a path that the pattern covers.
-pub(crate) fn example_path(pattern: &PathPattern) -> String {
+pub fn example_path(pattern: &PathPattern) -> String {
     let path = pattern.as_str().replace(['*', '?'], "x");
     let file = if path.ends_with('/') { "x" } else { "" };
     format!("{}{file}", path.trim_start_matches('/'))

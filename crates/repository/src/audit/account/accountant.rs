@@ -15,7 +15,7 @@ use crate::id::Oid;
 use crate::repo::{Ancestry, RepoError};
 
 /// A merge or a gap, as the walk of a forge branch has found it.
-pub(crate) struct ForgeMove {
+pub struct ForgeMove {
     pub from: Option<Oid>,
     pub to: Oid,
     pub cause: Cause,
@@ -25,7 +25,7 @@ pub(crate) struct ForgeMove {
 
 /// The commits of one ref.
 #[derive(Debug, Clone)]
-pub(crate) struct Account {
+pub struct Account {
     pub name: RefName,
     pub value: Option<Oid>,
     /// The latest first.
@@ -44,7 +44,7 @@ impl Account {
     }
 }
 
-pub(crate) struct Accountant<'a> {
+pub struct Accountant<'a> {
     books: &'a Books<'a>,
     ancestry: Ancestry<'a>,
     /// The moves of each forge branch, the earliest first.

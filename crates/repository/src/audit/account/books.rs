@@ -14,7 +14,7 @@ use crate::ledger::{LastDecision, Succession};
 use crate::repo::{Ancestry, Objects};
 
 /// One ledger.
-pub(crate) struct Book<'a> {
+pub struct Book<'a> {
     pub tally: &'a Tally,
     pub starts: Starts<'a>,
     /// What its genesis says about the ledger before it.
@@ -95,7 +95,7 @@ impl Span<'_> {
 }
 
 /// A ledger with those that it continues.
-pub(crate) struct Books<'a> {
+pub struct Books<'a> {
     /// The earliest first.
     pub ledgers: Vec<Book<'a>>,
     pub objects: &'a Objects,

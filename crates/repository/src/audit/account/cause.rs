@@ -11,7 +11,7 @@ use crate::id::{EntryId, Oid};
 /// The status of a commit in the account of one ref.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum CommitStatus {
+pub enum CommitStatus {
     /// A decision, a part of a batch or a clearance brought it.
     Approved,
     /// It came in without a decision.
@@ -43,7 +43,7 @@ impl CommitStatus {
 
 /// The move that brought a commit, as far as it is known.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Way {
+pub enum Way {
     Decision,
     /// The merge or the gap that left this commit on a forge branch.
     Forge(Oid),
@@ -62,7 +62,7 @@ pub(crate) enum Way {
 
 /// A status with its grounds.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Cause {
+pub struct Cause {
     pub status: CommitStatus,
     pub way: Way,
     /// The change that brought the commit, or else the first decision after it came in.
@@ -73,7 +73,7 @@ pub(crate) struct Cause {
     pub(super) may_inherit: bool,
 }
 
-pub(crate) type Causes = HashMap<Oid, Cause>;
+pub type Causes = HashMap<Oid, Cause>;
 
 impl Cause {
     pub const UNKNOWN: Self = Self::new(CommitStatus::Unknown, Way::Undecided, None);

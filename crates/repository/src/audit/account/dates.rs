@@ -5,10 +5,10 @@ use crate::id::{EntryId, Oid};
 use crate::repo::{ObjectKind, Objects, RepoError};
 
 /// The committed file in which a project names its ledger.
-pub(crate) const LEDGER_FILE: &str = ".quorum/ledger";
+pub const LEDGER_FILE: &str = ".quorum/ledger";
 
 /// The files in which `start` tells coding agents how to propose a change.
-pub(crate) const INSTRUCTION_FILES: [&str; 4] = [
+pub const INSTRUCTION_FILES: [&str; 4] = [
     "AGENTS.md",
     "AGENTS.override.md",
     "CLAUDE.md",
@@ -17,7 +17,7 @@ pub(crate) const INSTRUCTION_FILES: [&str; 4] = [
 
 /// Returns the date of a decision, or else of the entry, in seconds since 1970. A decision has the
 /// earliest time by which a quorum claims to have precommitted it.
-pub(crate) fn date_of(tally: &Tally, id: EntryId) -> Option<u64> {
+pub fn date_of(tally: &Tally, id: EntryId) -> Option<u64> {
     let dag = tally.dag();
     let time_of = |entry| Some(dag.entry(dag.find(entry)?).time);
     let Some(decision) = tally.decision(id) else {

@@ -11,7 +11,7 @@ use crate::id::{EntryId, Oid};
 use crate::repo::{Ancestry, Objects, RepoError};
 
 /// How the text of a mirror's merge begins. Ledgers hold these words, so they cannot change.
-pub(crate) const MIRROR_MERGE: &str = "These commits reached the forge without a decision:";
+pub const MIRROR_MERGE: &str = "These commits reached the forge without a decision:";
 
 /// Returns the causes of commits that a decision has brought to the value `from`.
 pub(super) fn causes_of(
@@ -51,7 +51,7 @@ pub(super) fn causes_of(
 }
 
 /// Returns whether a change is one with which a panel's mirror merges a push to the forge.
-pub(crate) fn is_mirror_merge(tally: &Tally, id: EntryId) -> bool {
+pub fn is_mirror_merge(tally: &Tally, id: EntryId) -> bool {
     let first = tally.first_version(id);
     if let Some(change) = tally.ref_change(first)
         && change.text.starts_with(MIRROR_MERGE)
@@ -64,7 +64,7 @@ pub(crate) fn is_mirror_merge(tally: &Tally, id: EntryId) -> bool {
 }
 
 /// Returns the forge's value if a change is a mirror's merge.
-pub(crate) fn merged_from_forge(tally: &Tally, objects: &Objects, id: EntryId) -> Option<Oid> {
+pub fn merged_from_forge(tally: &Tally, objects: &Objects, id: EntryId) -> Option<Oid> {
     if !is_mirror_merge(tally, id) {
         return None;
     }
@@ -75,7 +75,7 @@ pub(crate) fn merged_from_forge(tally: &Tally, objects: &Objects, id: EntryId) -
 
 /// Returns the cause of a commit that a landed decision names, in constant time. `None` means that
 /// only the whole account can tell.
-pub(crate) fn look_up(
+pub fn look_up(
     tally: &Tally,
     ancestry: &mut Ancestry<'_>,
     name: &RefName,

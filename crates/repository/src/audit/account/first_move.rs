@@ -20,7 +20,7 @@ use crate::repo::Ancestry;
 
 /// The way of a ref from the start of its present protection to its first decision.
 #[derive(Clone)]
-pub(crate) struct FirstMove<'a> {
+pub struct FirstMove<'a> {
     books: &'a Books<'a>,
     book: &'a Book<'a>,
     pub name: RefName,
@@ -37,7 +37,7 @@ pub(crate) struct FirstMove<'a> {
 
 /// The members that have accepted a first move.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Acknowledgement {
+pub struct Acknowledgement {
     /// Each with its reason.
     pub reasons: BTreeMap<MemberName, String>,
     /// The notice that has made them enough. `None` if they are not.

@@ -14,7 +14,7 @@ use crate::repo::{Repo, Sharing};
 
 /// Something that this clone has seen.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Noted {
+pub struct Noted {
     pub seen: Seen,
     /// Who signs it. `None` stands for each member that works in this clone.
     pub signer: Option<MemberName>,
@@ -24,7 +24,7 @@ pub(crate) struct Noted {
     pub charter: Option<EntryId>,
 }
 
-pub(crate) struct Notebook(PathBuf);
+pub struct Notebook(PathBuf);
 
 impl Notebook {
     pub fn of(repo: &Repo, ledger: EntryId) -> Self {

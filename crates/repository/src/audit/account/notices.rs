@@ -15,7 +15,7 @@ use crate::ledger::{Comment, Entry, Statement};
 
 /// Where the refs stood that a charter begins or ceases to protect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Start {
+pub struct Start {
     pub charter: EntryId,
     /// They stand for the refs that did not fit. Empty if all did.
     pub digests: Vec<String>,
@@ -24,7 +24,7 @@ pub(crate) struct Start {
 
 /// A value of a protected ref that nothing explained.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Sighting {
+pub struct Sighting {
     /// The last decision about the ref, or else its root.
     pub after: EntryId,
     #[serde(rename = "ref")]
@@ -34,7 +34,7 @@ pub(crate) struct Sighting {
 
 /// A member accepts the move of a ref from its start (`ledger-spec/accounts.md`, section 7).
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct AcceptedMove {
+pub struct AcceptedMove {
     /// The root of the ref.
     pub after: EntryId,
     /// The start. `None` if the ref was absent, or if the member knows no start.
@@ -62,14 +62,14 @@ impl AcceptedMove {
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Seen {
+pub enum Seen {
     Start(Start),
     Sighting(Sighting),
 }
 
 /// What a member says only once.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub(crate) enum Topic<'a> {
+pub enum Topic<'a> {
     Start(EntryId),
     Sighting(EntryId, &'a RefName),
 }
@@ -110,7 +110,7 @@ impl Seen {
 }
 
 /// Returns whether a statement is one of the notices of this module.
-pub(crate) fn is_for_accounts(statement: &Statement) -> bool {
+pub fn is_for_accounts(statement: &Statement) -> bool {
     matches!(statement, Statement::Comment(it)
         if NoticeKind::of(&it.text).is_some_and(NoticeKind::is_for_accounts))
 }

@@ -15,7 +15,7 @@ use crate::time::rfc3339;
 
 /// A commit in the account of a ref. `why` reads a few rows, and `verify` and `audit` read all.
 #[derive(Debug, Clone)]
-pub(crate) struct Row {
+pub struct Row {
     pub commit: Oid,
     pub cause: Cause,
     /// `None` unless it is a bypass that was accepted later.
@@ -41,7 +41,7 @@ impl Row {
 
 /// Who accepted a bypass afterwards, and why.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Acceptance {
+pub struct Acceptance {
     /// The owner, or the members that acknowledged it or approved the next decision.
     pub by: Vec<MemberName>,
     /// Their reasons, or the title and the first paragraph of that decision.
@@ -68,7 +68,7 @@ impl Acceptance {
 
 /// A member's rejection of another proposal.
 #[derive(Debug, Clone)]
-pub(crate) struct EarlierVerdict {
+pub struct EarlierVerdict {
     /// The rejected change.
     pub change_id: EntryId,
     pub member: MemberName,
@@ -81,7 +81,7 @@ pub(crate) struct EarlierVerdict {
 
 /// What became of a rejection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fate {
+pub enum Fate {
     /// Its member approved the later change.
     Approved,
     /// The author replaced the proposal by other content.

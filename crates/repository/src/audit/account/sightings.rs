@@ -13,7 +13,7 @@ use crate::id::{EntryId, Oid};
 use crate::repo::{Ancestry, Objects};
 
 /// How many sightings with one `after` a clone notes. A server can create any number of tags.
-pub(crate) const MOST_SIGHTINGS: usize = 16;
+pub const MOST_SIGHTINGS: usize = 16;
 
 impl Sighting {
     /// Returns `None` unless the ref is in direct mode, and no decision of its chain leads to the
@@ -130,7 +130,7 @@ fn decisions_by_value(tally: &Tally, name: &RefName) -> BTreeMap<Option<Oid>, Ve
 
 /// The sightings of one ref after one decision.
 #[derive(Debug, Clone)]
-pub(crate) struct Sighted {
+pub struct Sighted {
     pub name: RefName,
     pub values: BTreeSet<Option<Oid>>,
     /// The sighted commits that are here, and that the ref lacked before.

@@ -15,11 +15,11 @@ const LISTED_BYTES: usize = 8000;
 /// Into how many groups the other refs are divided.
 const GROUPS: usize = 64;
 
-pub(crate) type Values = BTreeMap<RefName, Oid>;
+pub type Values = BTreeMap<RefName, Oid>;
 
 /// A charter, compared with the one before it.
 #[derive(Clone, Copy)]
-pub(crate) struct Transition<'a> {
+pub struct Transition<'a> {
     id: EntryId,
     before: Option<&'a Charter>,
     after: &'a Charter,
@@ -211,7 +211,7 @@ fn is_timely(tally: &Tally, charter: EntryId, entry: &Entry) -> bool {
 
 /// The start that counts for one ref.
 #[derive(Debug, Clone)]
-pub(crate) struct StartValue {
+pub struct StartValue {
     /// `None` if the ref was absent.
     pub value: Option<Oid>,
     pub source: MemberName,
@@ -221,7 +221,7 @@ pub(crate) struct StartValue {
 }
 
 /// The starts of one ledger.
-pub(crate) struct Starts<'a>(Vec<Witness<'a>>);
+pub struct Starts<'a>(Vec<Witness<'a>>);
 
 impl<'a> Starts<'a> {
     /// Reads the signed starts, and those that this clone has `noted` and not signed.

@@ -87,7 +87,7 @@ impl WalkCache {
     }
 
     /// Returns the same as [`cached_summary`], and keeps the walk if it needs one.
-    pub(crate) fn summary(
+    pub fn summary(
         &mut self,
         tally: &Tally,
         objects: &Objects,

@@ -22,6 +22,18 @@ pub enum CommitResult {
     Gap,
 }
 
+impl CommitResult {
+    /// Returns the word of a result, as JSON has it.
+    pub fn code(self) -> &'static str {
+        match self {
+            Self::Backed => "backed",
+            Self::MergedDifferently => "merged-differently",
+            Self::Intermediate => "intermediate",
+            Self::Gap => "gap",
+        }
+    }
+}
+
 /// Whether a receipt fits, or else the first condition that it fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
@@ -139,6 +151,21 @@ pub enum RewriteCause {
     OldLedgerUnusable,
     /// The inherited entries show a rewrite.
     RewrittenInOldLedger,
+}
+
+impl RewriteCause {
+    /// Returns the reason as a clause about the branch.
+    pub fn description(self) -> &'static str {
+        match self {
+            Self::TipsLost => "voters have signed values that it no longer has",
+            Self::StartLost => "it no longer has the charter's start",
+            Self::HandoverLost => "it no longer has the value at which this ledger took it over",
+            Self::OldLedgerUnusable => {
+                "the entries of the earlier ledger are missing here, or do not fit"
+            }
+            Self::RewrittenInOldLedger => "the earlier ledger shows that",
+        }
+    }
 }
 
 /// The evidence that a branch has lost commits.

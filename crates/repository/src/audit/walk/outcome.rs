@@ -145,7 +145,7 @@ impl Walk {
 
     /// Returns the open gaps that these acknowledgements would cover, oldest first. Their commits
     /// must have positions.
-    pub(crate) fn open_gaps_covered_by(
+    pub fn open_gaps_covered_by(
         &self,
         objects: &Objects,
         statements: &[Acknowledge],

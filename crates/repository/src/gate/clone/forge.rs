@@ -18,10 +18,10 @@ use crate::id::Oid;
 use crate::repo::Repo;
 
 /// The setting that marks a clone whose ledger a panel of the user holds.
-pub(crate) const PANEL_KEY: &str = "quorum.panel";
+pub const PANEL_KEY: &str = "quorum.panel";
 
 /// The header of HTTP with which a clone asks its panel to poll the forge.
-pub(crate) const POLL_HEADER: &str = "quorum-poll-forge";
+pub const POLL_HEADER: &str = "quorum-poll-forge";
 
 pub(super) fn has_panel(repo: &Repo) -> Result<bool, Refusal> {
     Ok(repo.config(PANEL_KEY).map_err(unreadable)?.is_some())

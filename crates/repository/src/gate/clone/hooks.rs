@@ -39,7 +39,7 @@ pub struct PushTarget {
 
 /// Does the slow work for [`judge_transaction`] before Git locks the refs: it verifies new entries,
 /// and asks the panel for missing ones. Refuses nothing, because Git has not resolved the updates yet.
-pub(crate) fn prepare_judgement(repo: &Repo, updates: &[Update]) {
+pub fn prepare_judgement(repo: &Repo, updates: &[Update]) {
     // The judgement under the lock reports whatever is wrong.
     let _ = judge_updates(repo, updates, None, true);
 }
@@ -276,7 +276,7 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
 }
 
 /// The same as [`judge_merge`], where the commits that are merged are known.
-pub(crate) fn judge_merge_of(repo: &Repo, merged: &[Oid]) -> Result<(), Refusal> {
+pub fn judge_merge_of(repo: &Repo, merged: &[Oid]) -> Result<(), Refusal> {
     let Some(branch) = repo.head().map_err(unreadable)? else {
         return Ok(());
     };

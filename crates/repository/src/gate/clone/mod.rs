@@ -20,10 +20,10 @@ mod rule;
 mod state;
 mod transaction;
 
-pub(crate) use forge::{PANEL_KEY, POLL_HEADER};
-pub(crate) use hooks::judge_merge_of;
+pub use forge::{PANEL_KEY, POLL_HEADER};
+pub use hooks::judge_merge_of;
 pub(super) use hooks::leaves_as_is;
-pub(crate) use hooks::prepare_judgement;
+pub use hooks::prepare_judgement;
 pub use hooks::{PushTarget, judge_merge, judge_push, judge_transaction};
 pub use protected_list::lines_of;
 pub use rule::allows;

@@ -161,7 +161,7 @@ impl<'a> Ancestry<'a> {
     }
 
     /// The same as [`Self::new_among`], and removes the result from `wanted`.
-    pub(crate) fn take_new(
+    pub fn take_new(
         &mut self,
         wanted: &mut BTreeSet<Oid>,
         commit: Oid,
@@ -202,13 +202,13 @@ impl<'a> Ancestry<'a> {
         commits
     }
 
-    pub(crate) fn objects(&self) -> &'a Objects {
+    pub fn objects(&self) -> &'a Objects {
         self.objects
     }
 
     /// Returns the latest `limit` commits that `commit` contains and `base` does not, and how many
     /// more there are. Commits with wrong times can make that number too large. Tags are peeled.
-    pub(crate) fn latest_new(
+    pub fn latest_new(
         &mut self,
         commit: Oid,
         base: Option<Oid>,

@@ -15,7 +15,7 @@ const CONVERSIONS: [(&str, &str); 3] = [
 
 impl Objects {
     /// Returns those of `paths` that a commit marks as generated, as GitHub reads it.
-    pub(crate) fn generated_in(
+    pub fn generated_in(
         &self,
         commit: Oid,
         paths: &[&[u8]],
@@ -26,7 +26,7 @@ impl Objects {
     }
 
     /// Returns those of `paths` that a commit marks with `-merge`, `merge=binary` or `binary`.
-    pub(crate) fn unmergeable_in(
+    pub fn unmergeable_in(
         &self,
         commit: Oid,
         paths: &[&[u8]],
@@ -38,7 +38,7 @@ impl Objects {
 
     /// Returns a path among those that a change adds or edits, with an attribute that makes Git check
     /// out other text than the commit has. Line ends do not count, and Git LFS has its own guard.
-    pub(crate) fn converted_on_checkout(
+    pub fn converted_on_checkout(
         &self,
         from: Oid,
         to: Oid,

@@ -140,7 +140,8 @@ impl Repo {
 
     /// Returns each line twice: with the commit that last changed or moved it, and with its origin
     /// as [`Repo::blame`] finds it.
-    pub(crate) fn last_changes(
+    #[doc(hidden)]
+    pub fn last_changes(
         &self,
         commit: Oid,
         path: &str,
@@ -171,7 +172,8 @@ impl Repo {
     }
 
     /// Returns the commits that have changed a path since it last appeared, the latest first.
-    pub(crate) fn changes_of_path(
+    #[doc(hidden)]
+    pub fn changes_of_path(
         &self,
         commit: Oid,
         path: &str,
@@ -187,11 +189,8 @@ impl Repo {
 
     /// Returns the commit that last changed a path. That can be a merge which has discarded the
     /// changes of one parent, although Git's usual history of the path omits both.
-    pub(crate) fn last_change_of_path(
-        &self,
-        commit: Oid,
-        path: &str,
-    ) -> Result<Option<Oid>, RepoError> {
+    #[doc(hidden)]
+    pub fn last_change_of_path(&self, commit: Oid, path: &str) -> Result<Option<Oid>, RepoError> {
         let Some(usual) = self.changes_of_path(commit, path, Some(1))?.pop() else {
             return Ok(None);
         };
@@ -208,7 +207,8 @@ impl Repo {
 
     /// The same as [`Repo::blame`], but skips the commits that `blame.ignoreRevsFile` lists. Fails
     /// if Git cannot read the list.
-    pub(crate) fn blame_past_ignored(
+    #[doc(hidden)]
+    pub fn blame_past_ignored(
         &self,
         commit: Oid,
         path: &str,
@@ -233,7 +233,8 @@ impl Repo {
 
     /// Returns the first commit after `start`, along the first parents of `end`, that changes or
     /// removes a line that a file has in `start`. Returns `None` if there is no such commit.
-    pub(crate) fn next_change_of_line(
+    #[doc(hidden)]
+    pub fn next_change_of_line(
         &self,
         (start, end): (Oid, Oid),
         path: &str,

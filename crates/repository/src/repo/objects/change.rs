@@ -45,15 +45,15 @@ impl TreeFile {
         matches!(self.mode, 0o100_644 | 0o100_664 | 0o100_755)
     }
 
-    pub(crate) fn is_directory(self) -> bool {
+    pub fn is_directory(self) -> bool {
         self.mode == tree::TREE
     }
 
-    pub(crate) fn is_link(self) -> bool {
+    pub fn is_link(self) -> bool {
         self.mode == 0o120_000
     }
 
-    pub(crate) fn is_submodule(self) -> bool {
+    pub fn is_submodule(self) -> bool {
         self.mode == tree::GITLINK
     }
 }
@@ -158,7 +158,7 @@ impl Objects {
     }
 
     /// Does what [`Objects::changed_files`] does, for two trees.
-    pub(crate) fn changed_files_of_trees(
+    pub fn changed_files_of_trees(
         &self,
         old: Option<Oid>,
         new: Option<Oid>,

@@ -22,7 +22,7 @@ impl Objects {
     }
 
     /// Returns the text of a file. It is empty if the file is absent, binary or too large to read.
-    pub(crate) fn small_text(&self, file: Option<TreeFile>) -> Result<String, RepoError> {
+    pub fn small_text(&self, file: Option<TreeFile>) -> Result<String, RepoError> {
         if let Some(file) = file
             && file.is_regular()
             && self.size_of(file.oid)? > MAX_BYTES
@@ -48,7 +48,7 @@ impl Objects {
 
 /// How often each line occurs. Indentation does not count, and neither do blank lines.
 #[derive(Debug, Default)]
-pub(crate) struct LineCounts(HashMap<String, usize>);
+pub struct LineCounts(HashMap<String, usize>);
 
 impl LineCounts {
     pub fn of<'a>(lines: impl IntoIterator<Item = &'a str>) -> Self {

@@ -21,11 +21,7 @@ impl Objects {
     }
 
     /// The same, and gives the bytes of each tag on the way to `visit`.
-    pub(crate) fn peel_with(
-        &self,
-        value: Oid,
-        mut visit: impl FnMut(&[u8]),
-    ) -> Result<Oid, RepoError> {
+    pub fn peel_with(&self, value: Oid, mut visit: impl FnMut(&[u8])) -> Result<Oid, RepoError> {
         let mut oid = value;
         for _ in 0..MAX_TAGS {
             let object = self.read_whole(oid)?;
@@ -52,7 +48,7 @@ impl Objects {
 
     /// Returns whether a value is a blob or a tree, or an annotated tag of one. `false` if it cannot
     /// be read.
-    pub(crate) fn names_blob_or_tree(&self, value: Oid) -> bool {
+    pub fn names_blob_or_tree(&self, value: Oid) -> bool {
         let Err(RepoError::Malformed { oid, .. }) = self.peel(value) else {
             return false;
         };
@@ -72,7 +68,7 @@ impl Objects {
     }
 
     /// Returns whether first parents alone lead from `commit` to `ancestor`, which it must contain.
-    pub(crate) fn is_on_first_parent_line(
+    pub fn is_on_first_parent_line(
         &self,
         ancestor: Oid,
         mut commit: Oid,
@@ -90,7 +86,7 @@ impl Objects {
 
     /// Returns the second parent of `to` if `to` only merges it into `from`, and has its files.
     /// Returns `to` otherwise, also if the commits are not here.
-    pub(crate) fn behind_plain_merge(&self, from: Option<Oid>, to: Oid) -> Oid {
+    pub fn behind_plain_merge(&self, from: Option<Oid>, to: Oid) -> Oid {
         if let Ok(merge) = self.links(to)
             && let [first, second] = *merge.parents.as_slice()
             && Some(first) == from
@@ -103,7 +99,7 @@ impl Objects {
     }
 
     /// Walks along first parents, and yields each commit with its parents. Ends after an error.
-    pub(crate) fn first_parent_line(
+    pub fn first_parent_line(
         &self,
         start: Oid,
     ) -> impl Iterator<Item = Result<(Oid, Vec<Oid>), RepoError>> {
@@ -128,7 +124,7 @@ impl Objects {
     }
 
     /// Reads the whole history of a commit, so that questions about its ancestors need no walk.
-    pub(crate) fn remember_history(&self, commit: Oid) -> Result<(), RepoError> {
+    pub fn remember_history(&self, commit: Oid) -> Result<(), RepoError> {
         let is_known = self.commit_cache().contains(commit, commit).is_some();
         if !is_known {
             let ancestors = Ancestry::new(self).ancestors(commit)?;

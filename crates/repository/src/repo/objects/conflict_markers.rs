@@ -12,7 +12,7 @@ const USUAL_SIZE: usize = 7;
 
 /// Where a conflict marker is.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct MarkerPlace {
+pub struct MarkerPlace {
     pub path: String,
     /// Counted from 1.
     pub line: usize,
@@ -20,11 +20,7 @@ pub(crate) struct MarkerPlace {
 
 impl Objects {
     /// Returns the first new conflict marker of each file. One that only moves is not new.
-    pub(crate) fn new_conflict_markers(
-        &self,
-        from: Oid,
-        to: Oid,
-    ) -> Result<Vec<MarkerPlace>, RepoError> {
+    pub fn new_conflict_markers(&self, from: Oid, to: Oid) -> Result<Vec<MarkerPlace>, RepoError> {
         let mut removed = LineCounts::default();
         let mut added = Vec::new();
         // Many names can share one content.

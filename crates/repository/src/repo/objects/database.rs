@@ -164,7 +164,7 @@ impl Objects {
     }
 
     /// Returns the size of an object in bytes. Fails if it is missing.
-    pub(crate) fn size_of(&self, oid: Oid) -> Result<u64, RepoError> {
+    pub fn size_of(&self, oid: Oid) -> Result<u64, RepoError> {
         let (_, size) = self.read_header(oid)?.ok_or(RepoError::Missing(oid))?;
         Ok(size)
     }

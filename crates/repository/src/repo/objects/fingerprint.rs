@@ -14,7 +14,7 @@ const FILE_BYTES: u64 = 1 << 23;
 impl Objects {
     /// Returns the fingerprint of a change: for each file, how many more it has of each byte that is
     /// not white space. `None` if it changes only white space, or no files.
-    pub(crate) fn fingerprint(
+    pub fn fingerprint(
         &self,
         from: Option<Oid>,
         to: Option<Oid>,
@@ -31,7 +31,7 @@ impl Objects {
 
     /// Returns whether the change `new` makes all edits of the change `old`, and perhaps more. A
     /// change of nothing but white space is part of no other.
-    pub(crate) fn repeats_edits(
+    pub fn repeats_edits(
         &self,
         new: &[ChangedFile],
         old: &[ChangedFile],

@@ -10,7 +10,7 @@ use crate::repo::{Carried, ChangedFile, Objects, RepoError, TreeFile};
 impl Objects {
     /// Returns the paths at which an attribute or a move makes a change conflict with the commit
     /// `onto`. In a batch, `earlier` has the changes that go onto that commit first.
-    pub(crate) fn git_conflicts(
+    pub fn git_conflicts(
         &self,
         change: Carried,
         onto: Oid,

@@ -82,7 +82,7 @@ impl Objects {
 }
 
 /// A commit in UTF-8, split into its headers and its message.
-pub(crate) struct CommitText {
+pub struct CommitText {
     headers: String,
     pub message: String,
 }
@@ -114,7 +114,7 @@ impl CommitText {
     }
 
     /// Splits a commit or a tag, without decoding it.
-    pub(crate) fn parse(raw: &[u8]) -> Self {
+    pub fn parse(raw: &[u8]) -> Self {
         let text = String::from_utf8_lossy(raw);
         let (headers, message) = text.split_once("\n\n").unwrap_or((&text, ""));
         Self {

@@ -22,11 +22,8 @@ impl Objects {
 impl Repo {
     /// Hashes all files of a commit once, for this repository and for `others`. The first change of a
     /// branch needs that digest.
-    pub(crate) fn remember_state_root(
-        &self,
-        commit: Oid,
-        others: &[&Repo],
-    ) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn remember_state_root(&self, commit: Oid, others: &[&Repo]) -> Result<(), RepoError> {
         let objects = self.objects()?;
         let (tree, digest) = (objects.tree_of(commit)?, objects.state_root(Some(commit))?);
         for repo in others.iter().chain([&self]) {

@@ -18,14 +18,14 @@ const TARGET_BYTES: u64 = 4095;
 
 /// The links of a commit.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Links {
+pub struct Links {
     /// The target of each link, by its path.
     targets: BTreeMap<String, String>,
 }
 
 /// Where a path leads.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Destination {
+pub enum Destination {
     Inside(Way),
     /// It is above the top directory, or in a `.git`.
     Outside,
@@ -35,7 +35,7 @@ pub(crate) enum Destination {
 
 /// The way of a path that stays in the repository.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Way {
+pub struct Way {
     /// The links that it passes.
     pub links: Vec<String>,
     /// The path without links. It need not exist.
@@ -162,7 +162,7 @@ fn resolve<E>(
 
 impl Objects {
     /// Follows one path of a commit, as [`Links::follow`] does. Reads only what is on its way.
-    pub(crate) fn follow(&self, commit: Oid, path: &str) -> Result<Destination, RepoError> {
+    pub fn follow(&self, commit: Oid, path: &str) -> Result<Destination, RepoError> {
         resolve(path, |here| {
             match self.entry_at(commit, here.as_bytes())? {
                 Some(file) if file.is_link() => read_target(self, file).map(Some),
@@ -172,7 +172,7 @@ impl Objects {
     }
 
     /// Returns the links that a change makes leave the repository. It need not touch them.
-    pub(crate) fn escaping_links(
+    pub fn escaping_links(
         &self,
         from: Option<Oid>,
         to: Oid,

@@ -36,7 +36,7 @@ const LOCK_FILES: [(&str, &str); 21] = [
 ];
 
 /// Returns the command that checks and repairs a lock file. `None` if the path names no lock file.
-pub(crate) fn lock_command(path: &[u8]) -> Option<&'static str> {
+pub fn lock_command(path: &[u8]) -> Option<&'static str> {
     let name = path.rsplit(|byte| *byte == b'/').next()?;
     let (_, command) = LOCK_FILES.iter().find(|it| it.0.as_bytes() == name)?;
     Some(command)
@@ -45,7 +45,7 @@ pub(crate) fn lock_command(path: &[u8]) -> Option<&'static str> {
 impl Objects {
     /// Returns the lock files that have another version in each of three commits. For two sides and
     /// their base, a merge would combine these by lines. For two sides and their merge, it has.
-    pub(crate) fn diverged_lock_files(
+    pub fn diverged_lock_files(
         &self,
         [first, second, third]: [Oid; 3],
     ) -> Result<Vec<String>, RepoError> {
@@ -64,7 +64,8 @@ impl Objects {
 
 impl Repo {
     /// Merges as [`Repo::merge`] does, but a lock file that needs a merge by lines is a conflict.
-    pub(crate) fn merge_except_lock_files(
+    #[doc(hidden)]
+    pub fn merge_except_lock_files(
         &self,
         ours: Oid,
         theirs: Oid,

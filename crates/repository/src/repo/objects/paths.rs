@@ -9,7 +9,7 @@ use crate::repo::{RepoError, TreeFile};
 
 impl Objects {
     /// Returns what a commit has at a path, which may be a directory. Follows no link.
-    pub(crate) fn entry_at(&self, commit: Oid, path: &[u8]) -> Result<Option<TreeFile>, RepoError> {
+    pub fn entry_at(&self, commit: Oid, path: &[u8]) -> Result<Option<TreeFile>, RepoError> {
         let (mut tree, mut found) = (Some(self.tree_of(self.peel(commit)?)?), None);
         for name in path.split(|byte| *byte == b'/') {
             let Some(oid) = tree else {

@@ -7,7 +7,8 @@ use crate::repo::{Repo, RepoError};
 impl Repo {
     /// Returns the latest commit on the first-parent line of `commit` that one of `others` contains.
     /// Returns `None` if they contain no commit of that line.
-    pub(crate) fn fork_point(
+    #[doc(hidden)]
+    pub fn fork_point(
         &self,
         commit: Oid,
         others: impl Iterator<Item = Oid>,
@@ -29,7 +30,8 @@ impl Repo {
     }
 
     /// Returns the commits that `tip` contains and none of `old` does, children before their parents.
-    pub(crate) fn commits_between(&self, old: &[Oid], tip: Oid) -> Result<Vec<Oid>, RepoError> {
+    #[doc(hidden)]
+    pub fn commits_between(&self, old: &[Oid], tip: Oid) -> Result<Vec<Oid>, RepoError> {
         let excluded: String = old.iter().map(|oid| format!("^{oid}\n")).collect();
         let output = self
             .git("rev-list")
@@ -42,7 +44,8 @@ impl Repo {
 
     /// Returns whether the repository has these objects and all that they reach. `git fetch` makes
     /// the same check, but only after it has contacted the remote.
-    pub(crate) fn is_connected(&self, tips: &[Oid]) -> Result<bool, RepoError> {
+    #[doc(hidden)]
+    pub fn is_connected(&self, tips: &[Oid]) -> Result<bool, RepoError> {
         let listed: String = tips.iter().map(|oid| format!("{oid}\n")).collect();
         let output = self
             .git("rev-list")
@@ -54,7 +57,8 @@ impl Repo {
     }
 
     /// Counts the directories and files of these commits that the repository lacks. Fetches none.
-    pub(crate) fn count_missing_files(
+    #[doc(hidden)]
+    pub fn count_missing_files(
         &self,
         commits: impl Iterator<Item = Oid>,
     ) -> Result<usize, RepoError> {
@@ -97,7 +101,8 @@ impl Repo {
     }
 
     /// Returns whether two commits have a common ancestor.
-    pub(crate) fn have_common_history(&self, one: Oid, other: Oid) -> Result<bool, RepoError> {
+    #[doc(hidden)]
+    pub fn have_common_history(&self, one: Oid, other: Oid) -> Result<bool, RepoError> {
         let commits = [one.to_string(), other.to_string()];
         Ok(self
             .git("merge-base")

@@ -7,7 +7,7 @@ use super::database::Objects;
 use crate::id::Oid;
 
 /// For each of some changes, its commit and the commits of the others that it brings along.
-pub(crate) struct Stacks<K>(BTreeMap<K, (Oid, BTreeSet<Oid>)>);
+pub struct Stacks<K>(BTreeMap<K, (Oid, BTreeSet<Oid>)>);
 
 impl<K: Ord> Stacks<K> {
     /// Compares changes, each with a key and the values of its ref before and after. Walks the new

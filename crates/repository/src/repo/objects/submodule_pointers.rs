@@ -13,7 +13,7 @@ const GITMODULES_BYTES: u64 = 1 << 20;
 
 /// A submodule in one commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct SubmodulePointer {
+pub struct SubmodulePointer {
     pub path: String,
     pub commit: Oid,
     /// Its `url` in `.gitmodules`, which is untrusted. `None` if that file has none.
@@ -22,7 +22,7 @@ pub(crate) struct SubmodulePointer {
 
 impl Objects {
     /// Returns the submodules that a change adds, or gives another commit or address.
-    pub(crate) fn changed_submodules(
+    pub fn changed_submodules(
         &self,
         from: Option<Oid>,
         to: Oid,
@@ -64,7 +64,7 @@ impl Objects {
     }
 
     /// Returns the addresses in the `.gitmodules` of a commit, by the paths of their submodules.
-    pub(crate) fn submodule_addresses(
+    pub fn submodule_addresses(
         &self,
         commit: Option<Oid>,
     ) -> Result<BTreeMap<String, String>, RepoError> {

@@ -115,7 +115,7 @@ pub fn remedy_of_failed_write(message: &str) -> Option<&'static str> {
 
 /// Why the system refused to read or write a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum FileObstacle {
+pub enum FileObstacle {
     /// The disk or the user's quota is full.
     DiskFull,
     ReadOnly,

@@ -14,7 +14,7 @@ use super::start_error::StartError;
 const GRACE: Duration = Duration::from_secs(2);
 
 /// How a command ended, and what it printed.
-pub(crate) struct Filtered {
+pub struct Filtered {
     pub ending: Ending,
     pub stdout: Vec<u8>,
     pub stderr: Vec<u8>,
@@ -28,7 +28,7 @@ impl IsolatedCommand {
     ///
     /// # Errors
     /// If the command cannot be started.
-    pub(crate) fn filter(
+    pub fn filter(
         &self,
         directory: &Path,
         input: Option<File>,

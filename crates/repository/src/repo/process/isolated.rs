@@ -84,7 +84,7 @@ impl Prepared {
     }
 
     /// Returns the top directory of the files.
-    pub(crate) fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         &self.files
     }
 

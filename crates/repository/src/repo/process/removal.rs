@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 /// A temporary directory in which commands run. Dropping the value removes it.
 #[derive(Debug)]
-pub(crate) struct Scratch(pub TempDir);
+pub struct Scratch(pub TempDir);
 
 impl Drop for Scratch {
     fn drop(&mut self) {
@@ -19,7 +19,7 @@ impl Drop for Scratch {
 }
 
 /// Removes a file, link or directory, if it exists.
-pub(crate) fn remove(path: &Path) -> io::Result<()> {
+pub fn remove(path: &Path) -> io::Result<()> {
     match path.symlink_metadata() {
         Ok(found) if found.is_dir() => match fs::remove_dir_all(path) {
             Err(error) if error.kind() == ErrorKind::PermissionDenied => {

@@ -40,7 +40,8 @@ pub struct ReusedFolder {
 
 impl Repo {
     /// Returns the directory of all caches of this user. `None` for a user without a home.
-    pub(crate) fn cache_root(&self) -> Option<PathBuf> {
+    #[doc(hidden)]
+    pub fn cache_root(&self) -> Option<PathBuf> {
         let places = [
             self.env.get("XDG_CACHE_HOME").map(PathBuf::from),
             self.env
@@ -170,7 +171,7 @@ impl ReusedFolder {
     /// container.
     ///
     /// Why no mount of the clone's objects: they include commits that the member never published.
-    pub(crate) fn copy_history(&self) -> Result<(), RepoError> {
+    pub fn copy_history(&self) -> Result<(), RepoError> {
         let repack = self.git("repack").config("pack.writeBitmaps", "false");
         // A partial clone lacks objects. Its repository goes on borrowing.
         if !repack.args(["-a", "-q", "-n"]).output()?.status.success() {

@@ -7,7 +7,7 @@ use std::path::Path;
 use crate::repo::Environment;
 
 /// The setting that names the runner. It is also the runner's name in the errors of the shell.
-pub(crate) const RUNNER: &str = "quorum.runner";
+pub const RUNNER: &str = "quorum.runner";
 
 /// The status with which Docker, Podman, `env` and `timeout` report an error of their own.
 pub(super) const OWN_ERROR: i32 = 125;
@@ -31,7 +31,7 @@ const LOCAL: [&str; 5] = ["HOME", "PATH", "RUSTUP_HOME", "TMPDIR", "XDG_CACHE_HO
 
 /// Returns the words that come before a command, so that a runner starts it. Git starts an editor
 /// in the same way.
-pub(crate) fn runner_prefix(runner: &str) -> Vec<OsString> {
+pub fn runner_prefix(runner: &str) -> Vec<OsString> {
     let line = format!("{runner} \"$@\"");
     vec!["/bin/sh".into(), "-c".into(), line.into(), RUNNER.into()]
 }

@@ -44,7 +44,7 @@ impl StartError {
     }
 
     /// Whether the user's runner failed, and not the system.
-    pub(crate) fn is_of_runner(&self) -> bool {
+    pub fn is_of_runner(&self) -> bool {
         self.source.is_none()
     }
 }

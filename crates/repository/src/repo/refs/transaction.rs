@@ -53,24 +53,24 @@ pub struct RefEdit {
 
 impl RefEdit {
     /// Moves a ref that must have the value `old`. `None` means that the ref does not exist.
-    pub(crate) fn change(name: String, old: Option<Oid>, new: Option<Oid>) -> Self {
+    pub fn change(name: String, old: Option<Oid>, new: Option<Oid>) -> Self {
         let old = old.map_or(Expect::Absent, Expect::Is);
         Self { name, old, new }
     }
 
     /// Moves a ref, whatever value it has.
-    pub(crate) fn force(name: String, new: Option<Oid>) -> Self {
+    pub fn force(name: String, new: Option<Oid>) -> Self {
         let old = Expect::Any;
         Self { name, old, new }
     }
 
     /// Creates a ref that must not exist.
-    pub(crate) fn create(name: String, value: Oid) -> Self {
+    pub fn create(name: String, value: Oid) -> Self {
         Self::change(name, None, Some(value))
     }
 
     /// Deletes a ref that must have this value.
-    pub(crate) fn delete(name: String, value: Oid) -> Self {
+    pub fn delete(name: String, value: Oid) -> Self {
         Self::change(name, Some(value), None)
     }
 }
@@ -117,7 +117,7 @@ impl RefError {
         self.hint().map(|hint| hint.text)
     }
 
-    pub(crate) fn hint(&self) -> Option<Hint> {
+    pub fn hint(&self) -> Option<Hint> {
         match self {
             Self::Conflict { .. } => Some(Hint::words("read the ref again and retry")),
             Self::Locked { .. } => Some(Hint::words(

@@ -60,7 +60,8 @@ impl Repo {
 
     /// Returns the user's usual remote, which is not `besides`: `origin`, the only one, or the one
     /// that `main` or `master` tracks.
-    pub(crate) fn usual_remote(&self, besides: &str) -> Result<Option<String>, RepoError> {
+    #[doc(hidden)]
+    pub fn usual_remote(&self, besides: &str) -> Result<Option<String>, RepoError> {
         let mut names = self.remotes()?;
         names.remove(besides);
         if names.len() == 1 {
@@ -84,7 +85,8 @@ impl Repo {
     }
 
     /// Returns the remote that the settings choose for pushes of a branch. It may be an address.
-    pub(crate) fn push_remote(&self, branch: &str) -> Result<Option<String>, RepoError> {
+    #[doc(hidden)]
+    pub fn push_remote(&self, branch: &str) -> Result<Option<String>, RepoError> {
         let short = branch.strip_prefix("refs/heads/").unwrap_or(branch);
         match self.config(&format!("branch.{short}.pushRemote"))? {
             Some(remote) => Ok(Some(remote)),
@@ -210,7 +212,7 @@ pub fn public_address(address: &str) -> String {
 
 /// Returns the name of a remote, or only the host of an address. User, password, path and query
 /// can all hold a token.
-pub(crate) fn remote_label(remote: &str) -> String {
+pub fn remote_label(remote: &str) -> String {
     let label = match GitAddress::parse(remote) {
         GitAddress::Path(name) if !name.contains(':') => Some(name),
         GitAddress::Url(url) => url.printable_server(),

@@ -30,7 +30,8 @@ impl Repo {
 
     /// Moves the deadline by the time that `wait` takes. The deadline is for the remote, which is not
     /// to blame for a busy lock.
-    pub(crate) fn off_the_clock<T>(&self, wait: impl FnOnce() -> T) -> T {
+    #[doc(hidden)]
+    pub fn off_the_clock<T>(&self, wait: impl FnOnce() -> T) -> T {
         let started = Instant::now();
         let result = wait();
         if let Some(deadline) = &self.deadline {
@@ -48,7 +49,8 @@ impl Repo {
     ///
     /// After the deadline no network process starts. Local work goes on.
     #[must_use]
-    pub(crate) fn with_deadline(&self, deadline: Instant) -> Repo {
+    #[doc(hidden)]
+    pub fn with_deadline(&self, deadline: Instant) -> Repo {
         Repo {
             deadline: Some(Deadline::at(deadline)),
             ..self.with_lock_deadline(deadline)
@@ -57,21 +59,24 @@ impl Repo {
 
     /// Returns the same repository, in which waits for the key and for a shared fetch end at `deadline`.
     #[must_use]
-    pub(crate) fn with_lock_deadline(&self, deadline: Instant) -> Repo {
+    #[doc(hidden)]
+    pub fn with_lock_deadline(&self, deadline: Instant) -> Repo {
         Repo {
             lock_deadline: Some(Deadline::at(deadline)),
             ..self.clone()
         }
     }
 
-    pub(crate) fn lock_deadline(&self) -> Option<Instant> {
+    #[doc(hidden)]
+    pub fn lock_deadline(&self) -> Option<Instant> {
         self.lock_deadline.as_ref().map(Deadline::end)
     }
 
     /// Returns the same repository for a remote on this machine, which lists its refs at once if it
     /// works. Fetches and pushes keep their limit, because they wait for packing and for hooks.
     #[must_use]
-    pub(crate) fn expecting_quick_listing(&self) -> Repo {
+    #[doc(hidden)]
+    pub fn expecting_quick_listing(&self) -> Repo {
         Repo {
             expects_quick_listing: true,
             ..self.clone()
@@ -87,7 +92,8 @@ impl Repo {
     }
 
     /// Sleeps before a retry, but not beyond the deadline.
-    pub(crate) fn pause(&self, pause: Duration) {
+    #[doc(hidden)]
+    pub fn pause(&self, pause: Duration) {
         std::thread::sleep(self.capped_wait(pause));
     }
 

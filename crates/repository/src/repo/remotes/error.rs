@@ -131,7 +131,7 @@ impl TransportError {
         self.hint().map(|hint| hint.text)
     }
 
-    pub(crate) fn hint(&self) -> Option<Hint> {
+    pub fn hint(&self) -> Option<Hint> {
         match self {
             Self::Unreachable { .. } => {
                 Some(Hint::words("check the address and the network, then retry"))

@@ -10,7 +10,7 @@ use crate::repo::{Repo, RepoError, TransportError};
 const REMOTE: &str = "quorum-lfs";
 
 /// Returns the address at which Git LFS looks for the files of a repository by default.
-pub(crate) fn lfs_address(url: &str) -> String {
+pub fn lfs_address(url: &str) -> String {
     if GitAddress::parse(url).is_http() {
         let base = url.trim_end_matches('/').trim_end_matches(".git");
         format!("{base}.git/info/lfs")
@@ -23,7 +23,8 @@ pub(crate) fn lfs_address(url: &str) -> String {
 
 impl Repo {
     /// Uploads the files that a branch needs after a push from `old` to `new`.
-    pub(crate) fn push_lfs_files(
+    #[doc(hidden)]
+    pub fn push_lfs_files(
         &self,
         url: &str,
         branch: &str,

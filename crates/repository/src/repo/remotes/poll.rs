@@ -40,7 +40,8 @@ impl Repo {
 
     /// Returns the same repository, except that the next poll opens no connection and returns this
     /// listing. The caller has just got it from a poll with the same remote and patterns.
-    pub(crate) fn with_listing(&self, listing: BTreeMap<String, Oid>) -> Repo {
+    #[doc(hidden)]
+    pub fn with_listing(&self, listing: BTreeMap<String, Oid>) -> Repo {
         Repo {
             polls: self.polls.as_ref().map(|it| it.with_listing(listing)),
             ..self.clone()
@@ -48,7 +49,8 @@ impl Repo {
     }
 
     /// Undoes [`Repo::with_listing`], because the remote may have moved on.
-    pub(crate) fn forget_listing(&self) {
+    #[doc(hidden)]
+    pub fn forget_listing(&self) {
         if let Some(memory) = &self.polls {
             memory.take_listing();
         }
@@ -56,7 +58,8 @@ impl Repo {
 
     /// Returns the same repository, except that polls of a remote read its files, which starts no
     /// process. Only for a remote that hides no refs. Changes nothing if the remote is no directory.
-    pub(crate) fn polling_by_files(&self, remote: &str) -> Result<Repo, RepoError> {
+    #[doc(hidden)]
+    pub fn polling_by_files(&self, remote: &str) -> Result<Repo, RepoError> {
         let mut repo = self.clone();
         if let Some(directory) = self.remote_directory(remote) {
             let opened = Repo::open_with(&directory, self.env.clone())?;
@@ -120,7 +123,8 @@ impl Repo {
     ///
     /// After [`Repo::polling`], only the first listing transfers all refs. So does the first one
     /// after a failure, because `git ls-remote` explains failures best.
-    pub(crate) fn list_by_prefix(
+    #[doc(hidden)]
+    pub fn list_by_prefix(
         &self,
         remote: &str,
         patterns: &[&str],

@@ -14,11 +14,12 @@ use crate::repo::process::git::GitCommand;
 use crate::repo::{Repo, TransportError};
 
 /// A request that the service may hold for a while. Dropping it hangs up.
-pub(crate) struct HeldRequest(Child);
+pub struct HeldRequest(Child);
 
 impl Repo {
     /// Sends a header, and returns the refs of the response.
-    pub(crate) fn ask_service(
+    #[doc(hidden)]
+    pub fn ask_service(
         &self,
         remote: &str,
         header: &str,
@@ -30,7 +31,8 @@ impl Repo {
 
     /// Sends a header without waiting. `pattern` must match few refs, because nobody reads Git's
     /// output until it ends.
-    pub(crate) fn start_request(
+    #[doc(hidden)]
+    pub fn start_request(
         &self,
         remote: &str,
         header: &str,

@@ -13,7 +13,8 @@ const REFUSALS: [&str; 2] = ["not our ref", "unadvertised object"];
 impl Repo {
     /// Returns whether an address serves a commit by its id, as `git submodule update` needs it to.
     /// The commit goes into a temporary repository, and comes without files if the server can filter.
-    pub(crate) fn serves_commit(&self, address: &str, commit: Oid) -> Result<bool, RepoError> {
+    #[doc(hidden)]
+    pub fn serves_commit(&self, address: &str, commit: Oid) -> Result<bool, RepoError> {
         let empty = self.empty_repository()?;
         let output = fetch_options(self.git_in(empty.path(), "fetch"))
             // Git allows submodules fewer protocols than it allows the user.
@@ -34,7 +35,8 @@ impl Repo {
 
     /// Returns whether a remote-tracking branch or a tag in a submodule of this clone contains a
     /// commit. `None` if no submodule has the commit. Uses no network.
-    pub(crate) fn is_pushed_in_submodule(&self, commit: Oid) -> Result<Option<bool>, RepoError> {
+    #[doc(hidden)]
+    pub fn is_pushed_in_submodule(&self, commit: Oid) -> Result<Option<bool>, RepoError> {
         let mut is_pushed = None;
         for objects in self.submodules() {
             if !objects.contains(commit)? {
@@ -54,7 +56,7 @@ impl Repo {
 
 /// Resolves the address of a submodule against that of its project, as Git does. Returns `None` for
 /// a relative address without a project, and for one that climbs above the project's host.
-pub(crate) fn submodule_url(address: &str, project: Option<&str>) -> Option<String> {
+pub fn submodule_url(address: &str, project: Option<&str>) -> Option<String> {
     if !address.starts_with("./") && !address.starts_with("../") {
         return Some(address.to_owned());
     }

@@ -52,7 +52,8 @@ impl Repo {
 
     /// Asks a remote for the full name of its default branch. Returns `None` if its HEAD leads to no
     /// branch.
-    pub(crate) fn remote_head(&self, remote: &str) -> Result<Option<String>, TransportError> {
+    #[doc(hidden)]
+    pub fn remote_head(&self, remote: &str) -> Result<Option<String>, TransportError> {
         self.check_listener(remote)?;
         let command = self
             .git("ls-remote")
@@ -133,7 +134,8 @@ impl Repo {
     }
 
     /// Logs in to a remote as for a push, and sends nothing. The remote's hooks do not run.
-    pub(crate) fn rehearse_push(
+    #[doc(hidden)]
+    pub fn rehearse_push(
         &self,
         remote: &str,
         pushed: &RefPush,
@@ -184,7 +186,8 @@ impl Repo {
 
     /// Runs the `pre-push` hooks as [`Repo::dry_push`] does, on the terminal if there is one. Returns their
     /// other output if they refuse.
-    pub(crate) fn refusal_of_push(
+    #[doc(hidden)]
+    pub fn refusal_of_push(
         &self,
         remote: &str,
         refspec: &str,
@@ -218,7 +221,8 @@ impl Repo {
 
     /// Returns whether a remote is the user's own service. It serves no files of Git LFS. Her `pre-push`
     /// hooks get a dry push of each proposed commit, and none of the ledger's entries.
-    pub(crate) fn is_service(&self, remote: &str) -> Result<bool, RepoError> {
+    #[doc(hidden)]
+    pub fn is_service(&self, remote: &str) -> Result<bool, RepoError> {
         Ok(self.remote_exists(remote)? && self.is_on(&service_key(remote))?)
     }
 
@@ -356,7 +360,7 @@ fn plain_push(command: GitCommand) -> GitCommand {
 }
 
 /// Returns the setting that marks a remote for [`Repo::is_service`].
-pub(crate) fn service_key(remote: &str) -> String {
+pub fn service_key(remote: &str) -> String {
     format!("remote.{remote}.quorumService")
 }
 

@@ -43,7 +43,7 @@ const NO_PROMPTS: [(&str, &str); 4] = [
 
 /// How git proves to a remote who it is.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Login<'a> {
+pub enum Login<'a> {
     /// As the user's own git does, with her agent or her credential helpers.
     OfUser,
     /// With the private key in this file, which has no passphrase.
@@ -55,7 +55,8 @@ pub(crate) enum Login<'a> {
 impl Repo {
     /// Returns the same repository, whose commands log in to `url` in this way and never prompt.
     /// They run no hooks of this repository.
-    pub(crate) fn unattended(&self, url: &str, login: Login<'_>) -> Result<Repo, RepoError> {
+    #[doc(hidden)]
+    pub fn unattended(&self, url: &str, login: Login<'_>) -> Result<Repo, RepoError> {
         let mut ssh = format!("{} -o BatchMode=yes", self.ssh_command()?);
         let mut settings = self.no_hooks()?;
         settings.extend([
@@ -94,14 +95,16 @@ impl Repo {
     }
 
     /// Returns the same repository, with the present token of the App in a [`Login::Token`].
-    pub(crate) fn with_app_token(&self, token: &Token) -> Repo {
+    #[doc(hidden)]
+    pub fn with_app_token(&self, token: &Token) -> Repo {
         let mut repo = self.clone();
         repo.env.set("QUORUM_APP_TOKEN", token.expose());
         repo
     }
 
     /// Makes [`Repo::unattended`] use the present `GIT_SSH_COMMAND` from now on, or none.
-    pub(crate) fn keep_ssh_command(&self) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn keep_ssh_command(&self) -> Result<(), RepoError> {
         let command = self.env.get("GIT_SSH_COMMAND").unwrap_or_default();
         self.set_config(SSH_KEY, &command.to_string_lossy())
     }

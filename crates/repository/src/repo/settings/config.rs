@@ -127,7 +127,8 @@ impl Repo {
     ///
     /// Git goes by the settings alone. But a local clone of a partial clone gets its packs without
     /// its settings, so it may lack objects, and only a walk over all of them can tell.
-    pub(crate) fn leftover_promisor(&self) -> Result<Option<LeftoverPromisor>, RepoError> {
+    #[doc(hidden)]
+    pub fn leftover_promisor(&self) -> Result<Option<LeftoverPromisor>, RepoError> {
         if self.has_partial_clone_setting()? {
             return Ok(None);
         }
@@ -206,7 +207,7 @@ impl Repo {
 }
 
 /// A file that marks a pack as part of a partial clone, in a repository without such settings.
-pub(crate) struct LeftoverPromisor {
+pub struct LeftoverPromisor {
     pub file: PathBuf,
 }
 

@@ -14,7 +14,8 @@ const INCLUDE: &str = "[include] path = ";
 impl Repo {
     /// Overrides the user's settings that would break a repository of the service. `is_local` says
     /// that it is the repository with the gate, or a clone of that.
-    pub(crate) fn set_own_settings(&self, is_local: bool) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn set_own_settings(&self, is_local: bool) -> Result<(), RepoError> {
         let mut settings = vec![(HOOKS_PATH, if self.bare { "hooks" } else { "/dev/null" })];
         if !self.refs_are_files()? {
             settings.push((TABLE_TIMEOUT_KEY, TABLE_TIMEOUT));
@@ -43,7 +44,8 @@ impl Repo {
     }
 
     /// Turns off the hooks that the user's settings define, for everybody who uses this repository.
-    pub(crate) fn disable_configured_hooks(&self) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn disable_configured_hooks(&self) -> Result<(), RepoError> {
         let names = self.hook_switches(self.bare.then_some("pre-receive"))?;
         self.edit_config(|old| {
             let lines = BTreeSet::from_iter(old.split_inclusive(|byte| *byte == b'\n'));
@@ -62,7 +64,8 @@ impl Repo {
 
     /// Makes this repository read the files that `includeIf` gives to the user's clone. They stand
     /// first, so this repository's own settings win.
-    pub(crate) fn include_settings_of(&self, user: &Repo) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn include_settings_of(&self, user: &Repo) -> Result<(), RepoError> {
         let mut lines = String::new();
         for file in user.includes_beyond(self.git_dir())? {
             lines += &format!("{INCLUDE}{}\n", quoted(&file));

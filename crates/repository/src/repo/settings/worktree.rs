@@ -26,7 +26,8 @@ impl Repo {
 
     /// Turns the extension on in a linked working tree, so that `git worktree add` passes its
     /// settings on. Respects a user who has turned it off.
-    pub(crate) fn pass_settings_to_new_worktrees(&self) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn pass_settings_to_new_worktrees(&self) -> Result<(), RepoError> {
         if !self.is_linked_worktree() || self.config(EXTENSION)?.is_some() {
             return Ok(());
         }

@@ -1,5 +1,5 @@
 //! The fixed directory in which a check runs, and the warm state from which each of its jobs starts
-//! ([ADR 0019](../../../docs/internals/adr/warm-checks.md)).
+//! ([ADR 0019](../../../../../docs/internals/adr/warm-checks.md)).
 //!
 //! ```text
 //! PLACE/job/files     the commit, its `.git`, and the ignored files of the warm state
@@ -31,11 +31,11 @@ use std::path::{Path, PathBuf};
 use super::{Prepared, Repo, RepoError, Scratch, remove_all};
 use crate::id::Oid;
 use contents::{Contents, Key};
-pub(crate) use kept::{Keeping, prune_cache};
+pub use kept::{Keeping, prune_cache};
 
 /// A commit for a job, and where its repository comes from.
 #[derive(Debug, Clone)]
-pub(crate) struct Checkout {
+pub struct Checkout {
     pub repo: Repo,
     pub commit: Oid,
     /// The value of the branch without the change. Later commits probably contain it too.
@@ -59,14 +59,14 @@ impl Checkout {
 
 /// Whether a job gets the ignored files of the warm state. It gets the cache either way.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Warmth {
+pub enum Warmth {
     Warm,
     Cold,
 }
 
 /// One directory of a check. One job at a time uses it.
 #[derive(Debug)]
-pub(crate) struct WarmDirectory {
+pub struct WarmDirectory {
     place: PathBuf,
     store: PathBuf,
     keeping: Keeping,

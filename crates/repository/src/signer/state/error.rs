@@ -99,7 +99,7 @@ impl StateError {
         self.hint().map(|hint| hint.text)
     }
 
-    pub(crate) fn hint(&self) -> Option<Hint> {
+    pub fn hint(&self) -> Option<Hint> {
         let hint = match self {
             Self::Io { .. } => {
                 Hint::words("free disk space or correct its permissions, and try again")

@@ -51,7 +51,7 @@ impl SignState {
     }
 
     /// The same, but also gives up at a deadline. The error then has a shorter time than `wait`.
-    pub(crate) fn open_before(
+    pub fn open_before(
         root: &Path,
         ledger: EntryId,
         public: [u8; 32],

@@ -51,7 +51,7 @@ fn with_access<T>(access: Access, work: impl FnOnce() -> T) -> T {
 /// Runs `work`, and lets the ledgers that it opens on this thread read only the blocks they need.
 ///
 /// Such a ledger unwinds with [`SnapshotDamaged`]. So open and use it inside [`despite_damage`].
-pub(crate) fn reading_lazily<T>(work: impl FnOnce() -> T) -> T {
+pub fn reading_lazily<T>(work: impl FnOnce() -> T) -> T {
     with_access(Access::Lazy, work)
 }
 
@@ -71,7 +71,7 @@ pub fn despite_damage<T>(work: impl Fn() -> T) -> T {
 }
 
 /// Runs `work` with lazy reading, and runs it again if it meets a damaged snapshot.
-pub(crate) fn lazily_despite_damage<T>(work: impl FnMut() -> T) -> T {
+pub fn lazily_despite_damage<T>(work: impl FnMut() -> T) -> T {
     let work = RefCell::new(work);
     despite_damage(|| reading_lazily(&mut *work.borrow_mut()))
 }

@@ -21,7 +21,7 @@ const FINDINGS_IN_MEMORY: usize = 8192;
 
 /// A claim that takes many objects to prove or refute.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Claim {
+pub enum Claim {
     /// A renewal or batch matches its objects.
     Matches(EntryId),
     /// Under a charter, a first version conflicts with the decisions up to `base`.
@@ -36,7 +36,7 @@ pub(crate) enum Claim {
 
 /// A first version that would follow the decision `base` under a charter.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Carrying {
+pub struct Carrying {
     pub first: EntryId,
     pub base: EntryId,
     pub charter: EntryId,

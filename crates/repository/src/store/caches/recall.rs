@@ -8,7 +8,7 @@ use crate::store::read::loaded::Loaded;
 
 impl Loaded {
     /// Compares a renewal or batch with its objects, unless this clone has done so before.
-    pub(crate) fn soundness(&self, id: EntryId) -> Soundness {
+    pub fn soundness(&self, id: EntryId) -> Soundness {
         let (tally, objects) = (&self.tally, self.objects());
         let commit = tally.ref_change(id).and_then(|change| change.to);
         // Git prunes a merge that no ref keeps.
@@ -27,7 +27,7 @@ impl Loaded {
 
     /// Returns what [`Tally::current_version`](crate::consensus::Tally::current_version) does, or
     /// the renewal that another member has made since, if it matches its objects.
-    pub(crate) fn current_version(&self, id: EntryId) -> EntryId {
+    pub fn current_version(&self, id: EntryId) -> EntryId {
         let tally = &self.tally;
         let mut others = tally.renewals_by_others(id);
         others.retain(|renewal| self.soundness(*renewal) == Soundness::Sound);
@@ -38,17 +38,17 @@ impl Loaded {
     }
 
     /// Returns whether a claim holds. `None` if that is not remembered.
-    pub(crate) fn recall(&self, claim: Claim) -> Option<bool> {
+    pub fn recall(&self, claim: Claim) -> Option<bool> {
         self.merges.get(self.objects().repo(), claim)
     }
 
     /// Remembers whether a claim holds.
-    pub(crate) fn remember(&self, claim: Claim, holds: bool) {
+    pub fn remember(&self, claim: Claim, holds: bool) {
         self.merges.insert(self.objects().repo(), claim, holds);
     }
 
     /// Returns whether a claim holds. Calls `compute` unless that is remembered.
-    pub(crate) fn recall_or(
+    pub fn recall_or(
         &self,
         claim: Claim,
         compute: impl FnOnce() -> Result<bool, RepoError>,

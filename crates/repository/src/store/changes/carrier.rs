@@ -17,7 +17,7 @@ use crate::store::read::budget::Budget;
 
 /// How a change fits on the value of a ref.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fit {
+pub enum Fit {
     Clean,
     Conflicts,
     /// The ref has all of its edits already, so a renewal would change no file.
@@ -67,13 +67,13 @@ impl<'a> Carrier<'a> {
 
     /// Leaves to their authors the merges that no tool should make (`ledger-spec/duties.md`,
     /// "Guards"). The rules permit these merges, so only the maker of a renewal or batch uses this.
-    pub(crate) fn guarded(mut self) -> Self {
+    pub fn guarded(mut self) -> Self {
         self.is_guarded = true;
         self
     }
 
     /// Carries changes in memory. Returns the paths for which a guarded carrier would refuse one.
-    pub(crate) fn unsafe_merges<'c>(
+    pub fn unsafe_merges<'c>(
         mut self,
         changes: impl Iterator<Item = &'c RefProposal>,
     ) -> Result<Vec<String>, RepoError> {
@@ -108,7 +108,7 @@ impl<'a> Carrier<'a> {
     }
 
     /// Returns how a change fits on the ref.
-    pub(crate) fn fit(mut self, change: &RefProposal) -> Result<Fit, RepoError> {
+    pub fn fit(mut self, change: &RefProposal) -> Result<Fit, RepoError> {
         let plan = self.plan(change)?;
         Ok(if !plan.conflicts.is_empty() {
             Fit::Conflicts

@@ -47,7 +47,7 @@ impl ChangedPaths {
     }
 
     /// The same, and respects the exceptions in the charter's policy. Lock files stay.
-    pub(crate) fn without_edits_merged_under(self, charter: &Charter) -> Self {
+    pub fn without_edits_merged_under(self, charter: &Charter) -> Self {
         self.without_edits_of(|path| {
             charter.merging_of(path).is_some() && lock_command(path).is_none()
         })
@@ -83,7 +83,7 @@ impl ChangedPaths {
     }
 
     /// Returns whether a path of this change meets this one.
-    pub(crate) fn meets_path(&self, path: &[u8]) -> bool {
+    pub fn meets_path(&self, path: &[u8]) -> bool {
         self.meets(&folded(path))
     }
 

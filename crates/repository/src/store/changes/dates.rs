@@ -15,7 +15,7 @@ pub(super) const GITS_LAST_SECOND: u64 = i64::MAX.unsigned_abs();
 
 /// Returns whether the commit `to` is dated after `limit`, and later than a tool would date a commit
 /// on top of `from`. A commit that is not here, or has no time, is not.
-pub(crate) fn is_dated_after(objects: &Objects, from: Option<Oid>, to: Oid, limit: u64) -> bool {
+pub fn is_dated_after(objects: &Objects, from: Option<Oid>, to: Oid, limit: u64) -> bool {
     let time_of = |value| objects.commit_time(objects.peel(value).ok()?).ok();
     let Some(time) = time_of(to).filter(|time| *time > limit) else {
         return false;
@@ -25,13 +25,13 @@ pub(crate) fn is_dated_after(objects: &Objects, from: Option<Oid>, to: Oid, limi
 }
 
 /// The same with the limit beyond which no member votes for a commit.
-pub(crate) fn is_dated_too_late(objects: &Objects, from: Option<Oid>, to: Oid) -> bool {
+pub fn is_dated_too_late(objects: &Objects, from: Option<Oid>, to: Oid) -> bool {
     is_dated_after(objects, from, to, END_OF_9999)
 }
 
 impl Loaded {
     /// Returns whether the first version of a proposal, or of a part of it, is dated too late.
-    pub(crate) fn has_late_date(&self, id: EntryId) -> bool {
+    pub fn has_late_date(&self, id: EntryId) -> bool {
         let tally = &self.tally;
         let changes = tally.parts_or_itself(tally.first_version(id));
         changes.into_iter().any(|first| {
@@ -45,7 +45,7 @@ impl Loaded {
     }
 
     /// Returns whether the dates let a tool carry a change onto a value.
-    pub(crate) fn dates_permit_renewal(&self, id: EntryId, onto: Option<Oid>) -> bool {
+    pub fn dates_permit_renewal(&self, id: EntryId, onto: Option<Oid>) -> bool {
         let time = onto.and_then(|it| self.objects().commit_time(it).ok());
         time.is_none_or(|it| it < GITS_LAST_SECOND) && !self.has_late_date(id)
     }

@@ -7,11 +7,7 @@ use crate::repo::{Carried, ChangedFile, Objects, RepoError, TreeFile};
 
 /// Returns whether merging a change into `value` would alter no file. Edits of other lines do not
 /// matter. A change without files has no effect.
-pub(crate) fn has_effect(
-    objects: &Objects,
-    value: Oid,
-    change: Carried,
-) -> Result<bool, RepoError> {
+pub fn has_effect(objects: &Objects, value: Oid, change: Carried) -> Result<bool, RepoError> {
     let files = objects.changed_files(Some(change.from), Some(change.to))?;
     for file in &files {
         if !has_edits(objects, objects.entry_at(value, &file.path)?, file)? {

@@ -10,7 +10,7 @@ use crate::repo::{ObjectKind, Objects, RepoError, TreeFile, blob_id};
 use crate::store::read::budget::Budget;
 
 /// The versions of a file that a merge reads.
-pub(super) struct Versions {
+pub struct Versions {
     /// The file before the change.
     pub old: TreeFile,
     /// The file after the change.
@@ -44,12 +44,12 @@ impl Versions {
 
 /// The result of a merge, which need not be in the object database.
 #[derive(Debug, Clone)]
-pub(super) struct MergedFile {
+pub struct MergedFile {
     pub file: TreeFile,
     pub content: Rc<[u8]>,
 }
 
-pub(super) enum FileMerge {
+pub enum FileMerge {
     Clean(MergedFile),
     /// These pieces conflict.
     Lines(Vec<lines::Conflict>),

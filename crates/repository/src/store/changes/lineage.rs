@@ -34,13 +34,13 @@ pub struct NamedCommit {
 impl Loaded {
     /// Returns the commit that the author made, and builds on. A tool may have proposed a merge of
     /// it, to keep the first-parent line.
-    pub(crate) fn authors_commit(&self, change: &RefProposal) -> Option<Oid> {
+    pub fn authors_commit(&self, change: &RefProposal) -> Option<Oid> {
         Some(self.objects().behind_plain_merge(change.from, change.to?))
     }
 
     /// Returns the commits on which an author may go on after a proposal: the one that it merges into
     /// the ref, if it is such a merge that can be read, and its own.
-    pub(crate) fn last_commits(&self, change: &RefProposal) -> Vec<Oid> {
+    pub fn last_commits(&self, change: &RefProposal) -> Vec<Oid> {
         let Some(to) = change.to else {
             return Vec::new();
         };
@@ -51,7 +51,7 @@ impl Loaded {
     }
 
     /// Finds the proposals among these that are built on each other.
-    pub(crate) fn stacks(&self, ids: impl Iterator<Item = EntryId>) -> Stacks<EntryId> {
+    pub fn stacks(&self, ids: impl Iterator<Item = EntryId>) -> Stacks<EntryId> {
         let changes = ids.filter_map(|id| Some((id, self.tally.ref_change(id)?)));
         let values = changes.map(|(id, change)| (id, change.from, self.authors_commit(change)));
         Stacks::among(self.objects(), values)
@@ -59,7 +59,7 @@ impl Loaded {
 
     /// Returns the first versions of the undecided changes whose commits a proposal has and `base`
     /// lacks. Leaves out its own versions and parts. Empty if its commits are not here.
-    pub(crate) fn changes_inside(&self, id: EntryId, base: Option<Oid>) -> BTreeSet<EntryId> {
+    pub fn changes_inside(&self, id: EntryId, base: Option<Oid>) -> BTreeSet<EntryId> {
         let tally = &self.tally;
         let Some(to) = tally.ref_change(id).and_then(|change| change.to) else {
             return BTreeSet::new();
@@ -158,7 +158,7 @@ impl Loaded {
 
     /// Returns the commit that a proposal for a tag or a new ref names. Returns `None` for other
     /// proposals, and if the commit is not here.
-    pub(crate) fn named_commit(&self, id: EntryId) -> Option<NamedCommit> {
+    pub fn named_commit(&self, id: EntryId) -> Option<NamedCommit> {
         let (tally, objects) = (&self.tally, self.objects());
         let change = tally.ref_change(id)?;
         if is_branch(&change.name) && change.from.is_some() {

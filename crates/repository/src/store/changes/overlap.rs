@@ -9,7 +9,7 @@ use crate::repo::{ChangedFile, ObjectKind, Objects, RepoError, TreeFile, lock_co
 
 /// The first place at which two changes conflict.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Overlap {
+pub struct Overlap {
     pub path: Vec<u8>,
     /// The line in the first change's file, counted from 1. `None` if its lines are not merged.
     pub line: Option<usize>,
@@ -17,7 +17,7 @@ pub(crate) struct Overlap {
 
 /// Returns where one change would conflict with the other, once both are merged onto the commit
 /// `onto`. `merging_of` says how the charter merges a path. Lines that cannot be read overlap.
-pub(crate) fn overlap(
+pub fn overlap(
     objects: &Objects,
     merging_of: impl Fn(&[u8]) -> Option<Merging>,
     onto: Oid,

@@ -144,7 +144,7 @@ pub(in crate::store) fn first_version_time(
 }
 
 /// Returns the message of a cherry-pick.
-pub(crate) fn commit_message(title: &str, text: &str) -> String {
+pub fn commit_message(title: &str, text: &str) -> String {
     if text.is_empty() {
         return format!("{title}\n");
     }
@@ -169,17 +169,14 @@ fn cherry_pick_author(
 }
 
 /// Returns the author of a commit with its time, if a cherry-pick can keep it.
-pub(crate) fn well_formed_author(
-    objects: &Objects,
-    commit: Oid,
-) -> Result<Option<String>, RepoError> {
+pub fn well_formed_author(objects: &Objects, commit: Oid) -> Result<Option<String>, RepoError> {
     let raw = objects.expect(commit, ObjectKind::Commit)?;
     let author = sole_header(&raw, b"author ").filter(|author| is_well_formed(author));
     Ok(author.map(str::to_owned))
 }
 
 /// Returns whether a cherry-pick can keep this author with its time.
-pub(crate) fn is_well_formed(author: &str) -> bool {
+pub fn is_well_formed(author: &str) -> bool {
     time_of(author).is_some()
 }
 

@@ -207,7 +207,7 @@ fn extend(
 impl Loaded {
     /// Writes the entries that a sync added to the snapshot, so that the next run does not
     /// judge them again. Does nothing for a short ledger.
-    pub(crate) fn save_fetched(&mut self) {
+    pub fn save_fetched(&mut self) {
         let is_long = self.tally.dag().entries().len() >= WORTH_A_SNAPSHOT;
         if is_long && self.fits_a_snapshot() && self.is_covered() && self.save_snapshot() {
             self.cache.clear();

@@ -14,17 +14,17 @@ use crate::store::caches::snapshot::{self, Snapshot, Stored};
 use crate::store::caches::spill::Spilled;
 
 /// Returns the charter in force.
-pub(crate) fn charter_in_force(tally: &Tally) -> Option<&Charter> {
+pub fn charter_in_force(tally: &Tally) -> Option<&Charter> {
     let node = tally.dag().charter(tally.charter_in_force())?;
     Some(&node.charter)
 }
 
 /// The first owner, who creates each ledger of `start`.
-pub(crate) const OWNER_MEMBER: &str = "owner";
+pub const OWNER_MEMBER: &str = "owner";
 
 /// Returns whether a ledger begins as those of `start` do. A team may use the same names, so the
 /// founder's powers count too.
-pub(crate) fn is_ledger_of_start(tally: &Tally) -> bool {
+pub fn is_ledger_of_start(tally: &Tally) -> bool {
     let dag = tally.dag();
     let (Some(genesis), Some(first)) = (dag.find(dag.ledger()), dag.charter(dag.ledger())) else {
         return false;
@@ -136,18 +136,18 @@ impl Loaded {
     }
 
     /// Returns the charter in force.
-    pub(crate) fn charter(&self) -> Option<&Charter> {
+    pub fn charter(&self) -> Option<&Charter> {
         charter_in_force(&self.tally)
     }
 
     /// Returns the charter in the genesis.
-    pub(crate) fn first_charter(&self) -> Option<&Charter> {
+    pub fn first_charter(&self) -> Option<&Charter> {
         let dag = self.tally.dag();
         Some(&dag.charter(dag.ledger())?.charter)
     }
 
     /// Returns the member who signed the genesis, as the first charter lists it.
-    pub(crate) fn creator(&self) -> Option<&Member> {
+    pub fn creator(&self) -> Option<&Member> {
         let dag = self.tally.dag();
         let genesis = dag.entry(dag.find(dag.ledger())?);
         self.first_charter()?.member(&genesis.member)

@@ -11,7 +11,7 @@ use crate::ledger::{LedgerRefs, remote_part};
 use crate::repo::Repo;
 
 /// The times of the files that change when a lane moves.
-pub(crate) struct LedgerStamps(Vec<(PathBuf, Option<SystemTime>)>);
+pub struct LedgerStamps(Vec<(PathBuf, Option<SystemTime>)>);
 
 impl LedgerStamps {
     /// Reads the times of this clone, of the remote, and of more files.

@@ -24,7 +24,7 @@ struct Chain {
 
 impl Loaded {
     /// Replaces the refs of these proposals by links in the archive, if they fill at least one.
-    pub(crate) fn archive(&self, proposals: &[EntryId]) -> Result<(), RefError> {
+    pub fn archive(&self, proposals: &[EntryId]) -> Result<(), RefError> {
         let repo = self.objects.repo();
         // Another process may have done this since the ledger was read.
         let refs = repo.list(&[self.refs.prefix()])?;
@@ -60,7 +60,7 @@ impl Loaded {
     }
 
     /// Returns whether so many refs are worth archiving.
-    pub(crate) fn fills_a_link(refs: usize) -> bool {
+    pub fn fills_a_link(refs: usize) -> bool {
         refs >= COMMITS_PER_LINK
     }
 

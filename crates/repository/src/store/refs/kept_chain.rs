@@ -19,7 +19,7 @@ const LINK_BYTES: u64 = 8192;
 
 /// The reason why a commit is not a value of `kept/<member>`.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum KeptError {
+pub enum KeptError {
     #[error(transparent)]
     Repo(#[from] RepoError),
     #[error("commit {} does not have the form that the rules determine", .0.short())]
@@ -49,14 +49,14 @@ struct Link {
 }
 
 /// A chain that has got the links of another one.
-pub(crate) struct Joined {
+pub struct Joined {
     pub tip: Option<Oid>,
     /// The decisions of those links.
     pub added: Vec<EntryId>,
 }
 
 /// Reads and extends the chains of one member.
-pub(crate) struct KeptChain<'a> {
+pub struct KeptChain<'a> {
     loaded: &'a Loaded,
     member: &'a MemberName,
     /// Each link that is read costs its bytes.

@@ -100,7 +100,7 @@ fn due_decisions(
 }
 
 /// Returns the decision whose link keeps a first version, and the member whose ref gets the link.
-pub(crate) fn keeper_of(loaded: &Loaded, first: EntryId) -> Option<(&MemberName, EntryId)> {
+pub fn keeper_of(loaded: &Loaded, first: EntryId) -> Option<(&MemberName, EntryId)> {
     let tally = &loaded.tally;
     match purpose_of_ref(tally, tally.proposal(first)?) {
         Purpose::Keeping(decision) => Some((&tally.proposal(decision)?.proposer, decision)),
@@ -139,10 +139,7 @@ fn extend(
 }
 
 /// Returns the first versions that have a ref on a remote although its `kept/` refs reach them.
-pub(crate) fn kept_on_remote(
-    loaded: &Loaded,
-    remote_refs: &BTreeMap<String, Oid>,
-) -> BTreeSet<EntryId> {
+pub fn kept_on_remote(loaded: &Loaded, remote_refs: &BTreeMap<String, Oid>) -> BTreeSet<EntryId> {
     let mut firsts = BTreeSet::new();
     for (member, due) in due_decisions(loaded, remote_refs) {
         let name = loaded.refs.kept(&member);

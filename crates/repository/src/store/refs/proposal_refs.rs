@@ -8,7 +8,7 @@ use crate::ledger::limits;
 
 /// Why a server holds the ref of a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Purpose {
+pub enum Purpose {
     /// Its slot has no decision, or several.
     Deciding,
     /// It is a first version that lost its slot. A renewal or batch can still bring it.
@@ -23,7 +23,7 @@ pub(crate) enum Purpose {
 }
 
 /// Returns why a server holds the ref of a proposal.
-pub(crate) fn purpose_of_ref(tally: &Tally, proposal: &Proposal) -> Purpose {
+pub fn purpose_of_ref(tally: &Tally, proposal: &Proposal) -> Purpose {
     let id = proposal.id;
     if proposal.is_for_forge() {
         return purpose_for_forge(tally, proposal);
@@ -59,7 +59,7 @@ fn purpose_for_forge(tally: &Tally, proposal: &Proposal) -> Purpose {
 }
 
 /// Returns whether the refs of first versions outlive their slots under the charter in force.
-pub(crate) fn holds_first_versions(tally: &Tally) -> bool {
+pub fn holds_first_versions(tally: &Tally) -> bool {
     let version = tally.dag().version(tally.charter_in_force());
     version.lets_anybody_renew
 }
@@ -81,7 +81,7 @@ fn can_still_come(tally: &Tally, first: &Proposal) -> bool {
 
 /// Returns the first versions of a renewal or batch under linear history. Its commits need not
 /// build on theirs. The list is empty for every other proposal.
-pub(crate) fn picked_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
+pub fn picked_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
     let made_under = tally
         .proposal(id)
         .and_then(|proposal| tally.dag().charter(proposal.charter));
@@ -97,7 +97,7 @@ pub(crate) fn picked_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
 
 /// Returns the proposals whose commits `kept/` must reach once this proposal is decided. A forge
 /// proposal is its own first version.
-pub(crate) fn kept_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
+pub fn kept_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
     match tally.proposal(id) {
         Some(proposal) if proposal.is_for_forge() => std::slice::from_ref(&proposal.id),
         _ => picked_versions(tally, id),
@@ -105,7 +105,7 @@ pub(crate) fn kept_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
 }
 
 /// Returns whether a gate accepts an undecided proposal without its ref.
-pub(crate) fn is_exempt_from_ref(tally: &Tally, id: EntryId) -> bool {
+pub fn is_exempt_from_ref(tally: &Tally, id: EntryId) -> bool {
     match tally.proposal(id) {
         Some(proposal) if proposal.is_for_forge() => {
             purpose_for_forge(tally, proposal) == Purpose::Spent

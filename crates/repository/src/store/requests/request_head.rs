@@ -39,14 +39,14 @@ pub fn brings_merge_commit(objects: &Objects, head: Oid, branch: Oid) -> Result<
 
 /// Returns whether a tip lists each of these author digests, at least as often as it occurs here.
 /// `digests` must be sorted.
-pub(crate) fn lists_authors(tip: &Tip, digests: &[Digest]) -> bool {
+pub fn lists_authors(tip: &Tip, digests: &[Digest]) -> bool {
     let mut listed = tip.head.iter().flat_map(|head| &head.authors);
     digests.iter().all(|digest| listed.any(|it| it == digest))
 }
 
 /// Returns the heads for which more than f voters have signed tips for a proposal. Only these can
 /// have been green, whatever commits a faulty voter names.
-pub(crate) fn supported_heads(tally: &Tally, proposal: EntryId) -> BTreeSet<Oid> {
+pub fn supported_heads(tally: &Tally, proposal: EntryId) -> BTreeSet<Oid> {
     let mut by_head: BTreeMap<Oid, Vec<_>> = BTreeMap::new();
     for tip in tally.tips_for(proposal) {
         if let Some(head) = &tip.statement.head {

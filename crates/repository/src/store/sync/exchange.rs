@@ -51,7 +51,7 @@ pub struct Exchange {
 
 impl Exchange {
     /// Returns the result of two syncs in a row.
-    pub(crate) fn followed_by(mut self, second: Self) -> Self {
+    pub fn followed_by(mut self, second: Self) -> Self {
         self.remote_refs = second.remote_refs;
         self.untracked = second.untracked;
         for event in second.events {

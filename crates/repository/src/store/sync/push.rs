@@ -96,7 +96,7 @@ pub fn push_others(
 
 /// Pushes the links that the `kept/` refs of a remote lack. This is a push of its own, so that no
 /// state of these refs can block a lane. Returns the refs that cannot move, each with the reason.
-pub(crate) fn push_kept(
+pub fn push_kept(
     repo: &Repo,
     loaded: &mut Loaded,
     remote: &str,

@@ -67,7 +67,7 @@ impl PushOutcome {
     }
 
     /// Returns whether a gate refused a lane because its member was removed.
-    pub(crate) fn is_member_removed(&self) -> bool {
+    pub fn is_member_removed(&self) -> bool {
         self.is_refused_with("MEMBER_REMOVED")
     }
 

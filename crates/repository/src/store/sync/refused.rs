@@ -35,7 +35,7 @@ pub struct RefusedProposal {
 
 impl RefusedProposal {
     /// Returns whether a tool withdraws the proposal when the member's home remote refuses it.
-    pub(crate) fn is_due_for_withdrawal(&self, tally: &Tally) -> bool {
+    pub fn is_due_for_withdrawal(&self, tally: &Tally) -> bool {
         let Some(proposal) = tally.proposal(self.id) else {
             return false;
         };
@@ -50,7 +50,7 @@ impl RefusedProposal {
 }
 
 /// The push of a member's lane and proposals.
-pub(crate) struct MemberPush<'a> {
+pub struct MemberPush<'a> {
     pub repo: &'a Repo,
     pub loaded: &'a mut Loaded,
     pub remote: &'a str,

@@ -1,14 +1,14 @@
 //! Changes on their way to a protected ref: proposing, reading, judging and landing them.
 
-pub(crate) mod attention;
-pub(crate) mod checks;
+pub mod attention;
+pub mod checks;
 pub mod forge;
-pub(crate) mod hazards;
-pub(crate) mod landing;
-pub(crate) mod messages;
-pub(crate) mod proposing;
-pub(crate) mod reviewing;
-pub(crate) mod state;
+pub mod hazards;
+pub mod landing;
+pub mod messages;
+pub mod proposing;
+pub mod reviewing;
+pub mod state;
 
 // The public modules keep their released paths.
 pub use checks::check;

@@ -13,7 +13,7 @@ use crate::wording::counted;
 const GUARD: &str = "approver-for-charter";
 
 /// Returns the change that adds these members as approvers, and the requirements that are missing.
-pub(crate) fn add_approvers(charter: &Charter, people: Vec<Member>) -> Result<CharterEdit> {
+pub fn add_approvers(charter: &Charter, people: Vec<Member>) -> Result<CharterEdit> {
     let role = parse_name(APPROVER)?;
     let members = charter.members().iter();
     let holders = members.filter(|it| it.roles.contains(&role)).chain(&people);
@@ -70,7 +70,7 @@ pub(crate) fn limits_of_approvers(charter: &Charter) -> Vec<String> {
 }
 
 /// Returns whether a team has people, so that a new member may be one. A panel's owner does not count.
-pub(crate) fn has_people(charter: &Charter) -> bool {
+pub fn has_people(charter: &Charter) -> bool {
     let mut voters = charter.voters();
     voters.any(|it| it.kind == MemberKind::Human) || !approvers(charter).is_empty()
 }

@@ -76,7 +76,7 @@ pub fn with_tests(charter: &Charter, command: &str, lines: Vec<PathPattern>) -> 
 
 /// Returns a first charter after these changes of its policy. Raises the format version only if the
 /// policy needs that.
-pub(crate) fn with_policy_edits(charter: Charter, edits: &[CharterEdit]) -> Result<Charter> {
+pub fn with_policy_edits(charter: Charter, edits: &[CharterEdit]) -> Result<Charter> {
     let edit = CharterEdit::Several(edits.to_vec());
     let has_lists = edit.includes(|it| matches!(it, CharterEdit::Lists(_)));
     if has_lists && !may_merge_lines(&charter) {

@@ -14,7 +14,7 @@ use crate::quote::shell_word;
 
 /// One change of the forge branches or accounts.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ForgeEdit {
+pub enum ForgeEdit {
     /// Puts a protected branch into pull-request mode, or gives it another `start`.
     ListBranch { name: RefName, start: Oid },
     /// Returns a branch to direct mode.
@@ -28,7 +28,7 @@ pub(crate) enum ForgeEdit {
 
 /// Returns the charter after these changes. Raises its format version only if the result lists a
 /// branch or an account. A running ledger must be upgraded first, by a charter of its own.
-pub(crate) fn with_forge_edits(charter: Charter, edits: &[ForgeEdit]) -> Result<Charter> {
+pub fn with_forge_edits(charter: Charter, edits: &[ForgeEdit]) -> Result<Charter> {
     let mut forge = charter.forge().clone();
     for edit in edits {
         edit.apply(&mut forge)?;

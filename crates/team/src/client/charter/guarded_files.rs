@@ -32,7 +32,7 @@ const CI_AND_AGENTS: [&str; 19] = [
 ];
 
 /// The names of files that agent programs obey, beside those that begin with a dot.
-pub(crate) const OBEYED: [&str; 12] = [
+pub const OBEYED: [&str; 12] = [
     "agent.md",
     "agents.md",
     "agents.override.md",
@@ -52,7 +52,7 @@ pub(crate) const OBEYED: [&str; 12] = [
 const ADDED_LATER: [&str; 4] = [".opencode/", ".qwen/", "/.vscode/mcp.json", "context.md"];
 
 /// Returns the patterns of all guarded files.
-pub(crate) fn all() -> Result<Vec<PathPattern>> {
+pub fn all() -> Result<Vec<PathPattern>> {
     patterns(&[&REVIEW_RULES[..], &CI_AND_AGENTS, &OBEYED, &ADDED_LATER].concat())
 }
 
@@ -62,12 +62,12 @@ pub(super) fn was_added_later(pattern: &PathPattern) -> bool {
 }
 
 /// Returns the patterns of the files that decide what reviewers read.
-pub(crate) fn review_rules() -> Result<Vec<PathPattern>> {
+pub fn review_rules() -> Result<Vec<PathPattern>> {
     patterns(&REVIEW_RULES)
 }
 
 /// Returns the patterns of the settings of CI, and of the settings and instructions of agents.
-pub(crate) fn ci_and_agents() -> Result<Vec<PathPattern>> {
+pub fn ci_and_agents() -> Result<Vec<PathPattern>> {
     patterns(&[&CI_AND_AGENTS[..], &OBEYED, &ADDED_LATER].concat())
 }
 
@@ -78,7 +78,7 @@ pub(super) fn patterns(texts: &[&str]) -> Result<Vec<PathPattern>> {
 }
 
 /// Puts patterns into the order of a charter, without repetitions.
-pub(crate) fn normalize(paths: &mut Vec<PathPattern>) {
+pub fn normalize(paths: &mut Vec<PathPattern>) {
     paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
     paths.dedup();
 }

@@ -14,7 +14,7 @@ const EVERY_PATH: &str = "**";
 const OWNER_FILES: [&str; 2] = ["CODEOWNERS", "OWNERS"];
 
 /// Returns the change that merges the lines of all paths except these.
-pub(crate) fn merge_all_but(exceptions: Vec<PathPattern>) -> Result<CharterEdit> {
+pub fn merge_all_but(exceptions: Vec<PathPattern>) -> Result<CharterEdit> {
     Ok(CharterEdit::Several(vec![
         CharterEdit::Lines(patterns(&[EVERY_PATH])?),
         CharterEdit::LinesExcept(exceptions),
@@ -23,7 +23,7 @@ pub(crate) fn merge_all_but(exceptions: Vec<PathPattern>) -> Result<CharterEdit>
 
 /// Returns the change that merges lines as a new team does. The charter's own exceptions stay,
 /// unless they exclude everything.
-pub(crate) fn default_lines(charter: &Charter) -> Result<CharterEdit> {
+pub fn default_lines(charter: &Charter) -> Result<CharterEdit> {
     let mut exceptions = charter.policy().lines_except.clone();
     exceptions.retain(|it| it.as_str() != EVERY_PATH);
     exceptions.extend(default_exceptions()?);
@@ -50,7 +50,7 @@ pub(super) fn has_default_exceptions(charter: &Charter) -> bool {
 }
 
 /// Returns whether the charter merges lines as a new team does.
-pub(crate) fn has_default_lines(charter: &Charter) -> bool {
+pub fn has_default_lines(charter: &Charter) -> bool {
     has_every_path(&charter.workflow().lines) && has_default_exceptions(charter)
 }
 
@@ -134,11 +134,7 @@ fn asks_for_lines(edit: &CharterEdit) -> bool {
 }
 
 /// Returns whether the change only asks to merge all paths, as the charter does by default.
-pub(crate) fn repeats_default(
-    edit: &CharterEdit,
-    charter: &Charter,
-    quorum: Option<usize>,
-) -> bool {
+pub fn repeats_default(edit: &CharterEdit, charter: &Charter, quorum: Option<usize>) -> bool {
     has_default_lines(charter)
         && edit.includes(asks_for_lines)
         && edit

@@ -9,7 +9,7 @@ use crate::client::note::Note;
 use crate::wording::kind_name;
 
 /// Parses `NAME`, `member=NAME`, `role=ROLE` or `kind=KIND`.
-pub(crate) fn parse_holders(text: &str) -> Result<Holders> {
+pub fn parse_holders(text: &str) -> Result<Holders> {
     let unknown = || {
         let message = format!("{text:?} names no member, role or kind.");
         let hint = "write a member's name, role=ROLE, or kind=human, kind=agent or kind=ci";
@@ -24,7 +24,7 @@ pub(crate) fn parse_holders(text: &str) -> Result<Holders> {
 }
 
 /// Parses the name of a kind of member.
-pub(crate) fn parse_kind(text: &str) -> Option<MemberKind> {
+pub fn parse_kind(text: &str) -> Option<MemberKind> {
     let kinds = [MemberKind::Human, MemberKind::Agent, MemberKind::Ci];
     kinds.into_iter().find(|kind| kind_name(*kind) == text)
 }
@@ -45,7 +45,7 @@ pub(super) fn covers_example(patterns: &[PathPattern], other: &PathPattern) -> b
 }
 
 /// Returns a note on the patterns of `lists` that are new in `lines`. `before` are the old `lines`.
-pub(crate) fn note_on_lists(before: &[PathPattern], charter: &Charter) -> Option<Note> {
+pub fn note_on_lists(before: &[PathPattern], charter: &Charter) -> Option<Note> {
     let mut added = Vec::new();
     for pattern in &charter.policy().lists {
         if charter.workflow().lines.contains(pattern) && !before.contains(pattern) {
@@ -59,7 +59,7 @@ pub(crate) fn note_on_lists(before: &[PathPattern], charter: &Charter) -> Option
 }
 
 /// Returns the policy of `old` for a charter that succeeds it. `override` ends if no holder is left.
-pub(crate) fn inherited_policy(old: &Charter, new: &Charter) -> Policy {
+pub fn inherited_policy(old: &Charter, new: &Charter) -> Policy {
     let mut policy = old.policy().clone();
     if !new.members().iter().any(|it| policy.may_override(it)) {
         policy.overriders = None;

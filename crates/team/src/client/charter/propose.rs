@@ -69,7 +69,7 @@ pub struct CharterPlan {
 }
 
 impl CharterPlan {
-    pub(crate) fn between(in_force: &Charter, next: &Charter) -> Self {
+    pub fn between(in_force: &Charter, next: &Charter) -> Self {
         let Threshold { n, f, q, .. } = next.threshold();
         let changes = charter_changes(in_force, next);
         Self { changes, n, f, q }
@@ -204,7 +204,7 @@ pub fn propose_charter(writer: &mut Writer, request: &ProposeCharter) -> Result<
 
 /// The same as [`propose_charter`], with further changes of the forge branches and accounts. The
 /// ledger must have format version 4.
-pub(crate) fn propose_charter_with(
+pub fn propose_charter_with(
     writer: &mut Writer,
     request: &ProposeCharter,
     forge: &[ForgeEdit],
@@ -227,7 +227,7 @@ pub(crate) fn propose_charter_with(
 }
 
 /// Appends a proposal unless the member has the same one open, and pushes. `changes` are for the view.
-pub(crate) fn submit(
+pub fn submit(
     writer: &mut Writer,
     proposal: CharterProposal,
     changes: Vec<String>,

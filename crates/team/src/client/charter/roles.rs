@@ -8,7 +8,7 @@ use crate::hint::Hint;
 
 /// Returns the roles for a new voter: those of checks that all voters hold. A role that also gives
 /// `override` or meets a requirement is never given unasked.
-pub(crate) fn roles_of_new_voter(charter: &Charter) -> Vec<RoleName> {
+pub fn roles_of_new_voter(charter: &Charter) -> Vec<RoleName> {
     let rules = charter.rules();
     let mut roles = Vec::new();
     for check in &rules.checks {
@@ -25,7 +25,7 @@ pub(crate) fn roles_of_new_voter(charter: &Charter) -> Vec<RoleName> {
 
 /// Returns whether a role means anything: a requirement, a check or `override` names it, or it marks
 /// a machine.
-pub(crate) fn is_role_used(charter: &Charter, role: &RoleName) -> bool {
+pub fn is_role_used(charter: &Charter, role: &RoleName) -> bool {
     let holders = Holders::Role(role.clone());
     charter.rules().conditions().any(|it| it.by == holders)
         || charter.policy().overriders == Some(holders)
@@ -51,7 +51,7 @@ pub(super) fn notes_on_unused_roles(in_force: &Charter, next: &Charter) -> Vec<N
 }
 
 /// Returns the change that gives a member some roles, and takes others away.
-pub(crate) fn change_roles(
+pub fn change_roles(
     charter: &Charter,
     name: &MemberName,
     given: &[RoleName],

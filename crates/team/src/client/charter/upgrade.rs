@@ -73,7 +73,7 @@ pub fn propose_upgrade_towards(
 
 /// Returns whether `goal` is the version that `team new` creates, and the ledger began in it. Scripts
 /// for earlier releases upgrade a new team to that version.
-pub(crate) fn began_in_default(session: &Session, goal: Version) -> bool {
+pub fn began_in_default(session: &Session, goal: Version) -> bool {
     let dag = session.loaded.tally.dag();
     let first = dag.charter(dag.ledger());
     goal == Version::THREE && first.is_some_and(|it| it.charter.version() == goal)

@@ -32,7 +32,7 @@ pub fn charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
 }
 
 /// Says what a first charter leaves open.
-pub(crate) fn open_points(charter: &Charter) -> Vec<String> {
+pub fn open_points(charter: &Charter) -> Vec<String> {
     let mut points = limits_of_approvers(charter);
     let protected = charter.protected();
     if !protected.iter().any(|it| it.matches("refs/tags/*")) {

@@ -16,10 +16,10 @@ const HEADER: &str = "design decision";
 const BY_BRANCH: &str = " by branch ";
 
 /// The choice of a repeal, which withdraws the design decision that it supersedes.
-pub(crate) const REPEAL: &str = "No rule: the earlier decision on this topic is withdrawn.";
+pub const REPEAL: &str = "No rule: the earlier decision on this topic is withdrawn.";
 
 /// Returns the question whose answers are the design decisions on a topic.
-pub(crate) fn topic(name: MemberName) -> Ask {
+pub fn topic(name: MemberName) -> Ask {
     Ask {
         options: Vec::new(),
         reading: None,
@@ -34,7 +34,7 @@ pub(crate) fn is_topic(question: &Ask) -> bool {
 }
 
 /// Returns whether a proposal has the form that `decide` gives it.
-pub(crate) fn is_design_decision(tally: &Tally, id: EntryId) -> bool {
+pub fn is_design_decision(tally: &Tally, id: EntryId) -> bool {
     let Some(answer) = tally.content_of(id).and_then(|it| it.as_answer()) else {
         return false;
     };
@@ -58,7 +58,7 @@ pub(crate) fn is_repeal(tally: &Tally, id: EntryId) -> bool {
 
 /// What the description of a design decision says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct DesignText<'a> {
+pub struct DesignText<'a> {
     /// The branch of the agent that made it. This is only a claim.
     pub branch: Option<&'a str>,
     /// The choice, and then its details.

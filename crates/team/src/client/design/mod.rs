@@ -8,10 +8,9 @@ mod form;
 mod record;
 mod reserved;
 
-pub(crate) use form::{
-    DesignText, REPEAL, is_design_decision, is_repeal, is_topic, reason_of_repeal, topic,
-};
-pub(crate) use record::{Design, DesignDecision, DesignState};
+pub use form::{DesignText, REPEAL, is_design_decision, topic};
+pub(crate) use form::{is_repeal, is_topic, reason_of_repeal};
+pub use record::{Design, DesignDecision, DesignState};
 pub(crate) use reserved::{
     is_approved_by_owner, is_for_programs, lacks_answer_of_person, reserving_question,
 };

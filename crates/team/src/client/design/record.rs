@@ -16,7 +16,7 @@ use crate::store::charter_in_force;
 /// How far a design decision is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum DesignState {
+pub enum DesignState {
     /// Reviewers have not judged it yet, or the quorum has not decided it.
     Pending,
     /// A quorum has decided it. Changes must follow it.
@@ -38,7 +38,7 @@ impl DesignState {
 
 /// A design decision, or the decided answer to an ordinary question. That binds changes too.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct DesignDecision<'a> {
+pub struct DesignDecision<'a> {
     pub proposal: &'a Proposal,
     pub question: &'a Ask,
     pub answer: &'a AnswerProposal,
@@ -78,7 +78,7 @@ impl<'a> DesignDecision<'a> {
 }
 
 /// The design decisions of a ledger. Each comes after those that its author knew.
-pub(crate) struct Design<'a>(Vec<DesignDecision<'a>>);
+pub struct Design<'a>(Vec<DesignDecision<'a>>);
 
 impl<'a> Design<'a> {
     pub fn of(tally: &'a Tally) -> Self {

@@ -14,7 +14,7 @@ use crate::id::{EntryId, Oid};
 
 /// What a ref holds.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct AccountView {
+pub struct AccountView {
     /// The ref.
     #[serde(rename = "ref")]
     pub name: RefName,
@@ -67,7 +67,7 @@ impl AccountView {
 
 /// One commit of one ref. Nothing proves its author and its time.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ListedCommit {
+pub struct ListedCommit {
     /// The ref.
     #[serde(rename = "ref")]
     pub name: RefName,

@@ -26,7 +26,7 @@ const PER_ENTRY: usize = 8;
 
 /// What an owner accepts.
 #[derive(Debug, Clone)]
-pub(crate) enum Scope {
+pub enum Scope {
     /// These commits, and ranges in the form `FROM..TO`.
     Commits(Vec<String>),
     /// All gaps that are open now.
@@ -44,7 +44,7 @@ pub(crate) enum Scope {
 
 /// A request to acknowledge gaps.
 #[derive(Debug, Clone)]
-pub(crate) struct AcknowledgeGaps {
+pub struct AcknowledgeGaps {
     /// The branch. `None` means the only forge branch.
     pub name: Option<String>,
     pub scope: Scope,
@@ -52,7 +52,7 @@ pub(crate) struct AcknowledgeGaps {
 
 /// What an owner has accepted, or would accept.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Acknowledged {
+pub struct Acknowledged {
     /// The branch.
     #[serde(rename = "ref")]
     pub name: RefName,
@@ -83,7 +83,7 @@ struct Plan {
 
 /// Fetches, and shows what an owner would accept. Needs no key. The result is negative if there is
 /// something to sign.
-pub(crate) fn preview(
+pub fn preview(
     mut session: Session,
     options: &WriteOptions,
     request: &AcknowledgeGaps,
@@ -118,7 +118,7 @@ pub(crate) fn preview(
 }
 
 /// Signs the acknowledgements, and pushes. The same request again adds nothing.
-pub(crate) fn acknowledge(
+pub fn acknowledge(
     writer: &mut Writer,
     request: &AcknowledgeGaps,
     reason: &str,

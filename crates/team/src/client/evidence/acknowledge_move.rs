@@ -27,7 +27,7 @@ const ABSENT: &str = "absent";
 
 /// A request to accept a move.
 #[derive(Debug, Clone)]
-pub(crate) struct AcknowledgeMove {
+pub struct AcknowledgeMove {
     /// The ref. `None` means the only one that has such a move.
     pub name: Option<String>,
     /// The value to which the caller saw it lead, or `absent`. `None` means any.
@@ -36,7 +36,7 @@ pub(crate) struct AcknowledgeMove {
 
 /// A move without a decision, and who has accepted it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct AcknowledgedMove {
+pub struct AcknowledgedMove {
     /// The ref.
     #[serde(rename = "ref")]
     pub name: RefName,
@@ -92,7 +92,7 @@ impl AcknowledgedMove {
 }
 
 /// Returns whether `acknowledge` is about a ref in direct mode, and not about a forge's gaps.
-pub(crate) fn is_direct(session: &Session, asked: Option<&str>) -> Result<bool> {
+pub fn is_direct(session: &Session, asked: Option<&str>) -> Result<bool> {
     let tally = &session.loaded.tally;
     Ok(match asked {
         Some(_) => tally.period(&choose_ref(session, asked)?).is_none(),
@@ -101,7 +101,7 @@ pub(crate) fn is_direct(session: &Session, asked: Option<&str>) -> Result<bool> 
 }
 
 /// Fetches, and shows the move. Needs no key. The result is negative if it is not accepted yet.
-pub(crate) fn preview(
+pub fn preview(
     mut session: Session,
     options: &WriteOptions,
     request: &AcknowledgeMove,
@@ -129,7 +129,7 @@ pub(crate) fn preview(
 }
 
 /// Signs the notice, and pushes. The same request again adds nothing.
-pub(crate) fn acknowledge(
+pub fn acknowledge(
     writer: &mut Writer,
     request: &AcknowledgeMove,
     reason: &str,

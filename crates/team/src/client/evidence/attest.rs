@@ -77,14 +77,14 @@ pub struct Attested {
 /// An attestation of either type.
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
-pub(crate) enum Attestation {
+pub enum Attestation {
     Summary(Attested),
     Merges(AttestedMerges),
 }
 
 /// An attestation, with what its readers need.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ForReaders<T> {
+pub struct ForReaders<T> {
     #[serde(flatten)]
     pub attestation: T,
     /// The public key as a PEM file, which cosign and slsa-verifier read.
@@ -109,7 +109,7 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
 }
 
 /// The same as [`attest`]. A branch that a forge merges gets a statement of its own type.
-pub(crate) fn attest_any(
+pub fn attest_any(
     repo: Repo,
     context: &Context,
     request: &Attest,

@@ -19,7 +19,7 @@ use crate::signer::AuditorKey;
 
 /// An attestation of a branch that a forge merges.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct AttestedMerges {
+pub struct AttestedMerges {
     /// The file.
     pub file: PathBuf,
     /// The branch.

@@ -25,7 +25,7 @@ const KEY_HEADER: [u8; 12] = [
 ];
 
 /// What the certificate of a clearance does not prove.
-pub(crate) const LIMITS_OF_A_CLEARANCE: &str = "The certificate of a clearance does not prove that \
+pub const LIMITS_OF_A_CLEARANCE: &str = "The certificate of a clearance does not prove that \
      the change was merged, or that the clearance was never revoked. `git quorum verify` shows that.";
 
 /// A certificate that was written.
@@ -87,7 +87,7 @@ pub struct CheckedCertificate {
 /// What the certificate of a clearance says. Its fields have a level of their own, so that no
 /// program takes `to` for a value of the branch.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct CheckedClearance {
+pub struct CheckedClearance {
     /// The change that the signers cleared, as the commits before and after it.
     pub clearance: Agreed,
     /// Whether the caller named this charter.
@@ -97,7 +97,7 @@ pub(crate) struct CheckedClearance {
 /// What a certificate of either type says.
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
-pub(crate) enum Checked {
+pub enum Checked {
     Agreement(CheckedCertificate),
     Clearance(CheckedClearance),
 }
@@ -170,7 +170,7 @@ pub fn check_certificate(request: &CheckCertificate) -> Result<Answer<CheckedCer
 }
 
 /// The same as [`check_certificate`], also for a clearance.
-pub(crate) fn check_any_certificate(request: &CheckCertificate) -> Result<Answer<Checked>> {
+pub fn check_any_certificate(request: &CheckCertificate) -> Result<Answer<Checked>> {
     let asked = request.charter.as_deref().map(parse_digest).transpose()?;
     let text = read_json(&request.file)?;
     let certificate: Certificate = serde_json::from_str(&text)

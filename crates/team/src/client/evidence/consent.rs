@@ -10,7 +10,7 @@ use crate::wording::with_and;
 
 /// Who has agreed to a successor. Keys are compared, because its creator can choose any names.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
-pub(crate) struct Consent {
+pub struct Consent {
     /// The member of the earlier ledger whose key has created the successor. `None` for a new key.
     pub signer: Option<MemberName>,
     /// Whether that member could override the earlier ledger's reviewers.

@@ -45,7 +45,7 @@ pub(super) struct Material<'a> {
 
 /// How much an examination says about the commits. Its findings are always the same.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Detail {
+pub enum Detail {
     /// Nothing more, so it need not read the history from before the ledger.
     #[default]
     Findings,

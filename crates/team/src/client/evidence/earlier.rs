@@ -19,7 +19,7 @@ use crate::store::{LoadError, Trust, load};
 
 /// What a verification of an earlier ledger found.
 #[derive(Debug, Clone)]
-pub(crate) struct EarlierLedger {
+pub struct EarlierLedger {
     pub ledger: EntryId,
     /// How many of its decisions were checked.
     pub decisions: usize,
@@ -32,7 +32,7 @@ pub(crate) struct EarlierLedger {
 
 /// Why an earlier ledger does not pass.
 #[derive(Debug, Clone)]
-pub(crate) enum EarlierProblem {
+pub enum EarlierProblem {
     Absent,
     Succession(NotASuccessor),
     Violation(Violation),

@@ -19,7 +19,7 @@ use crate::consensus::Fault;
 use crate::id::EntryId;
 
 #[derive(Debug, Clone)]
-pub(crate) struct Examination {
+pub struct Examination {
     pub ledger: EntryId,
     pub is_pinned: bool,
     pub entries: usize,
@@ -41,7 +41,7 @@ pub(crate) struct Examination {
 
 /// Which changes have a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Extent {
+pub enum Extent {
     All,
     Period,
 }
@@ -49,7 +49,7 @@ pub(crate) enum Extent {
 /// The answer of `verify` and `audit`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum AuditVerdict {
+pub enum AuditVerdict {
     /// Everything after the start is approved, and nothing needs attention.
     Verified,
     /// The refs pass, but something needs attention.

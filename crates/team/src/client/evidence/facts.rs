@@ -39,7 +39,7 @@ pub struct Signer {
 ///
 /// All times are claims of whoever signed the entry.
 #[derive(Debug, Clone)]
-pub(crate) struct ProposalFacts {
+pub struct ProposalFacts {
     pub proposal: EntryId,
     pub subject: Subject,
     pub title: String,
@@ -82,7 +82,7 @@ impl ProposalFacts {
     }
 
     /// Returns the standing approvals that members have signed for maintainers.
-    pub(crate) fn relayed(&self) -> Vec<Relayed> {
+    pub fn relayed(&self) -> Vec<Relayed> {
         self.last_reviews()
             .into_iter()
             .filter_map(ReviewFact::relayed)
@@ -91,7 +91,7 @@ impl ProposalFacts {
 
     /// Returns the reviews, with the equal ones of witnesses joined. If one of those is retracted,
     /// all stay apart.
-    pub(crate) fn distinct_reviews(&self) -> Vec<Repeated<'_, ReviewFact>> {
+    pub fn distinct_reviews(&self) -> Vec<Repeated<'_, ReviewFact>> {
         if self
             .taken_back_by()
             .iter()
@@ -118,7 +118,7 @@ impl ProposalFacts {
     }
 
     /// Returns the passes that count for a check: the last report of each member that satisfies it.
-    pub(crate) fn counted_passes(&self) -> Vec<&CheckFact> {
+    pub fn counted_passes(&self) -> Vec<&CheckFact> {
         let mut last = BTreeMap::new();
         for fact in &self.checks {
             last.insert((&fact.name, &fact.member.name), fact);
@@ -196,7 +196,7 @@ pub struct ReviewFact {
 
 impl ReviewFact {
     /// Returns `None` if the review is its member's own opinion.
-    pub(crate) fn relayed(&self) -> Option<Relayed> {
+    pub fn relayed(&self) -> Option<Relayed> {
         Relayed::read(&self.member.name, self.verdict, &self.text, &self.evidence)
     }
 
@@ -302,11 +302,7 @@ pub struct VoteFact {
 }
 
 /// Returns `None` if there is no such valid proposal.
-pub(crate) fn proposal_facts(
-    tally: &Tally,
-    objects: &Objects,
-    id: EntryId,
-) -> Option<ProposalFacts> {
+pub fn proposal_facts(tally: &Tally, objects: &Objects, id: EntryId) -> Option<ProposalFacts> {
     let picks = cherry_picks(tally, objects, checked_as(tally, id));
     Some(ProposalFacts {
         cherry_pick: picks.get(&tally.first_version(id)).map(|pick| pick.commit),
@@ -316,7 +312,7 @@ pub(crate) fn proposal_facts(
 }
 
 /// The same without `cherry_pick` and `merges`, which only the commits show.
-pub(crate) fn signed_facts(tally: &Tally, id: EntryId) -> Option<ProposalFacts> {
+pub fn signed_facts(tally: &Tally, id: EntryId) -> Option<ProposalFacts> {
     let proposal = tally.proposal(id)?;
     let content = tally.content(proposal);
     let change = content.as_ref_change();

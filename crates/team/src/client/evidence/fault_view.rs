@@ -34,7 +34,7 @@ impl FaultView {
 }
 
 /// The first faults.
-pub(crate) fn first_faults(faults: &[Fault], limit: usize) -> Bounded<FaultView> {
+pub fn first_faults(faults: &[Fault], limit: usize) -> Bounded<FaultView> {
     Bounded::first(faults.iter().collect(), limit).map(FaultView::new)
 }
 

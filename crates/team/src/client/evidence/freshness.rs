@@ -17,7 +17,7 @@ use crate::id::Oid;
 
 /// What may be newer than this copy of the ledger. The default is a copy that was just fetched.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Freshness {
+pub struct Freshness {
     /// Whether a remote can have entries that this copy lacks.
     pub may_be_old: bool,
     /// The values of refs about which this copy proves nothing wrong.

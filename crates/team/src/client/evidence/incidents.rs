@@ -24,7 +24,7 @@ use crate::repo::Ancestry;
 
 /// What kind of event an incident is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Nature {
+pub enum Nature {
     /// The ref was moved, created or deleted without a decision.
     Bypass,
     /// Commits reached the forge's copy of a branch past its panel.
@@ -40,7 +40,7 @@ pub(crate) enum Nature {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Key {
+pub struct Key {
     pub name: RefName,
     /// The decision that follows it, or the change that deals with it. `None` if there is none yet.
     pub next: Option<EntryId>,
@@ -89,7 +89,7 @@ impl Key {
 
 /// What the evidence shows of one event.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Incident {
+pub struct Incident {
     /// The commits that it brought and that the ref still has, the latest first.
     pub commits: Vec<Oid>,
     /// The value to which it led. `None` for a deletion, or if only its commits are known.
@@ -110,7 +110,7 @@ pub(crate) struct Incident {
 
 /// What has become of an incident.
 #[derive(Debug, Clone, Default)]
-pub(crate) enum Outcome {
+pub enum Outcome {
     /// Nobody has dealt with it, and the evidence is not enough to fail a verification.
     #[default]
     Open,
@@ -125,7 +125,7 @@ pub(crate) enum Outcome {
 
 /// How the members deal with a proven incident, unless they put the ref back.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum WayOut {
+pub enum WayOut {
     /// A decision starts at the present value. The value that was decided last is known.
     Ratify,
     Acknowledge,

@@ -45,7 +45,7 @@ pub struct Verify {
 
 /// What the command adds to a [`Verify`].
 #[derive(Default)]
-pub(crate) struct VerifyOptions {
+pub struct VerifyOptions {
     /// Whether exceptions and unknowns fail too.
     pub is_strict: bool,
     /// The date or the entry before which exceptions do not count.
@@ -55,7 +55,7 @@ pub(crate) struct VerifyOptions {
 }
 
 /// An examination, with the details of the ledger that `verify` lists.
-pub(crate) struct Checked {
+pub struct Checked {
     pub examination: Examination,
     /// The latest decisions.
     pub decisions: Bounded<AuditedDecision>,
@@ -63,7 +63,7 @@ pub(crate) struct Checked {
     pub lane_problems: Vec<LaneProblem>,
 }
 
-pub(crate) fn check(
+pub fn check(
     repo: Repo,
     context: &Context,
     request: &Verify,

@@ -19,7 +19,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(8);
 ///
 /// # Errors
 /// If a fetch fails for good, or if the last one fails.
-pub(crate) fn verify_waiting(
+pub fn verify_waiting(
     repo: Repo,
     context: &Context,
     request: &Verify,

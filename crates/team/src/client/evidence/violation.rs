@@ -38,7 +38,7 @@ pub enum ViolationKind {
 
 /// How a finding fails a verification.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Failure {
+pub struct Failure {
     pub kind: ViolationKind,
     /// The value of the ref. `None` if it is absent, or if the failure is about decisions.
     pub value: Option<Oid>,
@@ -70,7 +70,7 @@ impl Failure {
 
 /// Why a decision could not be compared with its commits.
 #[derive(Debug, Clone)]
-pub(crate) enum Uncompared {
+pub enum Uncompared {
     /// Only a cherry-pick of this change is here.
     FirstVersion(EntryId),
     Unreadable(Arc<RepoError>),
@@ -109,7 +109,7 @@ pub(super) fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
 
 /// Fails if the fetch of a ledger has failed, and missing entries would explain all violations. A
 /// report would then accuse somebody without evidence.
-pub(crate) fn require_evidence(failure: Option<&str>, violations: &[ViolationKind]) -> Result<()> {
+pub fn require_evidence(failure: Option<&str>, violations: &[ViolationKind]) -> Result<()> {
     let Some(why) = failure else {
         return Ok(());
     };

@@ -21,7 +21,7 @@ pub(super) fn mask_known(text: &str) -> String {
     masked
 }
 
-pub(crate) fn has_known_credential(text: &str) -> bool {
+pub fn has_known_credential(text: &str) -> bool {
     mask_known(text) != text
 }
 

@@ -11,9 +11,9 @@ mod member_texts;
 mod output;
 mod tokens;
 
-pub(crate) use known::has_known_credential;
+pub use known::has_known_credential;
 pub(crate) use member_texts::{MemberTexts, mask};
-pub(crate) use output::{SecretValues, is_name_of_secret, mask_suspected};
+pub use output::{SecretValues, is_name_of_secret, mask_suspected};
 
 /// What stands in place of a credential.
 const MASK: &str = "***";

@@ -49,7 +49,7 @@ const SHORTEST_RANDOM: usize = 32;
 
 /// The values that a program was given and must not print, the longest first.
 #[derive(Default)]
-pub(crate) struct SecretValues(Vec<String>);
+pub struct SecretValues(Vec<String>);
 
 impl SecretValues {
     /// Collects the lines of all variables that may be secrets.
@@ -106,7 +106,7 @@ impl SecretValues {
 }
 
 /// Returns whether the name of a variable or setting says that its value is a secret.
-pub(crate) fn is_name_of_secret(name: &str) -> bool {
+pub fn is_name_of_secret(name: &str) -> bool {
     let name = name.to_lowercase();
     SECRET_NAMES.iter().any(|part| name.contains(part))
 }
@@ -136,7 +136,7 @@ fn mask_whole_word(text: &str, word: &str) -> String {
 }
 
 /// Masks the credentials of known formats, and the words that may be credentials. Keeps all lines.
-pub(crate) fn mask_suspected(output: &str) -> String {
+pub fn mask_suspected(output: &str) -> String {
     let mut masked = String::new();
     for piece in mask_known(output).split_inclusive(|letter| !is_in_word(letter)) {
         let word = piece.trim_end_matches(|letter| !is_in_word(letter));

@@ -176,7 +176,7 @@ pub fn withdraw_question(writer: &mut Writer, question: EntryId) -> Result<Answe
 }
 
 /// The same as [`withdraw_question`], with a reason unless it is blank.
-pub(crate) fn withdraw_question_because(
+pub fn withdraw_question_because(
     writer: &mut Writer,
     question: EntryId,
     reason: &str,

@@ -11,7 +11,8 @@ use crate::id::EntryId;
 
 impl Session {
     /// Whether members still look for an answer to a question. A design topic asks nobody.
-    pub(crate) fn is_open_question(&self, question: EntryId) -> bool {
+    #[doc(hidden)]
+    pub fn is_open_question(&self, question: EntryId) -> bool {
         !self.has_answer(question)
             && !self.loaded.tally.question(question).is_some_and(is_topic)
             && self.question_withdrawal(question).is_none()

@@ -28,7 +28,7 @@ const POLLS: usize = 10;
 const PAUSE: Duration = Duration::from_millis(300);
 
 /// A design decision to record.
-pub(crate) struct Decide {
+pub struct Decide {
     pub topic: MemberName,
     pub choice: String,
     /// They must give the reason if the topic has a design decision already.
@@ -44,7 +44,7 @@ impl Decide {
 
 /// What came of `decide`.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct DesignRecorded {
+pub struct DesignRecorded {
     /// The design decision. `None` if nothing was recorded.
     pub decision: Option<DesignDecisionView>,
     /// Whether the ledger had the same one already.
@@ -88,7 +88,7 @@ impl<'a> Attempt<'a> {
 ///
 /// Read `seen` before you open the writer. Opening waits for other calls that sign with the same
 /// key, and one of them may run in this working tree.
-pub(crate) fn decide(
+pub fn decide(
     writer: &mut Writer,
     mut seen: SeenDesign,
     request: &Decide,

@@ -29,7 +29,7 @@ const REASON_BYTES: usize = 600;
 
 /// A design decision, or the decided answer to a question.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct DesignDecisionView {
+pub struct DesignDecisionView {
     /// Its proposal.
     pub id: EntryId,
     /// What it is about.
@@ -56,7 +56,7 @@ pub(crate) struct DesignDecisionView {
 
 /// What other agents have decided, and what they work on.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct DesignList {
+pub struct DesignList {
     /// The design decisions, the earliest first. The earliest ones are left out first.
     pub decisions: Bounded<DesignDecisionView>,
     #[serde(flatten)]
@@ -64,7 +64,7 @@ pub(crate) struct DesignList {
 }
 
 /// Which design decisions to list.
-pub(crate) enum DesignScope {
+pub enum DesignScope {
     /// The latest of those that are in force or pending.
     Latest,
     /// All that are in force or pending, in full.
@@ -74,7 +74,7 @@ pub(crate) enum DesignScope {
 }
 
 /// Lists design decisions, and marks them as shown to this working tree.
-pub(crate) fn list_design(session: &Session, scope: &DesignScope) -> Result<Answer<DesignList>> {
+pub fn list_design(session: &Session, scope: &DesignScope) -> Result<Answer<DesignList>> {
     let design = Design::of(&session.loaded.tally);
     let mut listed = design.all().to_vec();
     match scope {
@@ -106,7 +106,8 @@ pub(crate) fn list_design(session: &Session, scope: &DesignScope) -> Result<Answ
 }
 
 impl Session {
-    pub(crate) fn design_view(&self, decision: &DesignDecision<'_>) -> DesignDecisionView {
+    #[doc(hidden)]
+    pub fn design_view(&self, decision: &DesignDecision<'_>) -> DesignDecisionView {
         let tally = &self.loaded.tally;
         let reason = match decision.state {
             DesignState::Rejected => self.first_objection(decision.id()),

@@ -6,7 +6,7 @@ use crate::client::design::{Design, is_topic};
 use crate::client::{Bounded, Session};
 
 #[derive(Default)]
-pub(crate) struct DesignNews {
+pub struct DesignNews {
     /// Those that it knows, and that were rejected, replaced or withdrawn since.
     pub ended: Bounded<DesignDecisionView>,
     /// Those that it does not know.
@@ -15,11 +15,7 @@ pub(crate) struct DesignNews {
 
 /// Returns the news, and marks them as shown. Without `wants_arrivals`, the only new design
 /// decisions among them are those on the topics of ended ones.
-pub(crate) fn take_news(
-    session: &Session,
-    mut seen: SeenDesign,
-    wants_arrivals: bool,
-) -> DesignNews {
+pub fn take_news(session: &Session, mut seen: SeenDesign, wants_arrivals: bool) -> DesignNews {
     let design = Design::of(&session.loaded.tally);
     let ended = seen.ended(&design);
     // A team that never runs `decide` reads its answers with `questions`.

@@ -151,7 +151,8 @@ impl Session {
 
     /// The time that the author of an entry claims, in seconds since 1970. `None` if the ledger
     /// lacks the entry, as it does that of a stacked change.
-    pub(crate) fn time_of(&self, id: EntryId) -> Option<u64> {
+    #[doc(hidden)]
+    pub fn time_of(&self, id: EntryId) -> Option<u64> {
         let dag = self.loaded.tally.dag();
         Some(dag.entry(dag.find(id)?).time)
     }
@@ -249,13 +250,15 @@ impl Session {
     }
 
     /// Who asked a question.
-    pub(crate) fn asker(&self, question: EntryId) -> Option<&MemberName> {
+    #[doc(hidden)]
+    pub fn asker(&self, question: EntryId) -> Option<&MemberName> {
         let dag = self.loaded.tally.dag();
         dag.find(question).map(|index| &dag.entry(index).member)
     }
 
     /// How many questions members still have to answer.
-    pub(crate) fn unanswered_questions(&self) -> usize {
+    #[doc(hidden)]
+    pub fn unanswered_questions(&self) -> usize {
         let ids = self.loaded.tally.questions().map(|(id, _)| id);
         ids.filter(|id| self.is_open_question(*id)).count()
     }

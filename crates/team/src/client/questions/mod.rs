@@ -2,9 +2,9 @@
 
 pub mod ask;
 pub(crate) mod closed;
-pub(crate) mod decide;
-pub(crate) mod design_list;
-pub(crate) mod design_news;
+pub mod decide;
+pub mod design_list;
+pub mod design_news;
 pub mod list;
-pub(crate) mod seen_design;
-pub(crate) mod withdraw_design;
+pub mod seen_design;
+pub mod withdraw_design;

@@ -17,7 +17,7 @@ const FILE: &str = "quorum-design-seen";
 const INTERRUPTED: &str = "interrupted";
 
 /// The design decisions that were in force or pending when a working tree was shown them.
-pub(crate) struct SeenDesign {
+pub struct SeenDesign {
     path: PathBuf,
     ids: BTreeSet<EntryId>,
     /// Whether `decide` has refused an attempt since it last recorded one. `mark` saves it.

@@ -14,7 +14,7 @@ use crate::id::EntryId;
 
 /// Withdraws a proposal. With a reason, a design decision in force gets a repeal instead, because
 /// a withdrawal would come too late.
-pub(crate) fn withdraw_or_repeal(
+pub fn withdraw_or_repeal(
     writer: &mut Writer,
     id: EntryId,
     reason: &str,
@@ -37,7 +37,7 @@ pub(crate) fn withdraw_or_repeal(
 
 /// Returns the design decision that a user means who withdraws a topic: the latest one that is
 /// pending or in force. Returns `None` if there is none, and for an ordinary question.
-pub(crate) fn decision_to_withdraw(
+pub fn decision_to_withdraw(
     session: &Session,
     question: EntryId,
     reason: &str,

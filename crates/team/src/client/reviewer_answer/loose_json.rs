@@ -27,7 +27,7 @@ pub(super) fn prose<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Err
     Value::deserialize(from).map(text_of)
 }
 
-pub(crate) fn text_of(value: Value) -> String {
+pub fn text_of(value: Value) -> String {
     match value {
         Value::Null => String::new(),
         Value::String(text) => text,

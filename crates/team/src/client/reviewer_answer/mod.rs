@@ -1,6 +1,6 @@
 //! Reads what a reviewer program printed. All of it is untrusted.
 
-pub(crate) mod loose_json;
+pub mod loose_json;
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use crate::quote;
 use crate::reader::to_text_lossy;
 
 /// The largest answer, in bytes.
-pub(crate) const ANSWER_BYTES: usize = 1 << 20;
+pub const ANSWER_BYTES: usize = 1 << 20;
 
 /// The most bytes of findings that a review signs. The summary gets the rest of an entry's text.
 const FINDINGS_BYTES: usize = 12_000;
@@ -29,7 +29,7 @@ const FIXED: (usize, usize) = (25, 100);
 
 /// Why an output is no answer.
 #[derive(Debug)]
-pub(crate) struct Malformed {
+pub struct Malformed {
     /// The cause in our own words.
     pub cause: String,
     /// The message of the JSON parser, if it has one. Untrusted.
@@ -51,7 +51,7 @@ impl Malformed {
 /// is accepted. A model writes the fields in this order, so it judges earlier findings first.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub(crate) struct Answer {
+pub struct Answer {
     #[serde(alias = "judgments")]
     #[schemars(with = "Vec<Judgement>")]
     judgements: Option<Vec<Judgement>>,
@@ -245,7 +245,7 @@ fn list<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<RawFinding>, D::Error>
 }
 
 /// Returns whether a text has the field that marks an answer, well-formed or not.
-pub(crate) fn has_answer(text: &str) -> bool {
+pub fn has_answer(text: &str) -> bool {
     text.contains(r#""words""#)
 }
 
@@ -257,18 +257,18 @@ fn begins_answer(text: &str, words: &[String]) -> bool {
 }
 
 /// Returns a text as one printable line of a limited length.
-pub(crate) fn one_line(text: &str) -> String {
+pub fn one_line(text: &str) -> String {
     let words: Vec<_> = text.split_whitespace().collect();
     clipped(quote::line(&words.join(" ")), PART_BYTES)
 }
 
 /// Returns the text of a review: the findings that fit, and the summary.
-pub(crate) fn signed_text(findings: &[Finding], summary: &str) -> String {
+pub fn signed_text(findings: &[Finding], summary: &str) -> String {
     format!("{}checked: {}", finding_lines(findings), one_line(summary))
 }
 
 /// Returns a line for each finding that fits into a review, and one that counts the others.
-pub(crate) fn finding_lines(findings: &[Finding]) -> String {
+pub fn finding_lines(findings: &[Finding]) -> String {
     let mut text = String::new();
     for (index, finding) in findings.iter().enumerate() {
         let mut printable = finding.clone();
@@ -284,7 +284,7 @@ pub(crate) fn finding_lines(findings: &[Finding]) -> String {
 }
 
 /// Returns whether [`signed_text`] has left findings out.
-pub(crate) fn is_cut(text: &str) -> bool {
+pub fn is_cut(text: &str) -> bool {
     text.lines()
         .any(|it| it.starts_with("and ") && it.ends_with(" more findings"))
 }

@@ -10,7 +10,7 @@ use crate::client::{NextStep, Result, SeenTasks};
 use crate::ledger::EntryIndex;
 
 /// What a reviewer does next.
-pub(crate) enum AfterReview {
+pub enum AfterReview {
     Task(Box<Task>),
     /// Nothing is due, so she waits for new tasks.
     Wait(NextStep),
@@ -18,7 +18,7 @@ pub(crate) enum AfterReview {
 
 /// Returns the first task that the member has to work on, or else the command that waits for one.
 /// `None` if she has no such loop.
-pub(crate) fn after_review(session: &Session, member: &MemberName) -> Result<Option<AfterReview>> {
+pub fn after_review(session: &Session, member: &MemberName) -> Result<Option<AfterReview>> {
     let (_, charter) = session.charter()?;
     // The commands of the loop act for the member of the clone.
     let is_guest = session.member()?.is_some_and(|own| own != *member);
@@ -82,7 +82,7 @@ fn last_comment(session: &Session, task: &Task, member: &MemberName) -> Option<E
 }
 
 /// Returns whether the charter never asks a member for a vote, an approval or a check.
-pub(crate) fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
+pub fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
     let Some(member) = charter.member(name) else {
         return false;
     };

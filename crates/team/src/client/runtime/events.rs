@@ -115,7 +115,8 @@ pub enum EventKind {
 
 impl Event {
     /// An event about the sync with the remote.
-    pub(crate) fn of_remote(kind: EventKind, reason: String) -> Self {
+    #[doc(hidden)]
+    pub fn of_remote(kind: EventKind, reason: String) -> Self {
         Self {
             kind,
             proposal: None,
@@ -127,21 +128,13 @@ impl Event {
         }
     }
 
-    pub(crate) fn of_proposal(
-        session: &Session,
-        id: EntryId,
-        kind: EventKind,
-        reason: String,
-    ) -> Self {
+    #[doc(hidden)]
+    pub fn of_proposal(session: &Session, id: EntryId, kind: EventKind, reason: String) -> Self {
         Self::of_proposal_in(&session.loaded.tally, id, kind, reason)
     }
 
-    pub(crate) fn of_proposal_in(
-        tally: &Tally,
-        id: EntryId,
-        kind: EventKind,
-        reason: String,
-    ) -> Self {
+    #[doc(hidden)]
+    pub fn of_proposal_in(tally: &Tally, id: EntryId, kind: EventKind, reason: String) -> Self {
         // The title of a batch only counts its parts.
         let parts = tally.parts_or_itself(id);
         let contents = parts.iter().filter_map(|it| tally.content_of(*it));
@@ -162,14 +155,15 @@ impl Event {
         Self::of_proposal(session, news.proposal, kind, news.text)
     }
 
-    pub(crate) fn by(self, member: Option<&MemberName>) -> Self {
+    #[doc(hidden)]
+    pub fn by(self, member: Option<&MemberName>) -> Self {
         let member = member.cloned();
         Self { member, ..self }
     }
 }
 
 /// The changes at one moment.
-pub(crate) struct Moment {
+pub struct Moment {
     lanes: LaneEnds,
     /// The proposals that are not settled, or that have not landed, by change id and without rivals.
     pub open: BTreeMap<EntryId, ProposalView>,

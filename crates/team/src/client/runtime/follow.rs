@@ -14,7 +14,7 @@ const ASK_EVERY: Duration = Duration::from_millis(500);
 ///
 /// # Errors
 /// When a retry cannot help.
-pub(crate) fn follow(
+pub fn follow(
     repo: &Repo,
     context: &Context,
     interval: Duration,

@@ -65,7 +65,7 @@ pub struct InboxState {
 
 /// What a wait found about changes that need no judgement.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct News {
+pub struct News {
     /// The member's changes that have landed since the last wait in this clone.
     pub landed: Vec<LandedChange>,
     /// How many of the member's changes are on their way.
@@ -79,7 +79,7 @@ pub(crate) struct News {
 
 /// A change that has landed.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct LandedChange {
+pub struct LandedChange {
     /// The id of its first version.
     pub change_id: EntryId,
     /// Its title.
@@ -87,7 +87,7 @@ pub(crate) struct LandedChange {
 }
 
 /// All that a wait found.
-pub(crate) struct WaitResult {
+pub struct WaitResult {
     pub answer: Answer<Inbox>,
     /// The pull requests of the tasks.
     pub requests: Requests,
@@ -112,7 +112,7 @@ pub fn await_tasks(
 }
 
 /// The same as [`await_tasks`], with all that the wait found.
-pub(crate) fn await_news(
+pub fn await_news(
     repo: &Repo,
     context: &Context,
     options: &WriteOptions,

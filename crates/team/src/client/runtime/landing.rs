@@ -32,7 +32,7 @@ const TURN: Duration = Duration::from_secs(5);
 
 /// Lands decisions without anybody beside it. By default it does so at once.
 #[derive(Default)]
-pub(crate) struct Lander {
+pub struct Lander {
     /// Whether a member leaves each decision to the one whose turn comes first.
     takes_turns: bool,
     /// Whether it lands only while the clone's settings leave that to nobody else.

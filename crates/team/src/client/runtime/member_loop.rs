@@ -43,7 +43,7 @@ const GLANCE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_
 const IDLE_GLANCE: (Duration, Duration) = (Duration::from_secs(10), Duration::from_millis(500));
 
 /// The shortest sleep between two ticks.
-pub(crate) const SHORTEST: Duration = Duration::from_millis(20);
+pub const SHORTEST: Duration = Duration::from_millis(20);
 
 /// The shortest pause between two polls of an author whose service holds no requests.
 const SHORTEST_POLL: Duration = Duration::from_secs(1);
@@ -65,7 +65,7 @@ pub(super) const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
 const REST: (usize, Duration) = (15, Duration::from_secs(5));
 
 /// The longest pause of a watcher after a failure. So changes land within a minute after an outage.
-pub(crate) const WATCHER_BACKOFF: Duration = Duration::from_secs(30);
+pub const WATCHER_BACKOFF: Duration = Duration::from_secs(30);
 
 /// Syncs that failed in a row.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -78,7 +78,7 @@ pub struct Outage {
 
 /// What a loop does beside syncs, votes and renewals.
 #[derive(Default)]
-pub(crate) struct LoopOptions {
+pub struct LoopOptions {
     /// The longest pause between two polls of the remote.
     pub interval: Duration,
     /// When the time is over. `None` means never.
@@ -104,7 +104,7 @@ pub(crate) struct LoopOptions {
 }
 
 /// A member or an observer in a clone, as a [`Node`].
-pub(crate) struct CloneNode<'a> {
+pub struct CloneNode<'a> {
     repo: Repo,
     context: &'a Context,
     options: WriteOptions,
@@ -139,7 +139,7 @@ enum Poll {
 }
 
 /// What a command sees after each tick.
-pub(crate) struct AfterTick<'s, 'a> {
+pub struct AfterTick<'s, 'a> {
     pub member: &'s mut CloneNode<'a>,
     pub ticker: &'s mut Ticker,
     pub tick: Tick,
@@ -558,7 +558,7 @@ impl<'a> CloneNode<'a> {
 }
 
 /// Returns whether no later attempt of this program can work for the member.
-pub(crate) fn ends_watching(error: &Error) -> bool {
+pub fn ends_watching(error: &Error) -> bool {
     matches!(
         error.code,
         Code::MemberRemoved | Code::NotAMember | Code::UpgradeNeeded
@@ -566,7 +566,7 @@ pub(crate) fn ends_watching(error: &Error) -> bool {
 }
 
 /// Returns when a loop that has slept for so long looks at files again.
-pub(crate) fn glance_after(slept: Duration) -> Duration {
+pub fn glance_after(slept: Duration) -> Duration {
     if slept >= IDLE_GLANCE.0 {
         return IDLE_GLANCE.1;
     }

@@ -4,23 +4,23 @@
 //! it in a clone. [`watch`], [`wait`], [`inbox`] and `propose_wait` differ only in when they stop.
 //! Behind a service, an author sleeps on a `subscription` in place of polls.
 
-pub(crate) mod after_review;
+pub mod after_review;
 pub mod events;
-pub(crate) mod follow;
+pub mod follow;
 mod held_reviews;
 pub mod inbox;
 mod inbox_memory;
 pub mod jobs;
-pub(crate) mod landing;
+pub mod landing;
 mod lane_ends;
-pub(crate) mod member_loop;
-pub(crate) mod propose_wait;
+pub mod member_loop;
+pub mod propose_wait;
 pub(crate) mod seen_tasks;
-pub(crate) mod shared_polls;
-pub(crate) mod subscription;
+pub mod shared_polls;
+pub mod subscription;
 pub mod sync;
 pub mod tick;
 mod upkeep;
 pub mod wait;
-pub(crate) mod wait_for_code;
+pub mod wait_for_code;
 pub mod watch;

@@ -29,7 +29,7 @@ use crate::repo::Repo;
 
 /// How long the command waits by default. With its last sync it returns within 100 seconds, which
 /// is before the shell of an agent gives up on it.
-pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(90);
+pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// How long proposing may take even if the timeout is shorter.
 const SHORTEST_PROPOSAL: Duration = Duration::from_secs(30);
@@ -38,7 +38,7 @@ const SHORTEST_PROPOSAL: Duration = Duration::from_secs(30);
 const REPETITIONS: usize = 3;
 
 /// What to propose, and how long to wait for it.
-pub(crate) struct ProposeWait {
+pub struct ProposeWait {
     pub request: Propose,
     pub options: ProposeOptions,
     pub timeout: Duration,
@@ -48,7 +48,7 @@ pub(crate) struct ProposeWait {
 
 /// A change that was proposed and waited for.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Awaited {
+pub struct Awaited {
     /// The id of the change. Renewals and batches keep it.
     pub id: EntryId,
     #[serde(flatten)]
@@ -79,7 +79,7 @@ pub(crate) struct Awaited {
 ///
 /// `warn` gets each warning about the change before the wait. `report` also gets the reason why the last landing has failed. The wait fails if the change
 /// cannot land until somebody repairs a repository.
-pub(crate) fn propose_and_wait(
+pub fn propose_and_wait(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     order: &ProposeWait,

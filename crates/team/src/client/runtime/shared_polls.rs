@@ -12,7 +12,7 @@ type Refs = BTreeMap<String, Oid>;
 
 /// One member's view of the last polls. Each member gets a clone of the same value.
 #[derive(Clone, Default)]
-pub(crate) struct SharedPolls {
+pub struct SharedPolls {
     latest: Arc<Mutex<BTreeMap<Source, Arc<Mutex<Poll>>>>>,
     /// The number of the last poll whose result this member has got.
     seen: u64,

@@ -14,13 +14,13 @@ use crate::id::EntryId;
 use crate::repo::{HeldRequest, Repo};
 
 /// The header of the request. Its value is the last stamp, and then the change if there is one.
-pub(crate) const WAIT_HEADER: &str = "quorum-wait";
+pub const WAIT_HEADER: &str = "quorum-wait";
 
 /// The response has one ref, whose name is this prefix and the present stamp.
-pub(crate) const STAMP_PREFIX: &str = "refs/quorum-stamp/";
+pub const STAMP_PREFIX: &str = "refs/quorum-stamp/";
 
 /// The stamp of a change that needs nothing from its author. Clients begin with it.
-pub(crate) const FIRST_STAMP: &str = "0-0";
+pub const FIRST_STAMP: &str = "0-0";
 
 /// The time from one request to the next if the service does not hold them, or they fail.
 const POLL: Duration = Duration::from_secs(2);

@@ -77,7 +77,7 @@ pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
 }
 
 /// The same, but leaves the local branches where they are.
-pub(crate) fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced>> {
+pub fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced>> {
     if !participant.has_remote() {
         participant.forget_former_remotes()?;
     }

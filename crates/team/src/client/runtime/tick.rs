@@ -91,12 +91,12 @@ pub struct Tick {
     /// When the next tick is due, from now.
     pub pause: Duration,
     /// When it is due even if no news arrives. `None` if nothing waits for a timer.
-    pub(crate) timer: Option<Duration>,
+    pub timer: Option<Duration>,
 }
 
 /// Something that fails, and is tried again.
 #[derive(Debug)]
-pub(crate) struct Trouble {
+pub struct Trouble {
     /// Why the last attempt failed.
     pub message: String,
     /// When the first attempt failed, in milliseconds since 1970.
@@ -121,7 +121,7 @@ pub struct Ticker {
     interval: Duration,
     /// Shortens the longest pause after a failure other than a rate limit.
     pub(crate) longest_backoff: Option<Duration>,
-    pub(crate) outage: Option<Trouble>,
+    pub outage: Option<Trouble>,
     pub(crate) landing: Option<Trouble>,
     pub(super) events: Option<Trouble>,
     entries: usize,
@@ -174,13 +174,13 @@ impl Ticker {
     }
 
     /// Returns why the last sync and the last landing failed, if they did.
-    pub(crate) fn failures(&self) -> impl Iterator<Item = &str> {
+    pub fn failures(&self) -> impl Iterator<Item = &str> {
         let troubles = self.outage.iter().chain(&self.landing);
         troubles.map(|trouble| trouble.message.as_str())
     }
 
     /// Makes sure that the next tick is not skipped.
-    pub(crate) fn wake(&mut self) {
+    pub fn wake(&mut self) {
         self.is_idle = false;
     }
 

@@ -10,7 +10,8 @@ use crate::store::{Loaded, Purpose, purpose_of_ref};
 impl Session {
     /// Does the upkeep that is due, unless another process is at it. No result depends on this work,
     /// so a failure is only a note, and is not repeated until the upkeep has worked again.
-    pub(crate) fn do_upkeep(&self) -> Option<Note> {
+    #[doc(hidden)]
+    pub fn do_upkeep(&self) -> Option<Note> {
         let mut lock = self.repo.clone_lock("upkeep");
         lock.acquire_unless(|_| true);
         if !lock.is_held() {

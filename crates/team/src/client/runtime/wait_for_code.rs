@@ -10,7 +10,7 @@ use crate::client::{Context, Result, WriteOptions};
 use crate::repo::Repo;
 
 /// Returns when there is code that `HEAD` lacks and can merge, or when the time is over.
-pub(crate) fn wait_for_code(
+pub fn wait_for_code(
     repo: &Repo,
     context: &Context,
     options: &WriteOptions,

@@ -96,7 +96,7 @@ pub fn watch_and_check(
 }
 
 /// What a watcher does beside voting, and how often.
-pub(crate) struct Duties {
+pub struct Duties {
     /// The longest pause between two polls of the remote.
     pub interval: Duration,
     pub once: bool,
@@ -111,7 +111,7 @@ pub(crate) struct Duties {
 pub(crate) type OnTask = Box<dyn Fn(&MemberName, Task)>;
 
 /// The same as [`watch_and_check`], and `report` also gets the pull requests that events are about.
-pub(crate) fn watch_with_requests(
+pub fn watch_with_requests(
     repo: &Repo,
     context: &Context,
     options: &WriteOptions,

@@ -101,7 +101,7 @@ impl Writer {
 }
 
 /// Fetches, and runs an action that proposes. An [`Author`] rehearses it first.
-pub(crate) fn with_proposer<T>(
+pub fn with_proposer<T>(
     mut session: Session,
     context: &Context,
     options: &WriteOptions,

@@ -23,7 +23,8 @@ impl Session {
     }
 
     /// Fails unless a proposal and its first version match their objects.
-    pub(crate) fn check_bound(&self, id: EntryId) -> Result<()> {
+    #[doc(hidden)]
+    pub fn check_bound(&self, id: EntryId) -> Result<()> {
         self.compare_versions(id)
             .map_err(|error| binding_failed(id, error))
     }

@@ -75,7 +75,8 @@ impl Session {
 
     /// Syncs with a remote, and notes what needs attention. Returns the refs that the
     /// remote shows.
-    pub(crate) fn fetch(&mut self, remote: &str) -> Result<BTreeMap<String, Oid>> {
+    #[doc(hidden)]
+    pub fn fetch(&mut self, remote: &str) -> Result<BTreeMap<String, Oid>> {
         // The new fetch reports everything that is still missing.
         self.notes.retain(|note| !note.is_not_fetched());
         let found = self.exchange_with(remote)?;

@@ -18,13 +18,13 @@ use crate::signer::{Signer, SignerError, read_public};
 use crate::store::charter_in_force;
 
 /// The setting that names a clone's own directory for the sign state.
-pub(crate) const SIGN_STATE_KEY: &str = "quorum.signState";
+pub const SIGN_STATE_KEY: &str = "quorum.signState";
 
 /// The setting that names the owner.
-pub(crate) const OWNER_SETTING: &str = "quorum.owner";
+pub const OWNER_SETTING: &str = "quorum.owner";
 
 /// The setting that names the owner's key file.
-pub(crate) const OWNER_KEY_SETTING: &str = "quorum.ownerKey";
+pub const OWNER_KEY_SETTING: &str = "quorum.ownerKey";
 
 /// A member, and where its key is.
 #[derive(Debug, Clone)]
@@ -186,7 +186,7 @@ impl Identity {
 
 /// Returns the directory that `quorum.signState` names. A relative path counts from the common git
 /// directory, so that all worktrees share it, and it moves with the clone.
-pub(crate) fn own_sign_state(repo: &Repo) -> Result<Option<PathBuf>> {
+pub fn own_sign_state(repo: &Repo) -> Result<Option<PathBuf>> {
     Ok(match repo.config(SIGN_STATE_KEY)?.as_deref() {
         None | Some("") => None,
         Some(path) if path.starts_with('~') => repo.config_path(SIGN_STATE_KEY)?,
@@ -195,14 +195,14 @@ pub(crate) fn own_sign_state(repo: &Repo) -> Result<Option<PathBuf>> {
 }
 
 /// Returns the owner, if `start` has set this clone up for one.
-pub(crate) fn configured_owner(repo: &Repo) -> Result<Option<MemberName>> {
+pub fn configured_owner(repo: &Repo) -> Result<Option<MemberName>> {
     let name = repo.config(OWNER_SETTING)?.filter(|name| !name.is_empty());
     name.map(|name| parse_name(&name)).transpose()
 }
 
 /// Refuses a judgement by an author in the owner's clone. It would count for nothing, and she could
 /// believe that she has given hers.
-pub(crate) fn check_may_judge(session: &Session, member: &MemberName) -> Result<()> {
+pub fn check_may_judge(session: &Session, member: &MemberName) -> Result<()> {
     let Some(owner) = configured_owner(&session.repo)? else {
         return Ok(());
     };
@@ -228,7 +228,7 @@ pub(crate) fn check_may_judge(session: &Session, member: &MemberName) -> Result<
 
 /// Opens the owner's key. Its passphrase comes only from a terminal, because agents can read
 /// variables and files.
-pub(crate) fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
+pub fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
     if matches!(path.try_exists(), Ok(false)) {
         let path = quote::path(path);
         return Err(no_owner_key(&format!(
@@ -301,7 +301,7 @@ pub(crate) fn file_or_agent_signer(path: &Path, context: &Context) -> Result<Sig
 }
 
 /// Warns if the ssh-agent holds the key of an owner.
-pub(crate) fn note_on_owner_keys(charter: &Charter, context: &Context) -> Option<Note> {
+pub fn note_on_owner_keys(charter: &Charter, context: &Context) -> Option<Note> {
     let mut owners = charter
         .members()
         .iter()

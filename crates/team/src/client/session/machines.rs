@@ -5,11 +5,11 @@ use crate::consensus::Tally;
 use crate::ledger::EntryIndex;
 
 /// The role of a machine's witness.
-pub(crate) const MACHINE_ROLE: &str = "machine";
+pub const MACHINE_ROLE: &str = "machine";
 
 /// A fault domain with a panel of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Machine<'a> {
+pub struct Machine<'a> {
     pub name: &'a MemberName,
     /// The member that proposes requests, and reports what it sees on the forge.
     pub witness: &'a MemberName,
@@ -56,11 +56,11 @@ impl<'a> Machine<'a> {
 }
 
 /// Returns the witnesses. A team that has gone back to one machine still has one.
-pub(crate) fn witnesses(charter: &Charter) -> impl Iterator<Item = &Member> {
+pub fn witnesses(charter: &Charter) -> impl Iterator<Item = &Member> {
     charter.members().iter().filter(|it| is_witness(it))
 }
 
 /// Returns whether a member is the witness of a machine.
-pub(crate) fn is_witness(member: &Member) -> bool {
+pub fn is_witness(member: &Member) -> bool {
     !member.vote && member.roles.iter().any(|it| it.as_str() == MACHINE_ROLE)
 }

@@ -1,31 +1,31 @@
 //! A repository with its loaded ledger. Loading needs neither a network nor a key.
 
-pub(crate) mod author;
+pub mod author;
 pub(crate) mod binding;
 pub(crate) mod close_lane;
 mod exchange;
 pub(crate) mod forge_branch;
-pub(crate) mod identity;
-pub(crate) mod machines;
+pub mod identity;
+pub mod machines;
 pub(crate) mod missing_refs;
 pub(crate) mod own_branch;
-pub(crate) mod own_key;
+pub mod own_key;
 mod panel_elsewhere;
 mod panel_news;
-pub(crate) mod participant;
-pub(crate) mod project;
+pub mod participant;
+pub mod project;
 mod proposed_commit;
-pub(crate) mod published;
-pub(crate) mod ref_choice;
+pub mod published;
+pub mod ref_choice;
 pub(crate) mod remote;
-pub(crate) mod remote_choice;
+pub mod remote_choice;
 mod seen;
-pub(crate) mod service;
-pub(crate) mod test_queue;
+pub mod service;
+pub mod test_queue;
 pub(crate) mod timer_file;
-pub(crate) mod watch_mark;
-pub(crate) mod watch_report;
-pub(crate) mod witnesses;
+pub mod watch_mark;
+pub mod watch_report;
+pub mod witnesses;
 pub(crate) mod workspace;
 pub(crate) mod writer;
 
@@ -50,7 +50,8 @@ use crate::store::{
 };
 use crate::wording::with_commas;
 
-pub(crate) use remote_choice::{REMOTE_KEY, is_address};
+pub use remote_choice::REMOTE_KEY;
+pub(crate) use remote_choice::is_address;
 pub use remote_choice::{choose_remote, usual_remote};
 
 /// How many ids an error names if digits are ambiguous.
@@ -72,12 +73,12 @@ pub struct Session {
 pub(crate) const TEAM_KEYS: &str = "quorum.team.keys";
 
 /// The setting that names the member.
-pub(crate) const MEMBER_KEY: &str = "quorum.member";
+pub const MEMBER_KEY: &str = "quorum.member";
 
 /// The name of the member that a working tree is set up for. `None` for an observer.
 ///
 /// An empty value hides the member that the working trees of a clone share.
-pub(crate) fn configured_member(repo: &Repo) -> Result<Option<String>> {
+pub fn configured_member(repo: &Repo) -> Result<Option<String>> {
     let name = repo.config(MEMBER_KEY)?;
     Ok(name.filter(|name| !name.is_empty()))
 }
@@ -235,7 +236,8 @@ impl Session {
     }
 
     /// Reads the ledger again, as its refs show it.
-    pub(crate) fn reload(&mut self) -> Result<()> {
+    #[doc(hidden)]
+    pub fn reload(&mut self) -> Result<()> {
         self.loaded = load(&self.repo, self.ledger(), Trust::Cache)?;
         Ok(())
     }
@@ -355,7 +357,8 @@ impl Session {
     }
 
     /// The values of all protected refs, as [`Session::ref_value`] returns them.
-    pub(crate) fn protected_values(&self) -> Result<BTreeMap<RefName, Oid>> {
+    #[doc(hidden)]
+    pub fn protected_values(&self) -> Result<BTreeMap<RefName, Oid>> {
         let kept = self.kept_remotes(&self.loaded.tips)?;
         let remote = usual_remote(&self.repo)?;
         let known = known_values(&self.loaded, &kept, remote.as_deref())?;
@@ -371,7 +374,8 @@ impl Session {
     }
 
     /// Whether a decision can move its ref, where the refs have these values.
-    pub(crate) fn can_land(&self, value: impl Fn(&str) -> Option<Oid>) -> bool {
+    #[doc(hidden)]
+    pub fn can_land(&self, value: impl Fn(&str) -> Option<Oid>) -> bool {
         let tally = &self.loaded.tally;
         tally.proposed_refs().any(|name| {
             let value = value(name.as_str());
@@ -562,7 +566,8 @@ impl Session {
     }
 
     /// Forgets what former remotes showed.
-    pub(crate) fn forget_former_remotes(&mut self) -> Result<()> {
+    #[doc(hidden)]
+    pub fn forget_former_remotes(&mut self) -> Result<()> {
         let mut tips = self.repo.list(&[self.loaded.refs.prefix()])?;
         let forgotten = resettle(&self.repo, &mut self.loaded, None, &mut tips)?.into_iter();
         self.notes.extend(forgotten.map(Note::Resettled));

@@ -60,7 +60,8 @@ impl Session {
     }
 
     /// Whether a pattern of the charter covers a name, even one that no proposal can have.
-    pub(crate) fn covers(&self, name: &str) -> Result<bool> {
+    #[doc(hidden)]
+    pub fn covers(&self, name: &str) -> Result<bool> {
         let (_, charter) = self.charter()?;
         Ok(charter.protected().iter().any(|it| it.matches(name)))
     }
@@ -89,7 +90,8 @@ impl Session {
     }
 
     /// Returns the protected branches whose commits are here, with their values.
-    pub(crate) fn protected_branches(&self) -> Result<BTreeMap<RefName, Oid>> {
+    #[doc(hidden)]
+    pub fn protected_branches(&self) -> Result<BTreeMap<RefName, Oid>> {
         let mut branches = BTreeMap::new();
         for (name, value) in self.protected_values()? {
             if name.as_str().starts_with(BRANCHES) && self.loaded.objects().contains(value)? {

@@ -19,7 +19,7 @@ const DIRECTORY: &str = "members";
 const TEAMS: &str = "teams";
 
 /// A key file of this user.
-pub(crate) struct OwnKey {
+pub struct OwnKey {
     pub file: PathBuf,
     pub public: PublicKey,
 }

@@ -14,13 +14,15 @@ impl Session {
     /// Returns whether `start` has created the ledger for a project on a forge, and this clone is
     /// not connected to the panel. Its remote is then only a copy, and the panel lands what is
     /// decided. No ledger shows whether its panel still exists.
-    pub(crate) fn has_panel_elsewhere(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_panel_elsewhere(&self) -> bool {
         self.lacks_its_panel() && !is_detached(&self.repo)
     }
 
     /// Says what this clone cannot know about its panel. `None` if it is connected to the panel, or
     /// if the ledger is a team's own.
-    pub(crate) fn note_on_panel_elsewhere(&self) -> Result<Option<Note>> {
+    #[doc(hidden)]
+    pub fn note_on_panel_elsewhere(&self) -> Result<Option<Note>> {
         if !self.lacks_its_panel() {
             return Ok(None);
         }
@@ -49,7 +51,8 @@ impl Session {
 
     /// Returns whether `start` has created the ledger, and this clone's member only proposes. Programs
     /// then review her changes, and all agents of the clone share her name.
-    pub(crate) fn is_author_of_panel(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_author_of_panel(&self) -> bool {
         let (Ok(Some(member)), Some(charter)) = (self.member(), self.loaded.charter()) else {
             return false;
         };

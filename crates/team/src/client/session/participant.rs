@@ -47,7 +47,8 @@ impl Participant {
     }
 
     /// Opens an observer, also in the clone of a member. Fetches.
-    pub(crate) fn observe(mut session: Session, options: &WriteOptions) -> Result<Participant> {
+    #[doc(hidden)]
+    pub fn observe(mut session: Session, options: &WriteOptions) -> Result<Participant> {
         let remote = session.exchange_remote(options)?.map(GitRemote::new);
         let mut observer = Observer { session, remote };
         observer.refresh()?;
@@ -146,7 +147,8 @@ impl Participant {
     }
 
     /// Releases the key, and returns the session.
-    pub(crate) fn into_session(self) -> Session {
+    #[doc(hidden)]
+    pub fn into_session(self) -> Session {
         match self {
             Participant::Member(writer) => writer.into_session(),
             Participant::Observer(observer) => observer.session,

@@ -1,11 +1,11 @@
 //! The committed file in which a project names its ledger
-//! ([ADR 0025](../../../docs/internals/adr/ledger-on-a-forge.md)).
+//! ([ADR 0025](../../../../../docs/internals/adr/ledger-on-a-forge.md)).
 //!
 //! Whoever can push can change the file, so it is only a hint. No verdict depends on it.
 
 use super::own_key::step_after_request;
 use super::remote_choice::usual_remote;
-pub(crate) use crate::audit::account::dates::LEDGER_FILE;
+pub use crate::audit::account::dates::LEDGER_FILE;
 use crate::client::{Code, Error, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::{ObjectKind, Objects, Repo};
@@ -19,7 +19,7 @@ const FILE_BYTES: u64 = 4096;
 
 /// What a commit says about the project's ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Naming {
+pub enum Naming {
     /// The commit has no such file.
     Absent,
     /// The file has only comments, or `.quorum` is no directory. That is how an owner opts out.
@@ -70,7 +70,7 @@ impl Naming {
 }
 
 /// Returns the content of the file.
-pub(crate) fn ledger_file(ledger: EntryId) -> String {
+pub fn ledger_file(ledger: EntryId) -> String {
     format!(
         "# The id of this project's git-quorum ledger. `git quorum start` writes this file.\n\
          # It is only a hint: for an audit, get the id from a member.\n\
@@ -79,7 +79,7 @@ pub(crate) fn ledger_file(ledger: EntryId) -> String {
 }
 
 /// Returns the ledger that the remote's default branch names, or else the checked-out commit.
-pub(crate) fn named_ledger(repo: &Repo) -> Result<Option<EntryId>> {
+pub fn named_ledger(repo: &Repo) -> Result<Option<EntryId>> {
     let default_branch = usual_remote(repo)?.map(|remote| format!("refs/remotes/{remote}/HEAD"));
     for revision in default_branch.as_deref().into_iter().chain(["HEAD"]) {
         if let Some(commit) = repo.resolve(revision)?
@@ -131,17 +131,17 @@ pub(super) fn no_ledger_to_audit(repo: &Repo) -> Error {
 }
 
 /// What to do in a project that has no ledger anywhere.
-pub(crate) const WAYS_TO_BEGIN: &str = "\
+pub const WAYS_TO_BEGIN: &str = "\
     to create a ledger, name the members of your team: git quorum team new NAME...\n\
     or let reviewer programs judge each change: git quorum start\n\
     or see what they would say, without setting anything up: git quorum preview";
 
 /// What to do on a server that has no ledger.
-pub(crate) const CREATE_IN_A_CLONE: &str =
+pub const CREATE_IN_A_CLONE: &str =
     "in a clone of this repository, create a ledger for your team: git quorum team new NAME...";
 
 /// How somebody takes part whose machine does not run the panel.
-pub(crate) const WAYS_IN: &str = "\
+pub const WAYS_IN: &str = "\
     if the project takes pull requests, push your branch and open one\n\
     as a member on another machine: git quorum join --as NAME --key FILE";
 

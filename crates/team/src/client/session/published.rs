@@ -20,17 +20,17 @@ use crate::store::{Loaded, Trust, exchange, find_ledgers, is_genesis_name, load}
 pub(crate) const PROPOSED: &str = "refs/quorum-successor/";
 
 /// How many ledgers a message names.
-pub(crate) const LEDGERS_NAMED: usize = 5;
+pub const LEDGERS_NAMED: usize = 5;
 
 /// A genesis that some ref leads to.
-pub(crate) struct Genesis {
+pub struct Genesis {
     pub commit: Oid,
     pub payload: GenesisPayload,
     is_on_remote: bool,
 }
 
 /// The geneses that a repository and its remote show, by ledger id.
-pub(crate) struct Geneses(pub BTreeMap<EntryId, Genesis>);
+pub struct Geneses(pub BTreeMap<EntryId, Genesis>);
 
 impl Geneses {
     /// Reads the geneses, and moves no ref.
@@ -130,7 +130,7 @@ impl Geneses {
 
 /// What [`Geneses::fetch`] has brought.
 #[derive(Default)]
-pub(crate) struct Fetched {
+pub struct Fetched {
     pub ledgers: Vec<Loaded>,
     pub notes: Vec<Note>,
 }
@@ -158,13 +158,13 @@ fn leads_to_genesis(ref_name: &str) -> bool {
 
 /// Returns the name of the ref under which a mirror publishes the commit that landed last. A forge
 /// may accept the lanes and refuse the branch, and a successor must start at that commit.
-pub(crate) fn landed_ref(ledger: EntryId) -> String {
+pub fn landed_ref(ledger: EntryId) -> String {
     format!("{}landed", LedgerRefs::of(ledger).prefix())
 }
 
 /// The result of [`fetch_published`].
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Refresh {
+pub struct Refresh {
     pub notes: Vec<Note>,
     /// Why the clone has only an earlier copy of the ledger. `None` unless the fetch has failed, or
     /// the remote has lost the ledger.
@@ -193,7 +193,7 @@ impl Refresh {
 ///
 /// Uses no network on a server, or in a clone that pins another ledger. If the fetch fails and an
 /// earlier one has brought the ledger, a note says so.
-pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
+pub fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
     if has_service(repo)
         && let Some(pin) = pinned_ledger(repo)?
     {
@@ -303,7 +303,7 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
     })
 }
 
-pub(crate) fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Error {
+pub fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Error {
     let remote = quote::line(remote);
     if geneses.0.is_empty() {
         let message = format!("{remote} has no ledger, so there is no evidence to check.");
@@ -319,7 +319,8 @@ pub(crate) fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Err
 impl Session {
     /// Reads a whole clone's ledger afresh, and fails if it is not the one that the caller names.
     /// The whole id counts as a pin for this session.
-    pub(crate) fn open_named(repo: Repo, context: &Context, asked: Option<&str>) -> Result<Self> {
+    #[doc(hidden)]
+    pub fn open_named(repo: Repo, context: &Context, asked: Option<&str>) -> Result<Self> {
         check_whole(&repo)?;
         let mut session = Self::open_afresh(repo, context, asked)?;
         let Some(asked) = asked else {

@@ -4,10 +4,10 @@ use crate::client::{Code, Error, NextStep, Result};
 use crate::repo::Repo;
 
 /// The setting that names the remote to sync with.
-pub(crate) const REMOTE_KEY: &str = "quorum.remote";
+pub const REMOTE_KEY: &str = "quorum.remote";
 
 /// The name that `start` gives to the remote of its panel.
-pub(crate) const PANEL_REMOTE: &str = "quorum";
+pub const PANEL_REMOTE: &str = "quorum";
 
 /// The remote to sync with: the one asked for, the setting `quorum.remote`, `origin`,
 /// or the only one. `None` if the repository has no remote.

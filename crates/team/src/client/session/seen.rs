@@ -19,7 +19,8 @@ use crate::store::{Exchange, LaneEvent};
 
 impl Session {
     /// Returns the starts and sightings of this clone.
-    pub(crate) fn noted(&self) -> Result<Vec<Noted>> {
+    #[doc(hidden)]
+    pub fn noted(&self) -> Result<Vec<Noted>> {
         let notebook = Notebook::of(&self.repo, self.ledger());
         notebook
             .read()
@@ -157,7 +158,8 @@ impl Session {
 
     /// Notes where the refs stand that a charter begins or ceases to protect, unless the member has
     /// done so. Without a `remote`, this repository is their home.
-    pub(crate) fn note_start(
+    #[doc(hidden)]
+    pub fn note_start(
         &self,
         member: &MemberName,
         charter: EntryId,
@@ -267,7 +269,8 @@ impl Session {
     }
 
     /// Returns what this clone has noted for a member, and the ledger lacks.
-    pub(crate) fn unsigned(&self, member: &MemberName) -> Result<Vec<Seen>> {
+    #[doc(hidden)]
+    pub fn unsigned(&self, member: &MemberName) -> Result<Vec<Seen>> {
         let mut noted = self.noted()?;
         noted.retain(|it| self.is_for(it, member));
         if noted.is_empty() || self.charter()?.1.version() == Version::ONE {

@@ -4,23 +4,23 @@ use super::own_key::step_after_request;
 use super::{REMOTE_KEY, Session, TEAM_KEYS};
 use crate::charter::RefName;
 use crate::client::{Code, Error, NextStep, Note, Result};
-pub(crate) use crate::gate::clone::PANEL_KEY;
+pub use crate::gate::clone::PANEL_KEY;
 use crate::id::Oid;
 use crate::repo::{Edits, Repo, is_past_deadline};
-pub(crate) use crate::store::OWNER_MEMBER;
+pub use crate::store::OWNER_MEMBER;
 
 /// The member that proposes the merges of commits from the forge.
-pub(crate) const FORGE_MEMBER: &str = "forge";
+pub const FORGE_MEMBER: &str = "forge";
 
 /// The name of the charter's check that stands for the forge's CI.
-pub(crate) const CI_CHECK: &str = "ci";
+pub const CI_CHECK: &str = "ci";
 
 /// The name of the charter's requirement that a maintainer's approval on the forge can meet.
-pub(crate) const MAINTAINER_REQUIREMENT: &str = "maintainer";
+pub const MAINTAINER_REQUIREMENT: &str = "maintainer";
 
 /// Where the keys and the sign state of authors are, in the git directory. Sandboxes of agents can
 /// write there.
-pub(crate) const AUTHORS: &str = "quorum-author";
+pub const AUTHORS: &str = "quorum-author";
 
 /// Returns how a clone gets a member. After `stop --remove`, the author's key is still there.
 pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
@@ -43,13 +43,13 @@ pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
 }
 
 /// Returns whether `start` has set up a clone.
-pub(crate) fn has_service(repo: &Repo) -> bool {
+pub fn has_service(repo: &Repo) -> bool {
     matches!(repo.config(PANEL_KEY), Ok(Some(_)))
 }
 
 /// Returns the name of the remote that is the user's service. `None` in other clones, and if the
 /// settings cannot be read, which every command reports when it opens the ledger.
-pub(crate) fn service_remote(repo: &Repo) -> Option<String> {
+pub fn service_remote(repo: &Repo) -> Option<String> {
     if !has_service(repo) {
         return None;
     }
@@ -70,7 +70,7 @@ pub(crate) fn with_limits_for(repo: &Repo, remote: &str) -> Repo {
 }
 
 /// Moves a branch to what has landed, or says why it stays behind. One process does so at a time.
-pub(crate) fn follow_landing(repo: &Repo, branch: &str, landed: Oid) -> Result<Option<Note>> {
+pub fn follow_landing(repo: &Repo, branch: &str, landed: Oid) -> Result<Option<Note>> {
     let before = repo.read(branch)?;
     if before == Some(landed) {
         return Ok(None);
@@ -109,7 +109,8 @@ pub(crate) struct ForgeAhead {
 
 impl Session {
     /// Brings the protected branches of a clone of `start` to what has landed. Names those that stay behind.
-    pub(crate) fn follow_landings(&self) -> Result<Vec<Note>> {
+    #[doc(hidden)]
+    pub fn follow_landings(&self) -> Result<Vec<Note>> {
         let mut notes = Vec::new();
         if !has_service(&self.repo) {
             return Ok(notes);
@@ -136,7 +137,8 @@ impl Session {
     }
 
     /// Names the protected branches that the forge was seen to hold with commits that have not landed.
-    pub(crate) fn notes_on_forge(&self) -> Result<Vec<Note>> {
+    #[doc(hidden)]
+    pub fn notes_on_forge(&self) -> Result<Vec<Note>> {
         Ok(self
             .forge_ahead()?
             .into_iter()

@@ -8,7 +8,7 @@ use crate::id::EntryId;
 /// The state of a panel's tests. A member that has it needs no timer to guess whether a batch is
 /// still being tested. The default is for a member that knows nothing about the tests.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct TestQueue {
+pub struct TestQueue {
     /// How many changes a new batch carries at most. `None` leaves that to the ledger's limit.
     pub largest_batch: Option<usize>,
     /// The slots in which an approved proposal is being tested.

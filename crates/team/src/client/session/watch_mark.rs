@@ -10,7 +10,7 @@ use crate::repo::Repo;
 
 /// What a `watch` does for its member.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Mark {
+pub enum Mark {
     /// It runs, with whatever options.
     Runs,
     Exchanges,
@@ -44,7 +44,7 @@ pub(crate) fn mark_watching(repo: &Repo, member: Option<&MemberName>, mark: Mark
 }
 
 /// Returns whether a `watch` of this member has set this mark in this clone.
-pub(crate) fn is_watching(repo: &Repo, member: &MemberName, mark: Mark) -> bool {
+pub fn is_watching(repo: &Repo, member: &MemberName, mark: Mark) -> bool {
     is_locked(&path(repo, Some(member), mark))
 }
 
@@ -63,7 +63,7 @@ pub(super) fn has_watched(repo: &Repo, member: &MemberName) -> bool {
 }
 
 /// A proposal, and the name of a check on it.
-pub(crate) type CheckOf = (EntryId, MemberName);
+pub type CheckOf = (EntryId, MemberName);
 
 pub(crate) fn given_up_path(repo: &Repo, member: &MemberName) -> PathBuf {
     file_of(repo, "unchecked", Some(member))

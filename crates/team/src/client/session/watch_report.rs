@@ -45,12 +45,12 @@ fn path_of_end(repo: &Repo) -> PathBuf {
 }
 
 /// Records why the clone's watcher in the background has ended.
-pub(crate) fn record_end(repo: &Repo, why: &str) {
+pub fn record_end(repo: &Repo, why: &str) {
     repo.write_cache(&path_of_end(repo), why.as_bytes());
 }
 
 /// Removes that record, because the watcher runs again or its user has stopped it.
-pub(crate) fn forget_end(repo: &Repo) {
+pub fn forget_end(repo: &Repo) {
     // The record is nearly always absent. One that stays only causes a note.
     let _ = std::fs::remove_file(path_of_end(repo));
 }
@@ -102,7 +102,8 @@ impl WatchReport {
 impl Session {
     /// Says what the watchers of this clone and its worktrees are testing, and what keeps failing. Also
     /// says if this member's watcher is missing while a change needs it.
-    pub(crate) fn notes_on_watchers(&self) -> Vec<Note> {
+    #[doc(hidden)]
+    pub fn notes_on_watchers(&self) -> Vec<Note> {
         // The command has done its work, so a note that cannot be made must not fail it.
         let (Ok((_, charter)), Ok(own)) = (self.charter(), self.member()) else {
             return Vec::new();
@@ -132,7 +133,8 @@ impl Session {
 
     /// Tells a person who has approved a change that it still needs her machine, unless her watcher
     /// runs. Programs stay in a loop that votes.
-    pub(crate) fn note_on_machine(&self, name: &MemberName, change: EntryId) -> Option<Note> {
+    #[doc(hidden)]
+    pub fn note_on_machine(&self, name: &MemberName, change: EntryId) -> Option<Note> {
         let tally = &self.loaded.tally;
         let (_, charter) = self.charter().ok()?;
         let member = charter.member(name)?;

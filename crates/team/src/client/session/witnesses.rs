@@ -12,7 +12,7 @@ use crate::wording::with_and;
 
 /// The members of one charter that report what they see on the forge.
 #[derive(Default)]
-pub(crate) struct Witnesses<'a> {
+pub struct Witnesses<'a> {
     /// Empty for a single panel.
     pub machines: Vec<Machine<'a>>,
     members: Vec<&'a MemberName>,
@@ -22,7 +22,7 @@ pub(crate) struct Witnesses<'a> {
 
 /// A name or a fact, with those on whose word it rests.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Claim {
+pub struct Claim {
     pub text: String,
     /// Empty if it is established.
     pub sources: BTreeSet<MemberName>,
@@ -136,6 +136,6 @@ impl<'a> Witnesses<'a> {
 
 /// Returns whether a member is called `forge` or `forge-NAME`. That only chooses the words of a
 /// view that has no charter at hand. [`Witnesses`] decides what to believe.
-pub(crate) fn is_witness_name(member: &MemberName) -> bool {
+pub fn is_witness_name(member: &MemberName) -> bool {
     member.as_str().split('-').next() == Some(FORGE_MEMBER)
 }

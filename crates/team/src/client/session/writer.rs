@@ -62,7 +62,8 @@ pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
     /// The forge proposals for which the member may vote.
     confirmed: BTreeSet<EntryId>,
     /// What the member's panel says about its tests.
-    pub(crate) test_queue: TestQueue,
+    #[doc(hidden)]
+    pub test_queue: TestQueue,
 }
 
 impl Writer {
@@ -90,7 +91,8 @@ impl Writer {
     }
 
     /// Releases the key, and returns the session.
-    pub(crate) fn into_session(self) -> Session {
+    #[doc(hidden)]
+    pub fn into_session(self) -> Session {
         self.workspace.session
     }
 
@@ -160,7 +162,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// Lets the member vote for these forge proposals. The caller has asked the forge about them.
-    pub(crate) fn confirm(&mut self, proposals: BTreeSet<EntryId>) {
+    #[doc(hidden)]
+    pub fn confirm(&mut self, proposals: BTreeSet<EntryId>) {
         self.confirmed = proposals;
     }
 
@@ -201,7 +204,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// The time that a new entry or commit gets, in seconds since 1970.
-    pub(crate) fn entry_time(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn entry_time(&self) -> u64 {
         self.clock.entry_time()
     }
 
@@ -217,7 +221,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// Returns the name of the remote. Returns `None` without network.
-    pub(crate) fn remote_in_use(&self) -> Option<&str> {
+    #[doc(hidden)]
+    pub fn remote_in_use(&self) -> Option<&str> {
         self.remote.as_ref().map(|remote| remote.name())
     }
 
@@ -574,7 +579,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// Appends an entry with a statement that no rule counts, and that tools read all the same.
-    pub(crate) fn append_uncounted(&mut self, statement: Statement) -> Result<()> {
+    #[doc(hidden)]
+    pub fn append_uncounted(&mut self, statement: Statement) -> Result<()> {
         if self.is_withheld {
             return Err(votes_withheld());
         }

@@ -22,7 +22,7 @@ pub fn doctor(repo: &Repo) -> Result<Answer<Diagnosis>> {
 }
 
 /// Returns the result that follows from the findings. The next step fixes the first problem.
-pub(crate) fn conclude(diagnosis: Diagnosis) -> Answer<Diagnosis> {
+pub fn conclude(diagnosis: Diagnosis) -> Answer<Diagnosis> {
     if diagnosis.is_sound() {
         return Answer::yes(diagnosis);
     }

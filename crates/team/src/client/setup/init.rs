@@ -107,7 +107,7 @@ fn remote_lacks_ledger(repo: &Repo, request: &Init) -> Result<bool> {
 }
 
 /// The same, but does not note where the protected refs stand.
-pub(crate) fn create_ledger(
+pub fn create_ledger(
     repo: &Repo,
     context: &Context,
     request: &Init,
@@ -267,7 +267,7 @@ pub(super) fn matches_request(repo: &Repo, ledger: EntryId, request: &Init) -> R
 
 /// Fails if the remote has a ledger. A second one here would be pushed later, and confuse everybody.
 /// An unreachable remote is not an error here, because the ledger can be pushed later.
-pub(crate) fn refuse_second_ledger(repo: &Repo, remote: &str) -> Result<()> {
+pub fn refuse_second_ledger(repo: &Repo, remote: &str) -> Result<()> {
     let Ok(refs) = repo.ls_remote(remote, &["refs/quorum/*"]) else {
         return Ok(());
     };

@@ -144,7 +144,7 @@ fn partial_server(server: &Repo) -> Error {
 }
 
 /// Warns a user of Jujutsu that the hooks do not cover it.
-pub(crate) fn note_on_jj(repo: &Repo) -> Option<Note> {
+pub fn note_on_jj(repo: &Repo) -> Option<Note> {
     install::is_used_by_jj(repo).then(|| Note::Install(install::JJ_RUNS_NO_HOOKS.to_owned()))
 }
 
@@ -214,7 +214,7 @@ pub fn uninstall(repo: &Repo, request: Uninstall) -> Result<Answer<Uninstalled>>
 
 /// The remote to fetch from. It needs a name, because an address has no settings. `None` if none
 /// is chosen.
-pub(crate) fn configured_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>> {
+pub fn configured_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>> {
     match asked {
         Some(name) if repo.remote_exists(name)? => Ok(Some(name.to_owned())),
         Some(name) => {

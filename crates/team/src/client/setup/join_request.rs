@@ -23,7 +23,7 @@ use crate::store::fetch_genesis;
 
 /// How somebody becomes a member.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct JoinRequest {
+pub struct JoinRequest {
     /// What a member runs if the team exists.
     pub command: String,
     /// The argument for `git quorum team new`: NAME=KEY, or --approver=NAME=KEY.
@@ -37,7 +37,7 @@ pub(crate) struct JoinRequest {
 /// What others must do about a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum RequestNeeds {
+pub enum RequestNeeds {
     /// No ledger was found, so somebody creates the team.
     Team,
     /// A member runs the command, and a quorum approves.
@@ -48,7 +48,7 @@ pub(crate) enum RequestNeeds {
 
 /// What somebody asks for, beside a name.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Wishes {
+pub struct Wishes {
     /// Whether a key that the charter lists will not do.
     pub new_key: bool,
     /// Whether she wants to approve without a vote.
@@ -86,7 +86,7 @@ impl JoinRequest {
 }
 
 /// Makes a key unless there is one, and remembers it for `join`.
-pub(crate) fn request_to_join(
+pub fn request_to_join(
     repo: &Repo,
     context: &Context,
     asked: &MemberName,

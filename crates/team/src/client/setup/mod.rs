@@ -1,13 +1,13 @@
 //! Creating a ledger, joining it, and installing its hooks.
 
 pub mod doctor;
-pub(crate) mod handover;
+pub mod handover;
 pub mod init;
 pub mod install;
 pub mod join;
-pub(crate) mod join_request;
+pub mod join_request;
 pub mod keygen;
-pub(crate) mod settings;
+pub mod settings;
 pub mod spot_checks;
 pub mod switch_ledger;
 pub mod team;

@@ -9,7 +9,7 @@ use crate::id::EntryId;
 use crate::repo::Repo;
 
 /// The member of a working tree, and its key.
-pub(crate) struct Membership<'a> {
+pub struct Membership<'a> {
     /// The member.
     pub member: &'a MemberName,
     /// Its key file, as an absolute path. `None` keeps the setting.
@@ -19,11 +19,7 @@ pub(crate) struct Membership<'a> {
 }
 
 /// Pins a ledger, and stores the member of this working tree if there is one.
-pub(crate) fn remember(
-    repo: &Repo,
-    ledger: EntryId,
-    membership: Option<Membership<'_>>,
-) -> Result<()> {
+pub fn remember(repo: &Repo, ledger: EntryId, membership: Option<Membership<'_>>) -> Result<()> {
     // Checked before anything is written, so that an unusable path changes nothing.
     let key_file = membership.as_ref().and_then(|membership| membership.key);
     let key = key_file.map(path_setting).transpose()?;

@@ -19,7 +19,7 @@ const MOST_SCRIPTS: usize = 200;
 
 /// The CI of a project, compared with the tests of a panel.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Coverage {
+pub struct Coverage {
     /// The command of the tests. `None` if there are none.
     pub check: Option<String>,
     /// The command that runs before them.
@@ -42,7 +42,7 @@ pub(crate) struct Coverage {
 
 /// A command in a file of CI.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct CiCommand {
+pub struct CiCommand {
     /// The command, a whole script with loops or conditions, or `uses: ACTION`.
     pub command: String,
     /// Where it runs. Empty at the top of the repository, and `?` if only the job knows.
@@ -59,7 +59,7 @@ pub(crate) struct CiCommand {
 
 /// A file of CI that was not read, or only in part.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct UnreadFile {
+pub struct UnreadFile {
     /// Its path, or the name under which another file includes it.
     pub file: String,
     /// The reason.

@@ -1,5 +1,5 @@
 //! Compares the tests of a panel with the CI of its project
-//! ([CI and what the tests leave out](../../../docs/reference/ci.md)).
+//! ([CI and what the tests leave out](../../../../../docs/reference/ci.md)).
 //!
 //! `files.rs` turns the files of each CI system into one list of steps. `proposal.rs` chooses the
 //! project's own scripts among them, and `coverage.rs` lists what the tests leave out. Nothing here
@@ -15,18 +15,18 @@ mod rules;
 mod scripts;
 mod shell;
 mod summary;
-pub(crate) mod yaml;
+pub mod yaml;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use coverage::{CiCommand, Coverage};
+pub use coverage::{CiCommand, Coverage};
 pub(crate) use proposal::Proposal;
-pub(crate) use rules::Purpose;
+pub use rules::Purpose;
 use rules::Rules;
 use shell::Command;
 
 /// What the CI files of a commit contain.
-pub(crate) struct Ci {
+pub struct Ci {
     rules: Rules,
     steps: Vec<Step>,
     /// The images of the services beside the jobs that check changes.

@@ -15,7 +15,7 @@ use crate::quote;
 const MOST_SCRIPTS: usize = 50;
 
 /// A script that the tests should run.
-pub(crate) struct Proposal {
+pub struct Proposal {
     /// Where it runs. Empty, or with a slash at its end.
     pub directory: String,
     /// Whether `command` follows a package manager, which must install the packages first.

@@ -78,7 +78,7 @@ pub(super) enum System {
 /// Why CI runs a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Purpose {
+pub enum Purpose {
     /// It may refuse a change. A command counts as a check unless it is known to be something else.
     Check,
     /// It installs tools, moves files or prints text.

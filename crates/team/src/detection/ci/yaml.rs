@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// The largest file that is parsed, in bytes.
-pub(crate) const FILE_BYTES: usize = 1 << 20;
+pub const FILE_BYTES: usize = 1 << 20;
 
 /// How many values the aliases of one file may stand for, and how many bytes all its texts may have.
 const REPEATED_VALUES: usize = 100_000;
@@ -15,7 +15,7 @@ const VALUES: usize = 250_000;
 const REASON_CHARACTERS: usize = 200;
 
 /// Returns the documents of a file. The error says why there are none, without a full stop.
-pub(crate) fn parse(text: &str) -> Result<Vec<Value>, String> {
+pub fn parse(text: &str) -> Result<Vec<Value>, String> {
     if text.len() > FILE_BYTES {
         return Err(format!("it has more than {FILE_BYTES} bytes"));
     }
@@ -51,7 +51,7 @@ fn reason(error: &serde_saphyr::Error) -> String {
 }
 
 /// Returns the texts, numbers and truth values in a value, at any depth.
-pub(crate) fn texts(value: &Value) -> Vec<String> {
+pub fn texts(value: &Value) -> Vec<String> {
     match value {
         Value::Null => Vec::new(),
         Value::String(text) => vec![text.clone()],
@@ -62,7 +62,7 @@ pub(crate) fn texts(value: &Value) -> Vec<String> {
 }
 
 /// Returns the items of a list. Any other value stands for a list of one.
-pub(crate) fn items(value: &Value) -> &[Value] {
+pub fn items(value: &Value) -> &[Value] {
     match value {
         Value::Null => &[],
         Value::Array(items) => items,

@@ -9,7 +9,6 @@ use crate::cli::panel::dashboard::parts::{
     Tone, ago, hint, line, output, prose, request, sentence,
 };
 use crate::client::changes::attention::{Need, NeedKind};
-use crate::client::changes::state::status::Duty;
 use crate::hint::Hint;
 use crate::id::{Digest, EntryId};
 use crate::service::dashboard::board::{Board, OwnTurn};
@@ -94,15 +93,9 @@ impl<'a> Card<'a> {
     }
 
     fn of_turn(turn: &'a OwnTurn) -> Self {
-        let label = match turn.duty {
-            Duty::Review => "Your review",
-            Duty::Check { .. } => "Your check",
-            Duty::Revise | Duty::ProposeAgain => "Your revision",
-            Duty::Vote | Duty::Renew => "Your sync",
-        };
         Self {
             tone: Tone::Attention,
-            label,
+            label: turn.duty.label(),
             title: &turn.title,
             change: Some(turn.change_id),
             progress: None,

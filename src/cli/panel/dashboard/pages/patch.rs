@@ -119,7 +119,9 @@ fn row(line: &NumberedLine) -> Markup {
 }
 
 fn finding(index: usize, signed: &SignedFinding, with_line: bool) -> Markup {
-    let SignedFinding { member, finding } = signed;
+    let SignedFinding {
+        member, finding, ..
+    } = signed;
     html! {
         p.finding.blocking[finding.blocking] id=(finding_id(index)) {
             b { (member) @if finding.blocking { " objects" } @else { " notes" } }

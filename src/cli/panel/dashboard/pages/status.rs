@@ -17,20 +17,7 @@ pub fn label(view: &ProposalView) -> (Tone, &'static str) {
     match view.status.blocker {
         _ if view.status.waits_for_turn() => (Tone::Waiting, "In the conflict queue"),
         _ if view.status.line.is_some() => (Tone::Busy, "Resolving"),
-        Some(Blocker::Reviews) => (Tone::Waiting, "Awaits reviews"),
-        Some(Blocker::Checks) => (Tone::Waiting, "Awaits checks"),
-        Some(Blocker::Votes) => (Tone::Ready, "Approved"),
-        Some(Blocker::Queue | Blocker::Batch) => (Tone::Ready, "Queued"),
-        Some(Blocker::Landing) => (Tone::Ready, "Landing"),
-        Some(Blocker::Request) => (Tone::Ready, "Awaits its request"),
-        Some(Blocker::Merge) => (Tone::Ready, "Ready to merge"),
-        Some(Blocker::Stack) => (Tone::Quiet, "Stacked"),
-        Some(Blocker::Person) => (Tone::Attention, "Needs the owner"),
-        Some(Blocker::CannotLand) => (Tone::Bad, "Cannot land"),
-        Some(Blocker::Objection) => (Tone::Bad, "Objection"),
-        Some(Blocker::FailedCheck) => (Tone::Bad, "Check failed"),
-        Some(Blocker::Conflict) => (Tone::Bad, "Conflict"),
-        Some(Blocker::MissingAnswer | Blocker::Outdated) => (Tone::Bad, "Outdated"),
+        Some(blocker) => (tone_of(blocker), blocker.label()),
         None if view.status.replaced_by.is_some() => (Tone::Quiet, "Replaced"),
         None => match view.state {
             ProposalState::Landed => (Tone::Good, "Landed"),
@@ -39,6 +26,22 @@ pub fn label(view: &ProposalView) -> (Tone, &'static str) {
             ProposalState::Contained => (Tone::Quiet, "Already there"),
             _ => (Tone::Quiet, "Closed"),
         },
+    }
+}
+
+fn tone_of(blocker: Blocker) -> Tone {
+    match blocker {
+        Blocker::Reviews | Blocker::Checks => Tone::Waiting,
+        Blocker::Votes
+        | Blocker::Queue
+        | Blocker::Batch
+        | Blocker::Landing
+        | Blocker::Request
+        | Blocker::Merge => Tone::Ready,
+        Blocker::Stack => Tone::Quiet,
+        Blocker::Person => Tone::Attention,
+        // The others are failures.
+        _ => Tone::Bad,
     }
 }
 

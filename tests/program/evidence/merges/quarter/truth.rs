@@ -1,6 +1,6 @@
 //! Audits generated histories of pull requests in real repositories (`docs/internals/truth.md`).
 
-#[path = "../../../../../src/simulator/truth/log.rs"]
+#[path = "../../../../../crates/panel/src/simulator/truth/log.rs"]
 mod log;
 
 use testutils::fixtures::evidence::merges::scene::Scene;

@@ -6,7 +6,7 @@ use crate::repo::{Objects, RepoError};
 
 /// How far a landed commit is on its way to the forge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Delivery {
+pub enum Delivery {
     /// The forge has it.
     Confirmed,
     /// The panel is pushing it, or is about to.

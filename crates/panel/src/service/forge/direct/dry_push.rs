@@ -22,7 +22,7 @@ const DEADLINE: Duration = Duration::from_secs(30);
 /// Whether a panel can push.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "push", rename_all = "kebab-case")]
-pub(crate) enum DryPush {
+pub enum DryPush {
     /// The forge lets the panel log in to write.
     Possible { branch: ForgeBranch },
     /// The panel cannot log in, may not write, or does not trust the host. A deploy key or a token
@@ -35,7 +35,7 @@ pub(crate) enum DryPush {
 /// What the protected branch holds on the forge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum ForgeBranch {
+pub enum ForgeBranch {
     /// The branch does not exist. The first push creates it.
     Absent,
     /// It holds what has landed.

@@ -146,10 +146,8 @@ impl<'a> ForgeMerger<'a> {
             approve: false,
             ..Propose::new(merge.to_string(), title)
         };
-        let options = ProposeOptions {
-            keep_commits: true,
-            ..ProposeOptions::default()
-        };
+        let mut options = ProposeOptions::default();
+        options.keep_commits = true;
         let proposed = propose_with(&mut writer, self.context, &request, &options)?;
         let change = proposed.view.proposal.change_id;
         Ok(MirrorCondition::Merging { forge, change })

@@ -16,7 +16,7 @@ use crate::service::state::{StateFile, for_repair};
 
 /// What a panel knows of its forge.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct MirrorState {
+pub struct MirrorState {
     /// The address of the forge. It holds no secret.
     pub url: String,
     /// The protected branch.
@@ -43,7 +43,7 @@ pub(crate) struct MirrorState {
 
 /// A merge of foreign commits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct RecentMerge {
+pub struct RecentMerge {
     pub change: EntryId,
     /// When the panel found it under way, in milliseconds since 1970.
     pub time: i64,
@@ -223,11 +223,11 @@ impl MirrorState {
     }
 
     fn step(&self, action: ForgeAction) -> NextStep {
-        NextStep::Forge(ForgeStep {
-            url: self.url.clone(),
-            branch: self.branch.clone(),
-            landed: self.landed,
+        NextStep::Forge(ForgeStep::new(
+            &self.url,
+            self.branch.clone(),
+            self.landed,
             action,
-        })
+        ))
     }
 }

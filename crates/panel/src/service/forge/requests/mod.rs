@@ -25,8 +25,7 @@ pub(super) mod visit;
 mod waits;
 
 pub(crate) use reconciler::{CheckedHead, LiveProposal, layout, markdown};
-pub(crate) use settings::{
-    CI_CHECK, CiRule, MAINTAINER_REQUIREMENT, OutsideCi, RequestSettings, STATUS,
-};
+pub use settings::STATUS;
+pub(crate) use settings::{CI_CHECK, CiRule, MAINTAINER_REQUIREMENT, OutsideCi, RequestSettings};
 pub(crate) use signing::SigningPlan;
 pub(crate) use view::LABEL;

@@ -15,7 +15,7 @@ use crate::service::forge::identity::Identity;
 use crate::workflows::Choice;
 
 /// The name of the commit status that a panel posts.
-pub(crate) const STATUS: &str = "git-quorum";
+pub const STATUS: &str = "git-quorum";
 
 /// Seconds between two polls while nothing happens.
 const POLL_INTERVAL: u64 = 60;
@@ -32,7 +32,7 @@ const LEAST_WAIT: u32 = 3;
 /// How a panel handles the pull requests of its branches.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct RequestSettings {
+pub struct RequestSettings {
     /// The forge's API and the repository.
     pub forge: Address,
     /// A file with the [`Identity`] for the API.
@@ -78,7 +78,7 @@ pub(crate) struct RequestSettings {
 /// Which CI a request waits for. Red CI counts under every rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum CiRule {
+pub enum CiRule {
     /// The names in `expect`, and each workflow whose triggers fire.
     Workflows,
     /// Only the names in `expect`.
@@ -89,7 +89,7 @@ pub(crate) enum CiRule {
 /// What is known about CI that no workflow file describes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum OutsideCi {
+pub enum OutsideCi {
     /// `start` has seen none, and the owner has said nothing.
     #[default]
     Unknown,

@@ -106,12 +106,7 @@ mod tests {
 
     #[test]
     fn a_new_finding_in_a_hearing_outweighs_the_judgement_of_the_disputed_one() {
-        let new = Finding {
-            blocking: true,
-            file: "b.py".to_owned(),
-            line: Some(2),
-            what: "It leaks.".to_owned(),
-        };
+        let new = Finding::blocking("b.py", 2, "It leaks.");
         for (verdict, text, expected) in [
             (
                 Verdict::Approve,

@@ -10,7 +10,7 @@ use crate::start::request::{RequestOptions, usage};
 
 /// What the owner has said about CI.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct CiChoice {
+pub struct CiChoice {
     /// `None` in the settings of 0.4.0, which wait only for `expect`.
     pub rule: Option<CiRule>,
     pub expect: Vec<String>,

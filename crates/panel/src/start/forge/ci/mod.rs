@@ -10,7 +10,7 @@ mod tests;
 mod warnings;
 
 pub(crate) use choice::CiChoice;
-pub(crate) use overview::CiOverview;
+pub use overview::CiOverview;
 pub(crate) use questions::choose;
 pub(crate) use survey::CiSurvey;
 pub(crate) use warnings::warnings;

@@ -12,7 +12,7 @@ use crate::workflows::Applies;
 
 /// Which CI counts. All names are untrusted text.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct CiOverview {
+pub struct CiOverview {
     /// The workflow files and statuses that a request waits for, whatever it changes.
     pub always: Vec<String>,
     /// The workflows that it waits for if it changes their paths.

@@ -16,7 +16,7 @@ const REQUESTS: usize = 5;
 
 /// The CI of a project. All names are untrusted text.
 #[derive(Debug, Default)]
-pub(crate) struct CiSurvey {
+pub struct CiSurvey {
     pub(super) branch: String,
     pub(super) workflows: Workflows,
     /// `None` if the forge was not asked.

@@ -53,7 +53,7 @@ pub(in crate::repo) fn is_filled(path: &Path) -> bool {
 
 impl Objects {
     /// Returns whether a file of a commit is a pointer of Git LFS.
-    pub(crate) fn is_lfs_pointer(&self, file: TreeFile) -> Result<bool, RepoError> {
+    pub fn is_lfs_pointer(&self, file: TreeFile) -> Result<bool, RepoError> {
         if !file.is_regular() || self.size_of(file.oid)? >= POINTER_BYTES as u64 {
             return Ok(false);
         }
@@ -158,7 +158,8 @@ impl Repo {
 
     /// Copies into this clone the files that `new` and its history name, and `old` does not. So they
     /// outlast `git lfs prune` in a source. Returns whether the commits name any.
-    pub(crate) fn keep_lfs_files(&self, old: Option<Oid>, new: Oid) -> Result<bool, RepoError> {
+    #[doc(hidden)]
+    pub fn keep_lfs_files(&self, old: Option<Oid>, new: Oid) -> Result<bool, RepoError> {
         let stores = self.lfs_store()?;
         let pointers = self.new_pointers(&stores, old, new)?;
         for pointer in &pointers {
@@ -171,7 +172,8 @@ impl Repo {
 
     /// Finds the files that `new` and its history name, and `old` does not. Returns the paths of
     /// those that this clone or a source has, by their SHA-256.
-    pub(crate) fn find_lfs_files(
+    #[doc(hidden)]
+    pub fn find_lfs_files(
         &self,
         old: Option<Oid>,
         new: Oid,
@@ -185,7 +187,8 @@ impl Repo {
     }
 
     /// Copies a file into the store of this clone. Does nothing unless its SHA-256 is `content`.
-    pub(crate) fn add_lfs_file(&self, content: Digest, file: File) -> Result<(), RepoError> {
+    #[doc(hidden)]
+    pub fn add_lfs_file(&self, content: Digest, file: File) -> Result<(), RepoError> {
         let target = path_in(&self.own_lfs_store()?, content);
         keep(file, content, &target).map_err(RepoError::io(&target))
     }

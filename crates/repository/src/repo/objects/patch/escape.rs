@@ -9,7 +9,7 @@ const EMOJI_SELECTOR: char = '\u{fe0f}';
 ///
 /// If the line itself spells out one of these escapes, its backslash becomes `\u{5c}`. Otherwise an
 /// invisible character could pass for its escape in source code.
-pub(crate) fn visible(line: &str) -> String {
+pub fn visible(line: &str) -> String {
     let mut shown = String::with_capacity(line.len());
     let mut previous = ' ';
     for (index, c) in line.char_indices() {

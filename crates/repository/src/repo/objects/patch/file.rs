@@ -17,7 +17,7 @@ const TYPE_BITS: u32 = 0o170_000;
 
 /// A file that differs between two trees. A side is `None` if the file does not exist there.
 #[derive(Debug, Clone)]
-pub(crate) struct FileChange {
+pub struct FileChange {
     pub path: Vec<u8>,
     pub rename: Option<Rename>,
     pub old: Option<TreeFile>,
@@ -29,7 +29,7 @@ pub(crate) type Contents = [Option<(u32, Oid)>; 2];
 
 /// Where a renamed file was.
 #[derive(Debug, Clone)]
-pub(crate) struct Rename {
+pub struct Rename {
     pub from: Vec<u8>,
     /// How similar Git finds the two sides, in percent.
     pub similarity: u8,

@@ -25,7 +25,7 @@ const BAD_PATHSPEC: [&str; 3] = ["pathspec", "outside repository", "Invalid path
 
 /// Limits a patch to some files, as the arguments of `git diff` do. The default selects all files.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Pathspecs<'a> {
+pub struct Pathspecs<'a> {
     pub patterns: &'a [String],
     /// The directory in which the patterns start, from the top of the working tree.
     pub directory: &'a str,
@@ -33,7 +33,7 @@ pub(crate) struct Pathspecs<'a> {
 
 /// The files that differ between two trees, ready to be printed.
 #[derive(Debug)]
-pub(crate) struct Patch {
+pub struct Patch {
     pub(super) objects: Objects,
     /// The files that the pathspecs select.
     pub(super) files: Vec<FileChange>,
@@ -57,7 +57,8 @@ impl Repo {
     ///
     /// # Errors
     /// If an object cannot be read, the change exceeds a limit, or Git refuses a pathspec.
-    pub(crate) fn patch(
+    #[doc(hidden)]
+    pub fn patch(
         &self,
         old: Option<Oid>,
         new: Option<Oid>,

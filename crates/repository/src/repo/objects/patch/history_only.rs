@@ -18,7 +18,7 @@ const BYTES_OF_A_FILE: u64 = 4 << 10;
 
 /// How much of a history is read, and how much of it is quoted.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct HistoryLimits {
+pub struct HistoryLimits {
     /// How many changed paths are looked at, in all commits together.
     pub paths: usize,
     pub read_bytes: u64,
@@ -45,7 +45,7 @@ impl HistoryLimits {
 
 /// What the commits of a change add, and its result lacks.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct HistoryOnly {
+pub struct HistoryOnly {
     /// The files, by their paths.
     pub files: Vec<HistoryFile>,
     /// How many commits were not looked at, because the others change too many files.
@@ -54,7 +54,7 @@ pub(crate) struct HistoryOnly {
 
 /// A path at which commits add something that the result lacks.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct HistoryFile {
+pub struct HistoryFile {
     /// The path.
     pub path: String,
     /// A commit that has some of it.
@@ -111,7 +111,7 @@ impl Objects {
     ///
     /// # Errors
     /// If an object cannot be read, or a commit exceeds the limits of a change.
-    pub(crate) fn history_only(
+    pub fn history_only(
         &self,
         commits: &[Oid],
         change: Span,

@@ -16,11 +16,12 @@ mod revision;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use escape::visible;
-pub(crate) use file::FileChange;
-pub(crate) use files::{Patch, Pathspecs};
-pub(crate) use history_only::{HistoryLimits, HistoryOnly};
-pub(crate) use numbered::{LineKind, NumberedFile, NumberedLine};
+pub use escape::visible;
+pub use file::FileChange;
+pub use files::{Patch, Pathspecs};
+pub use history_only::{HistoryLimits, HistoryOnly};
+pub use numbered::{LineKind, NumberedFile, NumberedLine};
+pub(crate) use render::PatchText;
+pub use render::TextOptions;
 pub use render::{Coverage, FileStat};
-pub(crate) use render::{PatchText, TextOptions};
-pub(crate) use revision::Span;
+pub use revision::Span;

@@ -6,20 +6,20 @@ use crate::repo::RepoError;
 
 /// The lines that a patch has for one file.
 #[derive(Debug)]
-pub(crate) struct NumberedFile {
+pub struct NumberedFile {
     pub stat: FileStat,
     pub lines: Vec<NumberedLine>,
 }
 
 /// A line without its sign. Invisible characters are still in it: see [`visible`](super::visible).
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct NumberedLine {
+pub struct NumberedLine {
     pub kind: LineKind,
     pub text: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LineKind {
+pub enum LineKind {
     /// The head of a hunk, or a remark such as the digest of a binary file.
     Remark,
     Kept {

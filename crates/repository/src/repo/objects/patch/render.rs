@@ -11,7 +11,7 @@ use crate::repo::RepoError;
 
 /// How a patch becomes text.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct TextOptions {
+pub struct TextOptions {
     /// The largest length of the text, in bytes.
     pub limit: usize,
     /// Whether binary files appear line by line too.
@@ -20,7 +20,7 @@ pub(crate) struct TextOptions {
 
 /// A patch for readers.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct PatchText {
+pub struct PatchText {
     /// Whole lines. Invisible characters are still in them: see [`visible`](super::visible).
     pub text: String,
     /// Whether the limit left something out.
@@ -52,7 +52,7 @@ pub struct FileStat {
     pub shown: Coverage,
     /// The path or both paths, quoted. Keeps bytes that are not UTF-8.
     #[serde(skip)]
-    pub(crate) label: String,
+    pub label: String,
 }
 
 /// How much of a file's patch a text has.

@@ -20,7 +20,7 @@ const BYTES_OF_A_MERGE: u64 = 64 << 10;
 
 /// The values of a ref before and after a change. `None` means that the ref does not exist.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Span {
+pub struct Span {
     pub from: Option<Oid>,
     pub to: Option<Oid>,
 }
@@ -33,7 +33,8 @@ impl Repo {
     ///
     /// # Errors
     /// As for [`Repo::patch`].
-    pub(crate) fn patch_of_revision(
+    #[doc(hidden)]
+    pub fn patch_of_revision(
         &self,
         older: Span,
         newer: Span,

@@ -22,7 +22,7 @@ pub(super) use cargo::compiled_downloads;
 
 /// How much of one job reaches the next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Keeping {
+pub enum Keeping {
     /// What the list names. It cannot change a verdict.
     Dependencies,
     /// All ignored files and the whole cache, as in a developer's own tree.
@@ -58,7 +58,7 @@ struct Marker {
 
 /// Removes from a job's cache all that the list does not name. `project` has the job's files.
 /// Follows no link.
-pub(crate) fn prune_cache(cache: &Path, project: &Path) -> Result<(), RepoError> {
+pub fn prune_cache(cache: &Path, project: &Path) -> Result<(), RepoError> {
     prune(cache, project).map_err(RepoError::io(cache))
 }
 

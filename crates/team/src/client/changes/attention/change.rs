@@ -18,7 +18,7 @@ use crate::ledger::Verdict;
 use crate::quote;
 
 /// Returns what one change needs from the owner. `None` if it needs nothing, or she has rejected it.
-pub(crate) fn need_of_change(
+pub fn need_of_change(
     session: &Session,
     owner: &MemberName,
     view: &ProposalView,

@@ -9,7 +9,7 @@ use crate::hint::Hint;
 const WEEK: u64 = 7 * 24 * 3600;
 
 /// Returns a need for each recent loss. `now` is in seconds since 1970.
-pub(crate) fn lost_settings(tally: &Tally, now: u64) -> Vec<Need> {
+pub fn lost_settings(tally: &Tally, now: u64) -> Vec<Need> {
     let in_force = TeamSettings::in_force(tally).unwrap_or_default().text;
     let mut needs = Vec::new();
     for lost in TeamSettings::lost(tally) {

@@ -5,12 +5,12 @@ mod lone_objector;
 mod lost_settings;
 mod need;
 mod replaced_design;
-pub(crate) mod takeover;
+pub mod takeover;
 
-pub(crate) use change::need_of_change;
-pub(crate) use lost_settings::lost_settings;
-pub(crate) use need::{Need, NeedKind};
-pub(crate) use replaced_design::replacement_notices;
+pub use change::need_of_change;
+pub use lost_settings::lost_settings;
+pub use need::{Need, NeedKind};
+pub use replaced_design::replacement_notices;
 
 use super::forge::branches::ForgeBranchView;
 use crate::charter::{Charter, MemberName};
@@ -23,14 +23,14 @@ use crate::hint::Hint;
 
 /// Returns the owner of a ledger: a holder of `override`, preferably one without a vote. Among
 /// several, it is the member `owner`.
-pub(crate) fn owner_of(charter: &Charter) -> Option<&MemberName> {
+pub fn owner_of(charter: &Charter) -> Option<&MemberName> {
     let names = charter.members().iter().map(|member| &member.name);
     let holders = names.filter(|name| charter.may_override(name));
     holders.min_by_key(|name| (charter.votes(name), name.as_str() != OWNER_MEMBER))
 }
 
 /// Returns the owner who works in this clone, or else [`owner_of`] its charter.
-pub(crate) fn owner_here(session: &Session) -> Result<Option<&MemberName>> {
+pub fn owner_here(session: &Session) -> Result<Option<&MemberName>> {
     let (_, charter) = session.charter()?;
     let configured = configured_owner(&session.repo)?.and_then(|name| charter.member(&name));
     Ok(match configured {
@@ -40,7 +40,7 @@ pub(crate) fn owner_here(session: &Session) -> Result<Option<&MemberName>> {
 }
 
 /// Returns what the ledger needs from the owner, the most urgent first. `open` has all open proposals.
-pub(crate) fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Result<Vec<Need>> {
+pub fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Result<Vec<Need>> {
     let Some(owner) = owner_here(session)? else {
         return Ok(Vec::new());
     };
@@ -85,7 +85,7 @@ fn paused_reviewer(owner: &MemberName, name: &MemberName) -> Need {
     )
 }
 
-pub(crate) fn pause_step(owner: &MemberName, reviewer: &MemberName, resumes: bool) -> NextStep {
+pub fn pause_step(owner: &MemberName, reviewer: &MemberName, resumes: bool) -> NextStep {
     NextStep::Pause {
         reviewer: reviewer.clone(),
         owner: owner.clone(),

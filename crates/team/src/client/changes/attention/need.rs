@@ -10,7 +10,7 @@ use crate::id::{Digest, EntryId};
 
 /// Something that the owner has to do or to know.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Need {
+pub struct Need {
     /// What it is about.
     pub kind: NeedKind,
     /// The change. Absent if it is about something else.
@@ -36,7 +36,7 @@ pub(crate) struct Need {
 /// A kind of need. The most urgent one comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum NeedKind {
+pub enum NeedKind {
     /// `start --again` has replaced the ledger within the last week.
     Takeover,
     /// The service cannot run the panel.
@@ -77,7 +77,7 @@ pub(crate) enum NeedKind {
 
 impl Need {
     /// Returns whether it needs no decision. Such a notice can be dismissed.
-    pub(crate) fn is_notice(&self) -> bool {
+    pub fn is_notice(&self) -> bool {
         matches!(
             self.kind,
             NeedKind::Merge
@@ -89,12 +89,12 @@ impl Need {
     }
 
     /// Returns a digest of what it is about.
-    pub(crate) fn subject(&self) -> Digest {
+    pub fn subject(&self) -> Digest {
         Digest::of(format!("{:?} {} {:?}", self.kind, self.title, self.change_id).as_bytes())
     }
 
     /// Returns a need that is about no change. Further lines of `text` are its details.
-    pub(crate) fn of(kind: NeedKind, title: &str, text: &str, steps: Vec<NextStep>) -> Self {
+    pub fn of(kind: NeedKind, title: &str, text: &str, steps: Vec<NextStep>) -> Self {
         let mut lines = text.lines().map(str::to_owned);
         Self {
             kind,
@@ -109,7 +109,7 @@ impl Need {
     }
 
     /// The same as [`Self::of`], for a need that a hint settles.
-    pub(crate) fn with_hint(kind: NeedKind, title: &str, text: &str, hint: Hint) -> Self {
+    pub fn with_hint(kind: NeedKind, title: &str, text: &str, hint: Hint) -> Self {
         Self {
             hint: Some(hint),
             ..Self::of(kind, title, text, Vec::new())

@@ -15,7 +15,7 @@ const TEXT_BYTES: usize = 1_000;
 
 /// Returns a notice for each decided replacement or repeal that no owner has approved, the latest
 /// first.
-pub(crate) fn replacement_notices(tally: &Tally) -> Vec<Need> {
+pub fn replacement_notices(tally: &Tally) -> Vec<Need> {
     let design = Design::of(tally);
     let mut notices = Vec::from_iter(design.all().iter().filter_map(|old| notice(tally, old)));
     notices.sort_by_key(|it| Reverse(it.change_id.and_then(|id| tally.dag().find(id))));

@@ -21,7 +21,7 @@ const WEEK: u64 = 7 * 24 * 3600;
 const LINE_CHARS: usize = 200;
 
 /// Returns the text for a successor. It repeats the `earlier` notice, which it would otherwise hide.
-pub(crate) fn successor_text(mut changes: Vec<String>, earlier: Option<Need>) -> String {
+pub fn successor_text(mut changes: Vec<String>, earlier: Option<Need>) -> String {
     if let Some(earlier) = earlier {
         changes.push(format!("before that, {}", earlier.reason));
         changes.extend(earlier.details);
@@ -37,7 +37,7 @@ pub(crate) fn successor_text(mut changes: Vec<String>, earlier: Option<Need>) ->
 }
 
 /// Returns the notice of a ledger that `start --again` has created within the last week.
-pub(crate) fn notice(session: &Session, context: &Context) -> Result<Option<Need>> {
+pub fn notice(session: &Session, context: &Context) -> Result<Option<Need>> {
     let genesis = session.ledger();
     let (Some(succession), Some(created)) = (session.succession()?, session.time_of(genesis))
     else {
@@ -61,7 +61,7 @@ fn notice_at(text: &str, created: u64, now: i64) -> Option<Need> {
 }
 
 /// Returns a notice for each ledger on a remote that claims to continue this one.
-pub(crate) fn rival_notices(rivals: &[EntryId], remote: &str) -> Vec<Need> {
+pub fn rival_notices(rivals: &[EntryId], remote: &str) -> Vec<Need> {
     let remote = quote::shell_word(remote);
     let mut needs = Vec::new();
     for rival in rivals.iter().take(LEDGERS_NAMED).map(EntryId::short) {

@@ -11,13 +11,13 @@ use crate::ledger::{CheckReport, limits};
 use crate::quote;
 
 /// Returns the line of the shell that the charter names for a check.
-pub(crate) fn command_of<'a>(charter: &'a Charter, check: &MemberName) -> Option<&'a str> {
+pub fn command_of<'a>(charter: &'a Charter, check: &MemberName) -> Option<&'a str> {
     charter.workflow().step(check)?.run.as_deref()
 }
 
 /// Marks a pass, unless the charter names no command or `ran` is that command. `ran` has the
 /// program and its arguments, and is empty if nothing ran.
-pub(crate) fn mark_if_by_hand(charter: &Charter, report: &mut CheckReport, ran: &[OsString]) {
+pub fn mark_if_by_hand(charter: &Charter, report: &mut CheckReport, ran: &[OsString]) {
     let Some(line) = command_of(charter, &report.name) else {
         return;
     };
@@ -58,7 +58,7 @@ pub(crate) fn is_by_hand(charter: &Charter, report: &CheckReport) -> bool {
 }
 
 /// Returns whether a member's report waives a check: it is an owner's pass by hand.
-pub(crate) fn is_waiver(charter: &Charter, member: &MemberName, report: &CheckReport) -> bool {
+pub fn is_waiver(charter: &Charter, member: &MemberName, report: &CheckReport) -> bool {
     charter.is_owner(member) && is_by_hand(charter, report)
 }
 

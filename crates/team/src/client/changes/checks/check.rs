@@ -178,7 +178,7 @@ pub fn prepare_check(session: &Session, proposal: EntryId, parent: &Path) -> Res
     })
 }
 
-pub(crate) fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
+pub fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
     let change = session.loaded.tally.ref_change(proposal);
     change.and_then(|change| change.to).ok_or_else(|| {
         let message = "The proposal has no files: it changes the charter, or deletes a ref.";
@@ -205,7 +205,7 @@ pub(crate) fn refuse_lacking(
 }
 
 /// The same for the change from one commit to another.
-pub(crate) fn refuse_lacking_in(
+pub fn refuse_lacking_in(
     repo: &Repo,
     (from, commit): (Option<Oid>, Oid),
     lacking: &Lacking,
@@ -232,7 +232,7 @@ pub(crate) fn refuse_lacking_in(
 }
 
 /// Returns what the report of a panel says about missing files. Empty if none is missing.
-pub(crate) fn note_on_lacking(lacking: &Lacking, commit: Oid) -> String {
+pub fn note_on_lacking(lacking: &Lacking, commit: Oid) -> String {
     if lacking.is_empty() {
         return String::new();
     }

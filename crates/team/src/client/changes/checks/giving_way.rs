@@ -10,13 +10,13 @@ use crate::id::EntryId;
 use crate::store::charter_in_force;
 
 /// Returns how long a run may keep others waiting, after its change has given way `yields` times.
-pub(crate) fn allowed_time(usual: Duration, extra: Duration, yields: u32) -> Duration {
+pub fn allowed_time(usual: Duration, extra: Duration, yields: u32) -> Duration {
     let first = usual.saturating_mul(3).saturating_add(extra);
     first.saturating_mul(2_u32.saturating_pow(yields))
 }
 
 /// Returns the cause in the notice of a run that gives way. `run` counts from 1.
-pub(crate) fn cause(run: u32, took: Duration) -> String {
+pub fn cause(run: u32, took: Duration) -> String {
     format!(
         "run {run} gave way to other changes after {} s. Reject it if it hangs.",
         took.as_secs()
@@ -46,7 +46,7 @@ pub(crate) fn yields(tally: &Tally, member: &MemberName, id: EntryId) -> u32 {
 }
 
 /// Returns whether any holder says that a change or a batch has given way.
-pub(crate) fn is_called_slow(tally: &Tally, id: EntryId) -> bool {
+pub fn is_called_slow(tally: &Tally, id: EntryId) -> bool {
     charter_in_force(tally).is_some_and(|charter| {
         let checks = &charter.rules().checks;
         checks

@@ -1,11 +1,11 @@
 //! Reports on checks, and what they and their tests say about a change.
 
-pub(crate) mod by_hand;
+pub mod by_hand;
 pub mod check;
 pub(crate) mod earlier_failures;
-pub(crate) mod giving_way;
-pub(crate) mod no_result;
-pub(crate) mod retry;
+pub mod giving_way;
+pub mod no_result;
+pub mod retry;
 pub(crate) mod test_edits;
 mod test_files;
-pub(crate) mod test_result;
+pub mod test_result;

@@ -43,7 +43,7 @@ pub fn announce_no_result(
 }
 
 /// Returns the comments of [`announce_no_result`] that the member has not signed yet.
-pub(crate) fn no_result_notices(
+pub fn no_result_notices(
     tally: &Tally,
     member: &MemberName,
     tested: EntryId,
@@ -71,7 +71,7 @@ pub(crate) fn no_result_notices(
 }
 
 /// The same as [`no_result_notices`] for a cause in words.
-pub(crate) fn notices_with_cause(
+pub fn notices_with_cause(
     tally: &Tally,
     member: &MemberName,
     tested: EntryId,

@@ -15,13 +15,13 @@ use crate::ledger::Statement;
 use crate::store::charter_in_force;
 
 /// How the text of a pass begins if the same files have failed just before.
-pub(crate) const SECOND_RUN: &str = "The second run succeeded.";
+pub const SECOND_RUN: &str = "The second run succeeded.";
 
 /// How often a panel tests the same files for an author: once, and once more.
 const ATTEMPTS: usize = 2;
 
 /// A run that an author has asked for.
-pub(crate) struct DueRetry {
+pub struct DueRetry {
     /// The version that has failed.
     pub version: EntryId,
     pub check: MemberName,
@@ -86,7 +86,7 @@ pub(crate) fn requested_runs(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
 }
 
 /// Returns one of the [`requested_runs`] for each check that nobody has repeated.
-pub(crate) fn due_retries(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
+pub fn due_retries(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
     let Some(request) = request(tally, change) else {
         return Vec::new();
     };
@@ -108,7 +108,7 @@ pub(crate) fn is_retried(tally: &Tally, change: EntryId) -> bool {
 }
 
 /// Returns whether the retry of a change was for this check, which had failed before it.
-pub(crate) fn is_check_retried(tally: &Tally, change: EntryId, check: &MemberName) -> bool {
+pub fn is_check_retried(tally: &Tally, change: EntryId, check: &MemberName) -> bool {
     for copy in failed_copies(tally, change) {
         if reported_failures(tally, copy, check).next().is_some() {
             return true;
@@ -140,7 +140,7 @@ pub(super) fn reported_failures(
 
 /// Returns the line of evidence for a report on a version or batch. `None` if nothing in it was
 /// retried.
-pub(crate) fn evidence_of_retry(tally: &Tally, tested: EntryId) -> Option<String> {
+pub fn evidence_of_retry(tally: &Tally, tested: EntryId) -> Option<String> {
     let mut changes = tally.parts_or_itself(tally.first_version(tested));
     changes.retain(|id| is_retried(tally, *id));
     if changes.is_empty() {
@@ -152,7 +152,7 @@ pub(crate) fn evidence_of_retry(tally: &Tally, tested: EntryId) -> Option<String
 
 /// Returns the failed version whose result stands for a change, because the same files have had
 /// all their attempts. `None` if the change gets a run of its own.
-pub(crate) fn exhausted_copy(tally: &Tally, change: EntryId) -> Option<EntryId> {
+pub fn exhausted_copy(tally: &Tally, change: EntryId) -> Option<EntryId> {
     let copies = failed_copies(tally, change);
     let retries = copies.iter().filter(|it| request(tally, **it).is_some());
     if copies.len() + retries.count() < ATTEMPTS {

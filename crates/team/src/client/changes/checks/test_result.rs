@@ -21,7 +21,7 @@ use crate::store::charter_in_force;
 
 /// The latest result of a check on a change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct TestResult {
+pub struct TestResult {
     /// The name of the check.
     pub check: MemberName,
     /// Whether it passed. The failure of a batch says nothing against one of its changes.
@@ -61,7 +61,7 @@ pub(crate) struct TestResult {
 /// How a tested commit was made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum TestedAs {
+pub enum TestedAs {
     /// It is the commit that was proposed.
     AsProposed,
     /// The change was merged with a newer commit of its branch.
@@ -75,7 +75,7 @@ pub(crate) enum TestedAs {
 /// Why a check ran again after a failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum RetryCause {
+pub enum RetryCause {
     /// The tester repeats every failed run, and the second one passed.
     Automatic,
     /// The author asked for it, or proposed the same files again.
@@ -108,7 +108,7 @@ impl KnownEntries {
 
 /// Returns a result for each check that has a report on the most telling version of a change: the
 /// decided one, the one that has failed, or else the last one that was tested.
-pub(crate) fn test_results(tally: &Tally, change: EntryId) -> Vec<TestResult> {
+pub fn test_results(tally: &Tally, change: EntryId) -> Vec<TestResult> {
     let Some(report) = telling_version(tally, change).and_then(|it| present_report(tally, it))
     else {
         return Vec::new();

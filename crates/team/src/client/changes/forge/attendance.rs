@@ -9,7 +9,7 @@ use crate::consensus::Tally;
 use crate::ledger::Entry;
 
 /// What the witnesses of the machines have said about each other.
-pub(crate) struct Attendance<'a> {
+pub struct Attendance<'a> {
     /// Empty for a single panel.
     pub machines: Vec<Machine<'a>>,
     /// How many of them may be faulty.

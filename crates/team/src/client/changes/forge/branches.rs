@@ -18,7 +18,7 @@ const GAPS_SHOWN: usize = 10;
 
 /// A branch that a forge merges, as this clone last saw it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ForgeBranchView {
+pub struct ForgeBranchView {
     /// The branch.
     #[serde(rename = "ref")]
     pub name: RefName,
@@ -83,7 +83,8 @@ impl ForgeBranchView {
 impl Session {
     /// Returns the branches that a forge merges. Reads the summary of the last walk, so the time does
     /// not grow with their history.
-    pub(crate) fn forge_branches(&self) -> Result<Vec<ForgeBranchView>> {
+    #[doc(hidden)]
+    pub fn forge_branches(&self) -> Result<Vec<ForgeBranchView>> {
         self.forge_branches_with(&mut WalkCache::new(Trust::Cache))
     }
 

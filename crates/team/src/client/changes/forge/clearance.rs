@@ -14,7 +14,7 @@ use crate::ledger::{ForgeStatement, Receipt, Revoke};
 
 /// Returns the state of a forge proposal. A rejection or a failed check leaves it open, because its
 /// request stays open too.
-pub(crate) fn forge_state(tally: &Tally, proposal: &Proposal) -> ProposalState {
+pub fn forge_state(tally: &Tally, proposal: &Proposal) -> ProposalState {
     let id = proposal.id;
     if merge_of(tally, id).is_some() {
         ProposalState::Landed
@@ -36,7 +36,7 @@ pub(crate) fn forge_state(tally: &Tally, proposal: &Proposal) -> ProposalState {
 ///
 /// This trusts the voters, and reads no trees. The walk recomputes the merge, and reports a gap if
 /// the receipt does not fit.
-pub(crate) fn merge_of(tally: &Tally, id: EntryId) -> Option<Receipt> {
+pub fn merge_of(tally: &Tally, id: EntryId) -> Option<Receipt> {
     if !tally.is_decided(id) {
         return None;
     }
@@ -52,7 +52,7 @@ pub(crate) fn merge_of(tally: &Tally, id: EntryId) -> Option<Receipt> {
 
 /// Returns the last `count` merged clearances, the newest first, each with the time that its first
 /// receipt claims. Reads little more than their own statements.
-pub(crate) fn last_merges(tally: &Tally, count: usize) -> Vec<(u64, EntryId)> {
+pub fn last_merges(tally: &Tally, count: usize) -> Vec<(u64, EntryId)> {
     let total = tally.forge_statement_count();
     let mut read = count.max(1);
     loop {

@@ -26,7 +26,7 @@ struct Approval<'a> {
 
 /// Returns a line for each approval and waiver that people have signed themselves. Any new charter
 /// ends those, because the request gets a new proposal. The panel repeats all others.
-pub(crate) fn ended_by_charter(tally: &Tally, present: &Charter) -> BTreeSet<String> {
+pub fn ended_by_charter(tally: &Tally, present: &Charter) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
     for Approval {
         subject,
@@ -51,11 +51,7 @@ pub(crate) fn ended_by_charter(tally: &Tally, present: &Charter) -> BTreeSet<Str
 
 /// Returns a line for each act on the forge that stops counting with the `next` maintainers.
 /// `changes_codes` says that a single panel becomes several machines, or the reverse.
-pub(crate) fn ended_by_settings(
-    tally: &Tally,
-    next: &[Account],
-    changes_codes: bool,
-) -> BTreeSet<String> {
+pub fn ended_by_settings(tally: &Tally, next: &[Account], changes_codes: bool) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
     for Approval {
         subject, evidence, ..

@@ -36,7 +36,7 @@ pub(super) fn rejections(tally: &Tally) -> impl Iterator<Item = (Place, Inherite
 }
 
 /// Returns the highest number of a request whose earlier reviews are lost. `None` if none are.
-pub(crate) fn last_without_history(tally: &Tally) -> Option<u64> {
+pub fn last_without_history(tally: &Tally) -> Option<u64> {
     notices(tally)
         .into_iter()
         .filter_map(|it| match it {
@@ -48,7 +48,7 @@ pub(crate) fn last_without_history(tally: &Tally) -> Option<u64> {
 
 /// Returns the owners' rejections and vetoes that concern a forge proposal, and that no owner has
 /// answered on it. They can come from this ledger or from an earlier one.
-pub(crate) fn unanswered_by_owners(tally: &Tally, id: EntryId) -> Vec<Place> {
+pub fn unanswered_by_owners(tally: &Tally, id: EntryId) -> Vec<Place> {
     let mut places = tally.owners_objections(id);
     places.retain(|it| tally.owners_answers(id, *it).is_empty());
     for (place, _) in unanswered_inherited(tally, id) {
@@ -58,7 +58,7 @@ pub(crate) fn unanswered_by_owners(tally: &Tally, id: EntryId) -> Vec<Place> {
 }
 
 /// Returns the owners' inherited rejections that still hold a forge proposal up.
-pub(crate) fn unanswered_inherited(tally: &Tally, id: EntryId) -> Vec<(Place, InheritedRejection)> {
+pub fn unanswered_inherited(tally: &Tally, id: EntryId) -> Vec<(Place, InheritedRejection)> {
     rejections(tally)
         .filter(|(_, it)| it.by_owner && it.concerns(tally, id))
         .filter(|(place, _)| tally.owners_answers(id, *place).is_empty())

@@ -12,7 +12,7 @@ use crate::id::EntryId;
 
 /// Returns the inherited findings that a reviewer must sign as its own on a proposal, after its
 /// program has written `review`. With an empty text, these are the findings that it must judge.
-pub(crate) fn open_findings(
+pub fn open_findings(
     tally: &Tally,
     charter: &Charter,
     id: EntryId,

@@ -54,7 +54,8 @@ impl<'a> TypedRequest<'a> {
 
 impl Session {
     /// Returns the requests of the listed tasks.
-    pub(crate) fn requests_of(&self, agenda: &Agenda) -> Result<Requests> {
+    #[doc(hidden)]
+    pub fn requests_of(&self, agenda: &Agenda) -> Result<Requests> {
         let mut requests = Requests::new();
         for task in &agenda.tasks.shown {
             if self.loaded.tally.is_for_forge(task.proposal)

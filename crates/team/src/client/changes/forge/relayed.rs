@@ -12,11 +12,11 @@ use crate::quote;
 use crate::wording::with_and;
 
 /// How the line of a review begins that has a maintainer's reason.
-pub(crate) const REASON: &str = "reason: ";
+pub const REASON: &str = "reason: ";
 
 /// An approval that a member has signed for maintainers. It is not that member's opinion.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Relayed {
+pub struct Relayed {
     /// What the maintainers did.
     pub act: RelayedAct,
     /// Their logins, which are untrusted text.
@@ -30,7 +30,7 @@ pub(crate) struct Relayed {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum RelayedAct {
+pub enum RelayedAct {
     /// They let the change in with the member's blocking findings.
     Accepted,
     /// They said that those findings are wrong or fixed.
@@ -96,12 +96,12 @@ impl fmt::Display for Relayed {
 }
 
 /// Returns the words with which every view names an acceptance.
-pub(crate) fn accepted_over(people: &str, objector: impl fmt::Display) -> String {
+pub fn accepted_over(people: &str, objector: impl fmt::Display) -> String {
     format!("accepted by {people} over the objection of {objector}")
 }
 
 /// Returns the maintainers' reason in the text of such an approval. Empty if it has none.
-pub(crate) fn reason_in(text: &str) -> &str {
+pub fn reason_in(text: &str) -> &str {
     let first = text.lines().next().unwrap_or_default();
     first.strip_prefix(REASON).unwrap_or_default()
 }

@@ -5,7 +5,7 @@ use crate::client::session::witnesses::is_witness_name;
 use crate::wording::with_and;
 
 /// A statement that several witnesses can make.
-pub(crate) trait Repeatable {
+pub trait Repeatable {
     fn signer(&self) -> &MemberName;
 
     /// Compares everything except who has signed, and when.
@@ -13,7 +13,7 @@ pub(crate) trait Repeatable {
 }
 
 /// A statement, with the other witnesses that have made it too.
-pub(crate) struct Repeated<'a, T> {
+pub struct Repeated<'a, T> {
     pub first: &'a T,
     others: Vec<&'a MemberName>,
 }

@@ -35,7 +35,7 @@ pub struct RequestView {
 
 /// Pull requests, by the ids of their proposals. Tasks and events are released structs, so their
 /// requests travel beside them.
-pub(crate) type Requests = BTreeMap<EntryId, RequestView>;
+pub type Requests = BTreeMap<EntryId, RequestView>;
 
 /// How far one version of a pull request is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -70,7 +70,8 @@ pub enum RequestStage {
 
 impl RequestView {
     /// Returns who wrote the change, quoted for a line. `proposer` made its proposal.
-    pub(crate) fn real_author(&self, proposer: &MemberName) -> String {
+    #[doc(hidden)]
+    pub fn real_author(&self, proposer: &MemberName) -> String {
         let login = quote::line(&self.author);
         if self.is_local {
             proposer.to_string()
@@ -83,7 +84,8 @@ impl RequestView {
     }
 
     /// Returns the number, the author unless that is a panel, and the address if there is one.
-    pub(crate) fn link_with_author(&self) -> String {
+    #[doc(hidden)]
+    pub fn link_with_author(&self) -> String {
         if self.is_local {
             return self.link();
         }
@@ -97,7 +99,8 @@ impl RequestView {
     }
 
     /// Returns the number, and the address if there is one.
-    pub(crate) fn link(&self) -> String {
+    #[doc(hidden)]
+    pub fn link(&self) -> String {
         match &self.url {
             Some(url) => format!("pull request #{} {url}", self.number),
             None => format!("pull request #{}", self.number),

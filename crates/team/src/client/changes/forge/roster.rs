@@ -10,7 +10,7 @@ use crate::consensus::Tally;
 
 /// The machines that share the votes.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct MachineRoster {
+pub struct MachineRoster {
     /// The machines, in the order in which they become the speaker.
     pub all: Vec<MachineView>,
     /// The machine that proposes, posts and merges.
@@ -28,7 +28,7 @@ pub(crate) struct MachineRoster {
 
 /// One of several machines.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct MachineView {
+pub struct MachineView {
     /// Its fault domain.
     pub name: MemberName,
     /// The member that reviews and votes.
@@ -51,7 +51,7 @@ impl MachineView {
 
 /// What a reader knows about the machine that it runs on, beyond the ledger.
 #[derive(Clone, Copy)]
-pub(crate) struct LocalFacts<'a> {
+pub struct LocalFacts<'a> {
     pub machine: Machine<'a>,
     pub has_owner_key: bool,
 }

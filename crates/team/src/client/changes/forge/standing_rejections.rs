@@ -23,7 +23,7 @@ const TEXT_BYTES: usize = limits::TEXT_BYTES - 512;
 
 /// Returns the reviewers' rejections of the `open` requests, and the owners' rejections of all that
 /// are not merged. A closed request can come back.
-pub(crate) fn standing_rejections(
+pub fn standing_rejections(
     tally: &Tally,
     charter: &Charter,
     open: &BTreeSet<u64>,

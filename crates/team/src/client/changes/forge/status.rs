@@ -25,7 +25,8 @@ use crate::store::{MergedOnto, charter_in_force, merged_onto};
 
 impl Status {
     /// Returns what the ledger says about a forge proposal.
-    pub(crate) fn of_forge_proposal(tally: &Tally, proposal: &Proposal) -> Self {
+    #[doc(hidden)]
+    pub fn of_forge_proposal(tally: &Tally, proposal: &Proposal) -> Self {
         let id = proposal.id;
         let mut status = Self::of(forge_state(tally, proposal));
         status.is_for_forge = true;

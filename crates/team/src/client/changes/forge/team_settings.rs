@@ -6,7 +6,7 @@ use crate::id::EntryId;
 use crate::ledger::{Entry, EntryIndex};
 
 /// Settings that qualify, and their entry.
-pub(crate) struct SignedVersion<'a> {
+pub struct SignedVersion<'a> {
     pub settings: TeamSettings,
     pub entry: &'a Entry,
     index: EntryIndex,

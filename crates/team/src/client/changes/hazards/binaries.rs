@@ -27,17 +27,17 @@ const OTHER_FORMATS: &str = "7z br bz2 cab deb dmg gz img iso lz lz4 lzma pack r
                              lockb mmdb msgpack npy npz onnx orc p12 parquet pb pcap pcapng pfx pickle \
                              pkl raw rds safetensors sqlite sqlite3 tflite";
 
-pub(crate) fn has_media_name(path: &[u8]) -> bool {
+pub fn has_media_name(path: &[u8]) -> bool {
     has_ending(path, MEDIA)
 }
 
 /// Returns whether a path has the ending of media, or of another binary format.
-pub(crate) fn has_binary_name(path: &[u8]) -> bool {
+pub fn has_binary_name(path: &[u8]) -> bool {
     has_media_name(path) || has_ending(path, OTHER_FORMATS)
 }
 
 /// Returns whether a path has one of the `endings`, which spaces separate. Case does not matter.
-pub(crate) fn has_ending(path: &[u8], endings: &str) -> bool {
+pub fn has_ending(path: &[u8], endings: &str) -> bool {
     let name = String::from_utf8_lossy(path).to_ascii_lowercase();
     name.rsplit_once('.')
         .is_some_and(|(_, ending)| endings.split(' ').any(|it| it == ending))
@@ -45,7 +45,7 @@ pub(crate) fn has_ending(path: &[u8], endings: &str) -> bool {
 
 /// Which files a panel leaves to the owner because reviewers cannot read them.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct BinaryGuard {
+pub struct BinaryGuard {
     /// The panel's setting `guard_binaries`. Without it, only a file that the change itself hides
     /// needs the owner.
     pub holds_all: bool,
@@ -103,14 +103,9 @@ impl BinaryGuard {
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use super::*;
-    use crate::repo::testing::Sandbox;
-
-    pub fn lfs_pointer() -> String {
-        let digest = "ab".repeat(32);
-        format!("version https://git-lfs.github.com/spec/v1\noid sha256:{digest}\nsize 900000\n")
-    }
+    use crate::repo::testing::{Sandbox, lfs_pointer};
 
     /// Returns what a panel without the setting holds, and what a panel with it holds.
     fn held(base: &[(&str, &str)], change: &[(&str, &str)]) -> [Option<Hazard>; 2] {

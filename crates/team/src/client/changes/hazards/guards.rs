@@ -17,14 +17,14 @@ const PATH_CHARS: usize = 60;
 
 /// A part of a change that lands only if the owner allows it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Hazard {
+pub struct Hazard {
     pub kind: HazardKind,
     /// The link, the submodule, the file or the commit.
     pub path: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum HazardKind {
+pub enum HazardKind {
     EscapingLink,
     ConflictMarker {
         line: usize,
@@ -114,14 +114,14 @@ impl fmt::Display for Hazard {
 }
 
 /// What the objects of a change show.
-pub(crate) struct Inspection {
+pub struct Inspection {
     /// Links first, then conflict markers and the date, then submodules without an address.
     pub hazards: Vec<Hazard>,
     /// The submodules that are safe if their commits were pushed. Each has an address.
     pub submodules: Vec<SubmodulePointer>,
 }
 
-pub(crate) fn inspect(objects: &Objects, from: Option<Oid>, to: Oid) -> Result<Inspection> {
+pub fn inspect(objects: &Objects, from: Option<Oid>, to: Oid) -> Result<Inspection> {
     let mut hazards = Vec::new();
     for path in objects.escaping_links(from, to)? {
         hazards.push(HazardKind::EscapingLink.at(&path));
@@ -173,11 +173,7 @@ fn refusal(hazard: &Hazard) -> Error {
 }
 
 /// Returns the paths that a forge must not merge to bring a change onto `value`.
-pub(crate) fn unsafe_forge_merges(
-    objects: &Objects,
-    change: Carried,
-    value: Oid,
-) -> Result<Vec<String>> {
+pub fn unsafe_forge_merges(objects: &Objects, change: Carried, value: Oid) -> Result<Vec<String>> {
     let mut paths = objects.diverged_lock_files([change.from, change.to, value])?;
     paths.extend(objects.git_conflicts(change, value, &[])?);
     Ok(paths)
@@ -215,7 +211,7 @@ pub(crate) fn unmergeable_recipe(
 }
 
 /// Says what to do about the lock files among the paths of a conflict. `None` if there are none.
-pub(crate) fn lock_file_recipe(paths: &[String]) -> Option<String> {
+pub fn lock_file_recipe(paths: &[String]) -> Option<String> {
     let mut steps = Vec::new();
     for path in paths {
         if let Some(command) = lock_command(path.as_bytes()) {
@@ -235,7 +231,8 @@ pub(crate) fn lock_file_recipe(paths: &[String]) -> Option<String> {
 impl Session {
     /// Says why a renewal or batch must not land, although the rules permit it. This program makes
     /// no such proposal, but an older one does. `None` for any other proposal.
-    pub(crate) fn why_merge_is_unsafe(&self, id: EntryId) -> Result<Option<String>> {
+    #[doc(hidden)]
+    pub fn why_merge_is_unsafe(&self, id: EntryId) -> Result<Option<String>> {
         let tally = &self.loaded.tally;
         let Some(merge) = tally.ref_change(id) else {
             return Ok(None);

@@ -1,5 +1,5 @@
 //! Content that would break other clones, or that no reviewer can read.
 
-pub(crate) mod binaries;
-pub(crate) mod guards;
+pub mod binaries;
+pub mod guards;
 pub(crate) mod warnings;

@@ -23,7 +23,8 @@ impl Session {
     }
 
     /// Returns the protected refs whose known values nobody decided.
-    pub(crate) fn bypasses(&self) -> Result<Vec<Bypass>> {
+    #[doc(hidden)]
+    pub fn bypasses(&self) -> Result<Vec<Bypass>> {
         let mut found = Vec::new();
         for (name, value) in self.named_refs()? {
             found.extend(self.bypass_at(&name, value)?);

@@ -12,7 +12,7 @@ use crate::id::EntryId;
 
 /// The header of HTTP with which a clone asks for the queue. Its value can name a change, whose
 /// author then counts as present.
-pub(crate) const QUEUE_HEADER: &str = "quorum-line";
+pub const QUEUE_HEADER: &str = "quorum-line";
 
 /// How the names in an announcement begin. No repository has such refs.
 const PREFIX: &str = "refs/line/";
@@ -24,7 +24,7 @@ const ANNOUNCED: &str = "refs/line/announced";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", tag = "state", content = "waits_for")]
 #[schemars(rename = "LinePlace")]
-pub(crate) enum QueuePlace {
+pub enum QueuePlace {
     /// Its author should resolve its conflict now.
     Turn,
     /// Nobody is known to be ahead. It gets its turn when its author waits for it.
@@ -35,7 +35,7 @@ pub(crate) enum QueuePlace {
 
 /// What is ahead of a change that waits for another one.
 #[derive(Debug, Clone)]
-pub(crate) struct Ahead {
+pub struct Ahead {
     /// The title of that other change.
     pub title: String,
     /// See [`ConflictQueue::count_ahead`].
@@ -45,7 +45,7 @@ pub(crate) struct Ahead {
 /// A change in the queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "InLine")]
-pub(crate) struct QueueItem {
+pub struct QueueItem {
     /// The id of its first version.
     pub change_id: EntryId,
     /// Where it stands.
@@ -55,7 +55,7 @@ pub(crate) struct QueueItem {
 /// The changes that wait for a turn or resolve a conflict, in their order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "ConflictLine")]
-pub(crate) struct ConflictQueue(pub Vec<QueueItem>);
+pub struct ConflictQueue(pub Vec<QueueItem>);
 
 impl ConflictQueue {
     pub fn is_empty(&self) -> bool {

@@ -59,7 +59,8 @@ pub(crate) fn ask_for_queue(repo: &Repo, change: Option<EntryId>) -> Result<Opti
 impl Session {
     /// Updates the queue for a command that lists changes. That counts as a poll for the change of
     /// the branch that is checked out.
-    pub(crate) fn refresh_queue(&self) -> Result<()> {
+    #[doc(hidden)]
+    pub fn refresh_queue(&self) -> Result<()> {
         if self.loaded.tally.unsettled().all(|it| it.is_for_forge()) {
             return Ok(());
         }

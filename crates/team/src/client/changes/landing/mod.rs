@@ -1,10 +1,10 @@
 //! How approved changes reach their ref: queues, renewals, and the move itself.
 
 pub(crate) mod bypass;
-pub(crate) mod conflict_queue;
+pub mod conflict_queue;
 pub(super) mod known_queue;
 pub mod land;
 pub mod queue;
 pub(crate) mod ref_standing;
-pub(crate) mod renew;
+pub mod renew;
 pub(crate) mod renewable;

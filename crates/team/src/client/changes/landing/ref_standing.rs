@@ -26,7 +26,7 @@ pub(crate) enum Route {
 }
 
 /// What refs hold, and how far each one follows its decisions.
-pub(crate) struct RefStanding<'a>(BTreeMap<&'a RefName, Standing>);
+pub struct RefStanding<'a>(BTreeMap<&'a RefName, Standing>);
 
 /// What one ref holds.
 struct Standing {
@@ -85,10 +85,8 @@ impl RefStanding<'_> {
 impl Session {
     /// Looks up the refs of these proposals once for all, and how far each ref follows its
     /// decisions.
-    pub(crate) fn ref_standing(
-        &self,
-        ids: impl IntoIterator<Item = EntryId>,
-    ) -> Result<RefStanding<'_>> {
+    #[doc(hidden)]
+    pub fn ref_standing(&self, ids: impl IntoIterator<Item = EntryId>) -> Result<RefStanding<'_>> {
         let tally = &self.loaded.tally;
         let proposals = ids.into_iter().filter_map(|id| tally.proposal(id));
         self.standing_of(proposals.filter_map(|proposal| proposal.slot.subject.ref_name()))

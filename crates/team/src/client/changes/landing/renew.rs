@@ -51,7 +51,7 @@ pub trait Merges: Workspace {
 
 /// What a member has carried over, and what it waits for.
 #[derive(Debug, Default)]
-pub(crate) struct Renewals {
+pub struct Renewals {
     /// The batches and renewals that it made.
     pub made: Vec<EntryId>,
     /// The slots that it leaves to another member's batch or renewal, and for how much longer.
@@ -66,9 +66,7 @@ enum Move {
 }
 
 /// Casts the votes that are due, carries over what waits, and pushes.
-pub(crate) fn vote_and_renew<W: Merges, R: Remote<W>>(
-    writer: &mut Writer<W, R>,
-) -> Result<Renewals> {
+pub fn vote_and_renew<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Result<Renewals> {
     writer.finish(&[])?;
     let mut renewals = Renewals::default();
     let slots: Vec<_> = writer.workspace().tally().next_ref_slots().collect();
@@ -270,7 +268,7 @@ pub(crate) fn orders_steps(tally: &Tally) -> bool {
 }
 
 /// Returns whether a change cannot get its approvals on the base that it has.
-pub(crate) fn is_stuck_on_its_base(tally: &Tally, change: EntryId) -> bool {
+pub fn is_stuck_on_its_base(tally: &Tally, change: EntryId) -> bool {
     let version = tally.current_version(change);
     let has_old_charter = tally
         .proposal(version)
@@ -376,7 +374,7 @@ fn only_a_few(workspace: &impl Merges, changes: &[EntryId]) -> Result<Option<Vec
 }
 
 /// Renews a change that has stayed behind, because the member wants to check it now.
-pub(crate) fn renew_for_check(writer: &mut Writer, id: EntryId) -> Result<()> {
+pub fn renew_for_check(writer: &mut Writer, id: EntryId) -> Result<()> {
     let workspace = writer.workspace();
     let tally = workspace.tally();
     let change = tally.first_version(id);

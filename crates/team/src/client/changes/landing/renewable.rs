@@ -51,7 +51,8 @@ impl Session {
     /// Returns what keeps a proposal from being carried to the latest decision. `None` if tools
     /// carry it when its turn comes. `value` is the value of its ref. Missing commits count as free
     /// of conflicts.
-    pub(crate) fn why_not_renewed(&self, id: EntryId, value: Option<Oid>) -> Option<Blocker> {
+    #[doc(hidden)]
+    pub fn why_not_renewed(&self, id: EntryId, value: Option<Oid>) -> Option<Blocker> {
         let tally = &self.loaded.tally;
         let Some(slot) = tally.slot_for_renewal(id) else {
             return Some(Blocker::Outdated);

@@ -8,7 +8,7 @@ use git_quorum_forge_types::Account;
 use serde::{Deserialize, Serialize};
 use toml_edit::DocumentMut;
 
-pub(crate) use crate::audit::notice_kind::NoticeKind;
+pub use crate::audit::notice_kind::NoticeKind;
 use crate::charter::{CheckName, MemberName};
 use crate::client::changes::forge::relayed::Relayed;
 use crate::id::{Digest, EntryId, Oid};
@@ -19,7 +19,7 @@ const TESTED: &str = "\nTested: ";
 
 /// A well-formed notice. Its texts are untrusted.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Notice<'a> {
+pub enum Notice<'a> {
     /// No program takes the change further, for this reason.
     NeedsPerson(CallReason<'a>),
     /// The signer's earlier calls for a person have ended, for this reason.
@@ -68,7 +68,7 @@ pub(crate) enum Notice<'a> {
 
 /// Why a member calls for a person.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum CallReason<'a> {
+pub enum CallReason<'a> {
     /// The author has had all reviews of a day. The signer retracts this call when there are more.
     DailyLimit { author: &'a str, limit: u32 },
     /// A reason that only people read.
@@ -102,7 +102,7 @@ impl fmt::Display for CallReason<'_> {
 
 /// A rejection that stood when its ledger was replaced. Ledgers hold the names of its fields.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct InheritedRejection {
+pub struct InheritedRejection {
     pub request: u64,
     /// The name that its member had in that ledger.
     pub member: MemberName,
@@ -116,7 +116,7 @@ pub(crate) struct InheritedRejection {
 
 /// A merged request. Its texts are untrusted, and ledgers hold the names of its fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Observation {
+pub struct Observation {
     pub number: u64,
     pub url: String,
     pub author: Account,
@@ -136,7 +136,7 @@ pub(crate) struct Observation {
 
 /// A person's last verdict on a request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ObservedReview {
+pub struct ObservedReview {
     pub by: Account,
     /// If not, it requests changes.
     pub approves: bool,
@@ -146,7 +146,7 @@ pub(crate) struct ObservedReview {
 
 /// A maintainers' command that an objector has not passed on itself.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct OverrulingReason {
+pub struct OverrulingReason {
     /// Its `member` is the objector.
     #[serde(flatten)]
     pub ruling: Relayed,
@@ -156,7 +156,7 @@ pub(crate) struct OverrulingReason {
 
 /// One version of the team's settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct TeamSettings {
+pub struct TeamSettings {
     pub version: u32,
     /// A part of a panel's settings, in TOML.
     pub text: String,

@@ -19,12 +19,12 @@ const SHOWN_CHARS: usize = 200;
 const REASON_CHARS: usize = 450;
 
 /// Returns whether the author of a change has commented on it after the entry with a rejection or failure.
-pub(crate) fn is_disputed(tally: &Tally, change: EntryId, rejection: EntryId) -> bool {
+pub fn is_disputed(tally: &Tally, change: EntryId, rejection: EntryId) -> bool {
     !replies(tally, change, rejection).is_empty()
 }
 
 /// Returns the texts of these comments. A retry and a witness's records dispute nothing.
-pub(crate) fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec<&str> {
+pub fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec<&str> {
     let dag = tally.dag();
     let (Some(proposal), Some(rejection)) = (tally.proposal(change), dag.find(rejection)) else {
         return Vec::new();
@@ -60,12 +60,12 @@ fn records_disputes(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
 
 /// Returns whether a member can say that a change needs the owner. Its author cannot, but the member
 /// that proposes a pull request is not its author.
-pub(crate) fn may_ask_for_person(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
+pub fn may_ask_for_person(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
     tally.named_request(id).is_some() || tally.proposal(id).is_some_and(|it| it.author != *member)
 }
 
 /// Returns why a change waits for the owner, and who says so.
-pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
+pub fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
     let (member, why) = call_for_person(tally, id)?;
     Some(format!(
         "{member}: {}",
@@ -77,7 +77,7 @@ pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
 ///
 /// For an approved forge proposal, a later report on a check ends it too. That report answers a
 /// notice about late CI, or is about a new head.
-pub(crate) fn call_for_person(tally: &Tally, id: EntryId) -> Option<(&MemberName, CallReason<'_>)> {
+pub fn call_for_person(tally: &Tally, id: EntryId) -> Option<(&MemberName, CallReason<'_>)> {
     let dag = tally.dag();
     let equal = equal_proposals(tally, id).into_iter();
     let mut answers = Vec::from_iter(equal.flat_map(|it| tally.opinions(it)).map(|it| it.entry));
@@ -133,7 +133,7 @@ pub(crate) fn is_bookkeeping(tally: &Tally, entry: &Entry, comment: &Comment) ->
 ///
 /// Of their notices, only an objector's call for a person does. Any other cause, such as late CI,
 /// may have ended with its proposal.
-pub(crate) fn standing_comments(tally: &Tally, id: EntryId) -> Vec<(&Entry, &Comment)> {
+pub fn standing_comments(tally: &Tally, id: EntryId) -> Vec<(&Entry, &Comment)> {
     let mut comments = comments_of_version(tally, id);
     comments.retain(|(entry, comment)| match NoticeKind::of(&comment.text) {
         _ if is_bookkeeping(tally, entry, comment) => false,

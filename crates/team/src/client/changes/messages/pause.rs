@@ -20,13 +20,13 @@ use crate::store::charter_in_force;
 
 /// The reviewers whose programs do not run.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Pauses {
+pub struct Pauses {
     /// All reviewers that are paused now.
     pub paused: BTreeSet<MemberName>,
 }
 
 /// Pauses or resumes a reviewer, and pushes. The same again adds nothing.
-pub(crate) fn set_paused(
+pub fn set_paused(
     writer: &mut Writer,
     reviewer: &MemberName,
     is_paused: bool,
@@ -72,13 +72,14 @@ pub(crate) fn is_pause(statement: &Statement) -> bool {
 
 impl Session {
     /// See [`paused_reviewers`].
-    pub(crate) fn paused_reviewers(&self) -> BTreeSet<MemberName> {
+    #[doc(hidden)]
+    pub fn paused_reviewers(&self) -> BTreeSet<MemberName> {
         paused_reviewers(&self.loaded.tally)
     }
 }
 
 /// Returns the voters that a holder of `override` has paused, and that none has resumed since.
-pub(crate) fn paused_reviewers(tally: &Tally) -> BTreeSet<MemberName> {
+pub fn paused_reviewers(tally: &Tally) -> BTreeSet<MemberName> {
     let dag = tally.dag();
     let Some(charter) = charter_in_force(tally) else {
         return BTreeSet::new();

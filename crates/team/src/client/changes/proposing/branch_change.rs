@@ -23,7 +23,7 @@ const BRANCHES: &str = "refs/heads/";
 
 /// A branch or a detached `HEAD`, and its commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Head {
+pub struct Head {
     /// The full name of the branch. Without a branch, a name for the working tree.
     name: String,
     pub tip: Oid,
@@ -151,7 +151,7 @@ impl Head {
 
 /// Returns the repository in which a target keeps its commit, because the author may go on working
 /// while her command waits for the key.
-pub(crate) fn pin_target(repo: &Repo, target: &Target) -> Result<Repo> {
+pub fn pin_target(repo: &Repo, target: &Target) -> Result<Repo> {
     match target {
         Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision) => {
             Ok(repo.pinning(revision)?)
@@ -161,7 +161,7 @@ pub(crate) fn pin_target(repo: &Repo, target: &Target) -> Result<Repo> {
 }
 
 /// The error for a `HEAD` that may have only a part of the author's work.
-pub(crate) fn stopped_halfway() -> Error {
+pub fn stopped_halfway() -> Error {
     let message = "A merge, a rebase, a cherry-pick or a revert has stopped halfway here, so \
                    nothing was proposed.";
     let advice = "finish it as `git status` says, and run the same command again";
@@ -384,7 +384,8 @@ impl Session {
 
     /// Returns the value that the decision on a change gives its ref. That of a batch has all parts.
     /// A clearance has no value until the forge has merged it.
-    pub(crate) fn decided_value(&self, id: EntryId) -> Option<Oid> {
+    #[doc(hidden)]
+    pub fn decided_value(&self, id: EntryId) -> Option<Oid> {
         let tally = &self.loaded.tally;
         if tally.is_for_forge(id) {
             return merge_of(tally, id).map(|receipt| receipt.after);

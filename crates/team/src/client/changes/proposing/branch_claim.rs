@@ -10,7 +10,7 @@ use crate::id::EntryId;
 use crate::repo::{Repo, valid_ref_name};
 
 /// Returns the branch that the author of a change has named first.
-pub(crate) fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
+pub fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
     let first = tally.proposal(tally.first_version(id))?;
     let mut comments = tally.comments(first.id);
     comments.retain(|(entry, _)| entry.member == first.author);

@@ -47,7 +47,7 @@ impl MemberTexts for Wanted {
 }
 
 /// The decision that the next proposal builds on, and the value that the ref will have by then.
-pub(crate) fn expected_value(writer: &Writer, name: &RefName) -> Result<(EntryId, Option<Oid>)> {
+pub fn expected_value(writer: &Writer, name: &RefName) -> Result<(EntryId, Option<Oid>)> {
     let tally = &writer.session().loaded.tally;
     let now = writer.expected(name.as_str())?;
     if let Some(next) = next_move(tally, name, now) {
@@ -92,7 +92,7 @@ pub(crate) fn bind(session: &Session, wanted: Wanted) -> Result<RefProposal> {
 
 /// Appends an entry that proposes, and that withdraws the replaced proposal if there is one. One
 /// entry holds both, so nobody ever sees the author without a proposal, or with two.
-pub(crate) fn append_proposal<W: Workspace, R: Remote<W>>(
+pub fn append_proposal<W: Workspace, R: Remote<W>>(
     writer: &mut Writer<W, R>,
     proposal: RefProposal,
     withdrawal: Option<Statement>,
@@ -127,7 +127,7 @@ fn is_required(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
 }
 
 /// Returns an approval without evidence.
-pub(crate) fn approval(proposal: EntryId, text: &str) -> Review {
+pub fn approval(proposal: EntryId, text: &str) -> Review {
     Review {
         evidence: Vec::new(),
         proposal,

@@ -9,7 +9,7 @@ use crate::id::EntryId;
 use crate::repo::Repo;
 
 /// The owner, with her key open.
-pub(crate) struct OwnersOverride(Writer);
+pub struct OwnersOverride(Writer);
 
 impl OwnersOverride {
     /// Opens the owner's key before anything is proposed, so that a refusal leaves nothing behind.

@@ -20,7 +20,7 @@ const CHANGES: usize = 8;
 const NAME_BYTES: usize = 60;
 
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct ParallelWork {
+pub struct ParallelWork {
     /// The changes that have not landed yet.
     pub changes: Bounded<ChangeUnderWay>,
     /// What has landed. Absent if `HEAD` has all of it, or cannot take it yet.
@@ -30,7 +30,7 @@ pub(crate) struct ParallelWork {
 
 /// Code on the protected branch that `HEAD` lacks.
 #[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
-pub(crate) struct LandedCode {
+pub struct LandedCode {
     /// The commit of the protected branch.
     pub commit: Oid,
     /// The last commit of `HEAD` that has landed in another form. A merge could conflict, so
@@ -54,13 +54,13 @@ impl LandedCode {
 }
 
 /// `--ff` overrides the setting `merge.ff`, which can forbid a merge or force a needless one.
-pub(crate) fn merge_command(commit: Oid) -> String {
+pub fn merge_command(commit: Oid) -> String {
     format!("git merge --ff --no-edit {}", commit.short())
 }
 
 /// A change that has not landed yet.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ChangeUnderWay {
+pub struct ChangeUnderWay {
     /// The id of its first version, or of a stacked change.
     pub change_id: EntryId,
     /// The beginning of its title.

@@ -117,7 +117,7 @@ impl Proposed {
 }
 
 /// A change that `propose` has signed or stacked, or has found as it is.
-pub(crate) struct Submitted {
+pub struct Submitted {
     pub id: EntryId,
     /// Whether the member had asked for the same before.
     existing: bool,
@@ -195,7 +195,7 @@ pub fn propose_with(
 }
 
 /// The same as [`propose_with`], without a view of the result.
-pub(crate) fn submit(
+pub fn submit(
     writer: &mut Writer,
     context: &Context,
     request: &Propose,

@@ -20,7 +20,7 @@ use crate::repo::objects::history::CommitText;
 
 /// What new commits on a branch do to its open change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NewCommits {
+pub enum NewCommits {
     /// They replace it.
     Replace,
     /// They are stacked on it, unless they are plainly its revision.
@@ -28,7 +28,7 @@ pub(crate) enum NewCommits {
 }
 
 /// Makes sure that a branch is proposed as it is now. Without new commits, nothing is signed.
-pub(crate) fn propose_branch(
+pub fn propose_branch(
     writer: &mut Writer,
     context: &Context,
     head: &Head,

@@ -30,8 +30,7 @@ impl Propose {
     /// is any revision that Git understands.
     ///
     /// ```
-    /// use git_quorum::Propose;
-    ///
+    /// # use git_quorum_team::client::changes::proposing::propose::Propose;
     /// let backport = Propose {
     ///     onto: Some("release".to_owned()),
     ///     ..Propose::new("HEAD", "Fix the rounding")
@@ -81,7 +80,9 @@ pub struct ProposeOptions {
     /// fetch. A panel then leaves the change to the owner. Only a clone of `start` refuses these.
     pub asks_owner: bool,
     /// Whether a commit that conflicts with the ref joins the conflict queue, instead of failing.
-    pub(crate) joins_queue: bool,
+    #[doc(hidden)]
+    pub joins_queue: bool,
     /// Whether [`Target::Commit`] is merged with a branch that has moved, where that loses nothing.
-    pub(crate) merges_if_moved: bool,
+    #[doc(hidden)]
+    pub merges_if_moved: bool,
 }

@@ -75,7 +75,8 @@ impl Session {
     }
 
     /// Returns the view of the stacked change with these digits. `None` if it has become a proposal.
-    pub(crate) fn stacked(&self, typed: &str) -> Result<Option<ProposalView>> {
+    #[doc(hidden)]
+    pub fn stacked(&self, typed: &str) -> Result<Option<ProposalView>> {
         let record = self.find_stacked(typed)?;
         record.map(|it| self.stacked_view(&it)).transpose()
     }

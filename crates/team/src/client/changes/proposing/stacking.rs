@@ -117,10 +117,7 @@ pub(super) fn find_own(writer: &Writer, typed: &str) -> Result<Option<Stacked>> 
 
 /// Gives up the stacked change with these digits. Its ref keeps the commit. Returns `None` if there
 /// is no such change.
-pub(crate) fn withdraw_stacked(
-    writer: &Writer,
-    typed: &str,
-) -> Result<Option<Answer<ProposalAnswer>>> {
+pub fn withdraw_stacked(writer: &Writer, typed: &str) -> Result<Option<Answer<ProposalAnswer>>> {
     let Some(record) = find_own(writer, typed)? else {
         return Ok(None);
     };

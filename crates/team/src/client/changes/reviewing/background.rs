@@ -45,7 +45,7 @@ pub struct ContainedChange {
 
 impl Background {
     /// Finds the background of a proposal, as far as its commits are here.
-    pub(crate) fn of(session: &Session, view: &ProposalView) -> Result<Self> {
+    pub fn of(session: &Session, view: &ProposalView) -> Result<Self> {
         let revised = Vec::from_iter(replaced_changes(&session.loaded.tally, view.change_id));
         let mut changes = Vec::new();
         for change_id in session.loaded.changes_inside(view.id, review_base(view)) {
@@ -67,7 +67,7 @@ impl Background {
 
     /// Returns whether the proposal only gives a new name to a commit that a quorum has decided.
     /// `from` is the value at which its patch starts.
-    pub(crate) fn names_decided_commit(&self, from: Option<Oid>) -> bool {
+    pub fn names_decided_commit(&self, from: Option<Oid>) -> bool {
         from.is_none()
             && self
                 .target
@@ -77,6 +77,6 @@ impl Background {
 }
 
 /// The value from which reviewers read a change. Nobody has reviewed a move that it accepts.
-pub(crate) fn review_base(view: &ProposalView) -> Option<Oid> {
+pub fn review_base(view: &ProposalView) -> Option<Oid> {
     view.accepts.map_or(view.from, |accepted| accepted.decided)
 }

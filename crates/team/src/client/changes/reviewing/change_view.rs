@@ -27,14 +27,14 @@ use crate::repo::objects::patch::{
 };
 
 /// How much of a patch is shown unless the reader asks for all, in bytes.
-pub(crate) const PATCH_BYTES: usize = 24_000;
+pub const PATCH_BYTES: usize = 24_000;
 
 /// How many items of one fact its author is told.
 const FACTS_NAMED: usize = 3;
 
 /// How much of a change a view has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Extent {
+pub enum Extent {
     /// It cuts what is long, and names what it cuts.
     Short,
     /// It leaves nothing out, not even what the reader knows.
@@ -78,7 +78,7 @@ impl Extent {
 
 /// Who reads a change, and how much of it.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Reader<'a> {
+pub struct Reader<'a> {
     /// `None` for an observer.
     pub member: Option<&'a MemberName>,
     pub extent: Extent,
@@ -88,7 +88,7 @@ pub(crate) struct Reader<'a> {
 
 /// An entry. If it proposes a value of a ref, also all that its review needs.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ChangeView {
+pub struct ChangeView {
     #[serde(flatten)]
     pub shown: Shown,
     /// Absent for a batch, a charter, an answer, and an entry that proposes nothing.
@@ -98,7 +98,7 @@ pub(crate) struct ChangeView {
 
 /// What a reviewer reads beside the proposal and its own discussion.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct ReviewMaterial {
+pub struct ReviewMaterial {
     /// The change that it replaces.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revises: Option<EntryId>,
@@ -135,7 +135,7 @@ pub(crate) struct ReviewMaterial {
 
 /// The patch of a change, or what is new in it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct PatchView {
+pub struct PatchView {
     /// The earlier version at which the patch starts. Absent for the patch of the whole change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<EntryId>,
@@ -218,7 +218,7 @@ fn span_of(change: &ProposalView) -> Span {
 
 /// Shows the entry or proposal with these digits. Notes which earlier rejections the member has
 /// now seen, so that her approval can name them.
-pub(crate) fn change_view(
+pub fn change_view(
     session: &Session,
     typed: &str,
     reader: Reader<'_>,

@@ -25,7 +25,7 @@ pub(crate) struct ShortComment<'a> {
 }
 
 /// Returns all that the owners have signed, each with its owner.
-pub(crate) fn statements_of_owners<'a>(
+pub fn statements_of_owners<'a>(
     tally: &'a Tally,
     charter: &Charter,
 ) -> Vec<(&'a MemberName, &'a Statement)> {

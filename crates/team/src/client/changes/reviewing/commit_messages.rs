@@ -11,7 +11,7 @@ use crate::repo::{Ancestry, Objects};
 
 /// A commit, with what its author claims.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct CommitMessage {
+pub struct CommitMessage {
     /// The commit.
     pub commit: Oid,
     /// The name and address that it gives for its author. Nobody has verified them.

@@ -64,7 +64,7 @@ pub fn diff(
 }
 
 /// Does what [`diff`] does, with all options. Also returns the patch, which a charter lacks.
-pub(crate) fn diff_with(
+pub fn diff_with(
     session: &Session,
     typed: &str,
     since: Option<&str>,
@@ -128,7 +128,7 @@ fn note_on_history(session: &Session, proposal: &ProposalView) -> Option<Note> {
 }
 
 /// The patch of a proposal, or its difference from the earlier proposal `since`.
-pub(crate) fn patch_of(
+pub fn patch_of(
     session: &Session,
     proposal: &ProposalView,
     since: Option<EntryId>,
@@ -149,7 +149,7 @@ pub(crate) fn patch_of(
 }
 
 /// The values that reviewers compare. Fails unless they are here and match the proposal.
-pub(crate) fn checked_span(session: &Session, proposal: &ProposalView) -> Result<Span> {
+pub fn checked_span(session: &Session, proposal: &ProposalView) -> Result<Span> {
     if proposal.subject.ref_name().is_none() {
         let message = format!("Proposal {} changes no files.", proposal.id.short());
         return Err(Error::new(Code::BadInput, message).next(NextStep::Show(proposal.id)));
@@ -168,7 +168,7 @@ pub(crate) fn checked_span(session: &Session, proposal: &ProposalView) -> Result
 
 impl ProposalDiff {
     /// Returns the step after a patch of which the member has seen only a part.
-    pub(crate) fn read_whole(&self) -> NextStep {
+    pub fn read_whole(&self) -> NextStep {
         let (proposal, since) = (self.change_id, self.since);
         NextStep::ReadWholePatch { proposal, since }
     }
@@ -203,7 +203,7 @@ pub(crate) fn check_fetched(session: &Session, commit: Oid) -> Result<()> {
 }
 
 /// What a member does next that has looked at a change. A due review gets no ready-made verdict.
-pub(crate) fn step_after_look(session: &Session, id: EntryId) -> Result<Option<NextStep>> {
+pub fn step_after_look(session: &Session, id: EntryId) -> Result<Option<NextStep>> {
     step_of_reader(session, id, session.member()?.as_ref())
 }
 

@@ -23,7 +23,7 @@ use crate::time::rfc3339;
 
 /// Another proposal whose discussion a reviewer should know.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct EarlierChange {
+pub struct EarlierChange {
     /// The id of its first version.
     pub change_id: EntryId,
     /// Its title.
@@ -45,7 +45,7 @@ pub(crate) struct EarlierChange {
 
 /// The rejection of another proposal.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct RejectionView {
+pub struct RejectionView {
     /// The reasons.
     #[serde(flatten)]
     pub reasons: SignedText,
@@ -60,7 +60,7 @@ pub(crate) struct RejectionView {
 
 /// What a member wrote.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct SignedText {
+pub struct SignedText {
     /// The entry that holds it.
     pub entry: EntryId,
     /// Who wrote it.
@@ -195,7 +195,7 @@ fn approved_later(
 }
 
 /// Warns a member who has approved a change, and was not shown another rejection that applies to it.
-pub(crate) fn note_on_unseen_rejection(
+pub fn note_on_unseen_rejection(
     session: &Session,
     id: EntryId,
     member: &MemberName,

@@ -45,7 +45,7 @@ impl EarlierRejection<'_> {
 /// What ties a rejected change to a later one. Where several hold, the first one is named.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Link {
+pub enum Link {
     /// Both change the same files in the same way.
     SameChange,
     /// Its author has replaced it by the later one, which has other content.

@@ -54,7 +54,7 @@ const SETUP_DIRECTORIES: [&str; 6] = [
 
 /// The facts about a change. Each item is text that may quote its author.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct Facts {
+pub struct Facts {
     /// The recent commits of the branch that it takes back, each with the files.
     pub undone_commits: Vec<String>,
     /// The reports of checks that earlier versions failed, the newest first.
@@ -111,7 +111,7 @@ fn failure_text(failure: &EarlierFailure<'_>) -> String {
 
 /// Returns the lines that have landed since the version `old`, and that the version `new` removes.
 /// A line that it rewrites is not removed.
-pub(crate) fn removed_since(session: &Session, old: EntryId, new: EntryId) -> Result<Vec<String>> {
+pub fn removed_since(session: &Session, old: EntryId, new: EntryId) -> Result<Vec<String>> {
     let before = session.view(old)?;
     let now = session.view(new)?;
     if before.from == now.from {

@@ -6,7 +6,7 @@ use super::finding_state::{FindingState, TrackedFinding};
 use super::findings::Finding;
 
 /// Leaves out each open finding that a newer one restates. `findings` has the newest first.
-pub(crate) fn latest_forms(findings: &[TrackedFinding]) -> Vec<TrackedFinding> {
+pub fn latest_forms(findings: &[TrackedFinding]) -> Vec<TrackedFinding> {
     let (mut by_words, mut by_line, mut kept) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
     for it in findings {
         let (finding, place) = (&it.finding, (&it.member, &it.finding.file));
@@ -24,17 +24,17 @@ pub(crate) fn latest_forms(findings: &[TrackedFinding]) -> Vec<TrackedFinding> {
 }
 
 /// Lines do not count, because a revision moves them.
-pub(crate) fn is_same(finding: &Finding, earlier: &Finding) -> bool {
+pub fn is_same(finding: &Finding, earlier: &Finding) -> bool {
     finding.file == earlier.file && finding.what == earlier.what
 }
 
 /// Also accepts other words at the same line, because no line of such a file has moved.
-pub(crate) fn is_same_in_unchanged_file(finding: &Finding, earlier: &Finding) -> bool {
+pub fn is_same_in_unchanged_file(finding: &Finding, earlier: &Finding) -> bool {
     is_same(finding, earlier) || (finding.line == earlier.line && repeats(finding, earlier))
 }
 
 /// Returns whether two findings have one file, and share half of the shorter one's words.
-pub(crate) fn repeats(finding: &Finding, earlier: &Finding) -> bool {
+pub fn repeats(finding: &Finding, earlier: &Finding) -> bool {
     let (new, old) = (long_words(finding), long_words(earlier));
     let is_reworded = 2 * (&new & &old).len() >= new.len().min(old.len()).max(1);
     is_same(finding, earlier) || (finding.file == earlier.file && is_reworded)

@@ -31,7 +31,7 @@ const OPINIONS: usize = 10;
 /// What has become of a finding. The later variant wins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum FindingState {
+pub enum FindingState {
     /// Nobody has settled it.
     Open,
     /// Its reviewer says so, or approves a later version.
@@ -46,7 +46,7 @@ pub(crate) enum FindingState {
 
 /// What a line of a review or a comment says about a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Mark {
+pub enum Mark {
     Fixed,
     Retracted,
     Upheld,
@@ -59,7 +59,7 @@ pub(crate) enum Mark {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct SignedMark {
+pub struct SignedMark {
     pub member: MemberName,
     pub mark: Mark,
     /// Untrusted.
@@ -68,7 +68,7 @@ pub(crate) struct SignedMark {
 
 /// A finding with its id and its state. Its texts are untrusted.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct TrackedFinding {
+pub struct TrackedFinding {
     /// Eight hex digits.
     pub id: String,
     /// The reviewer.
@@ -248,7 +248,7 @@ impl TrackedFinding {
 }
 
 /// Returns the findings in all reviews of a change, the blocking ones first.
-pub(crate) fn findings_of(tally: &Tally, charter: &Charter, id: EntryId) -> Vec<TrackedFinding> {
+pub fn findings_of(tally: &Tally, charter: &Charter, id: EntryId) -> Vec<TrackedFinding> {
     let mut findings = findings_without_maintainers(tally, charter, id);
     let mut reviews = standing_reviews(tally, id);
     reviews.retain(|it| is_for_maintainer(it.review));
@@ -297,7 +297,7 @@ pub(crate) fn apply_overrulings(tally: &Tally, id: EntryId, findings: &mut [Trac
 }
 
 /// Returns the same findings as if no maintainer had acted. Such an act covers only one version.
-pub(crate) fn findings_without_maintainers(
+pub fn findings_without_maintainers(
     tally: &Tally,
     charter: &Charter,
     id: EntryId,
@@ -391,7 +391,8 @@ fn count(text: &[&[u8]], lines: &[&[u8]]) -> usize {
 
 impl Session {
     /// Returns the findings in the standing rejections of a change, without the dismissed ones.
-    pub(crate) fn findings(&self, id: EntryId) -> Vec<SignedFinding> {
+    #[doc(hidden)]
+    pub fn findings(&self, id: EntryId) -> Vec<SignedFinding> {
         let dismissed = dismissed_in(&self.loaded.tally, id);
         let mut findings = self.findings_in(id, |verdict| verdict == Verdict::Reject);
         findings.retain(|it| !dismissed.contains(&it.finding));
@@ -407,7 +408,7 @@ fn dismissed_in(tally: &Tally, id: EntryId) -> Vec<Finding> {
 }
 
 /// Returns every finding that an owner has dismissed.
-pub(crate) fn dismissed_findings(tally: &Tally, charter: &Charter) -> Vec<TrackedFinding> {
+pub fn dismissed_findings(tally: &Tally, charter: &Charter) -> Vec<TrackedFinding> {
     let mut changes = BTreeSet::new();
     for (_, statement) in statements_of_owners(tally, charter) {
         if let Statement::Comment(comment) = statement
@@ -425,7 +426,7 @@ pub(crate) fn dismissed_findings(tally: &Tally, charter: &Charter) -> Vec<Tracke
 }
 
 /// Returns the reviewers of a panel that hold an approval of a change back.
-pub(crate) fn held_approvals(tally: &Tally, change: EntryId) -> BTreeSet<&MemberName> {
+pub fn held_approvals(tally: &Tally, change: EntryId) -> BTreeSet<&MemberName> {
     let author = tally.proposal(change).map(|it| &it.author);
     let mut held = said_about(tally, change);
     held.retain(|it| it.verdict.is_some() && Some(it.member) != author);

@@ -40,8 +40,19 @@ pub struct SignedFinding {
 }
 
 impl Finding {
+    /// Returns a finding that keeps the change from landing.
+    pub fn blocking(file: &str, line: u64, what: &str) -> Self {
+        Self {
+            blocking: true,
+            file: file.to_owned(),
+            line: Some(line),
+            what: what.to_owned(),
+        }
+    }
+
     /// Parses a line that [`Display`](std::fmt::Display) wrote. Returns `None` for any other line.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    #[doc(hidden)]
+    pub fn parse(text: &str) -> Option<Self> {
         let blocking = text.starts_with(BLOCKING);
         let located = text.strip_prefix(if blocking { BLOCKING } else { NOTE })?;
         let (file, after_file) = if located.starts_with('"') {
@@ -82,7 +93,7 @@ impl std::fmt::Display for Finding {
 }
 
 /// Returns each member's latest review of a change, or else its rejection of an equal proposal.
-pub(crate) fn latest_reviews(tally: &Tally, id: EntryId) -> Vec<(MemberName, &Review)> {
+pub fn latest_reviews(tally: &Tally, id: EntryId) -> Vec<(MemberName, &Review)> {
     let reviews = standing_reviews(tally, id).into_iter();
     Vec::from_iter(reviews.map(|it| (it.entry.member.clone(), it.review)))
 }
@@ -93,11 +104,8 @@ impl Session {
     }
 
     /// Returns the findings in the latest reviews with a wanted verdict, the blocking ones first.
-    pub(crate) fn findings_in(
-        &self,
-        id: EntryId,
-        is_wanted: fn(Verdict) -> bool,
-    ) -> Vec<SignedFinding> {
+    #[doc(hidden)]
+    pub fn findings_in(&self, id: EntryId, is_wanted: fn(Verdict) -> bool) -> Vec<SignedFinding> {
         let mut found = Vec::new();
         for (member, review) in self.latest_reviews(id) {
             if is_wanted(review.verdict) {

@@ -30,7 +30,7 @@ pub(crate) fn new_commits(session: &Session, change: Span) -> Result<Vec<Oid>> {
 
 /// Returns what enters only the history with a change. Leaves out the commits of `approved`, an
 /// earlier version whose lines the reader has been shown.
-pub(crate) fn history_only(
+pub fn history_only(
     session: &Session,
     change: Span,
     approved: Option<Span>,

@@ -14,7 +14,7 @@ use crate::ledger::Verdict;
 
 /// Refuses an approval, or a report on `check`, that cannot count any more: the member has taken
 /// the earlier ones back for good.
-pub(crate) fn check_may_still_count(
+pub fn check_may_still_count(
     writer: &Writer,
     id: EntryId,
     check: Option<&MemberName>,

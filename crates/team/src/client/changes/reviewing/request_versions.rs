@@ -13,11 +13,11 @@ use crate::ledger::{Comment, Entry, Review, Statement, Verdict};
 use crate::store::charter_in_force;
 
 /// After how many rejected versions a change needs a person.
-pub(crate) const VERSIONS: usize = 3;
+pub const VERSIONS: usize = 3;
 
 /// A review, and the entry that holds it.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct SignedReview<'a> {
+pub struct SignedReview<'a> {
     pub entry: &'a Entry,
     pub review: &'a Review,
 }
@@ -38,7 +38,7 @@ fn proposals_up_to(tally: &Tally, id: EntryId) -> Vec<EntryId> {
 }
 
 /// Returns the earlier proposals that are equal to `id`, the oldest first, and then `id`.
-pub(crate) fn equal_proposals(tally: &Tally, id: EntryId) -> Vec<EntryId> {
+pub fn equal_proposals(tally: &Tally, id: EntryId) -> Vec<EntryId> {
     let mut proposals = proposals_up_to(tally, id);
     let same = BTreeSet::from_iter(tally.forge_proposals_of_same_change(id));
     proposals.retain(|it| *it == id || same.contains(it));
@@ -46,13 +46,13 @@ pub(crate) fn equal_proposals(tally: &Tally, id: EntryId) -> Vec<EntryId> {
 }
 
 /// Returns the newest proposal that is equal to `id`.
-pub(crate) fn last_equal_proposal(tally: &Tally, id: EntryId) -> EntryId {
+pub fn last_equal_proposal(tally: &Tally, id: EntryId) -> EntryId {
     let mut all = proposals_of_request(tally, id).into_iter();
     all.rfind(|it| tally.is_same_change(*it, id)).unwrap_or(id)
 }
 
 /// Returns the last proposal of each rejected version up to `id`, the newest first.
-pub(crate) fn rejected_proposals(tally: &Tally, id: EntryId) -> Vec<EntryId> {
+pub fn rejected_proposals(tally: &Tally, id: EntryId) -> Vec<EntryId> {
     let mut changes = BTreeSet::new();
     let mut rejected = Vec::new();
     for proposal in proposals_up_to(tally, id).into_iter().rev() {
@@ -65,12 +65,12 @@ pub(crate) fn rejected_proposals(tally: &Tally, id: EntryId) -> Vec<EntryId> {
 }
 
 /// Counts the rejected versions of a request, up to and including `id`.
-pub(crate) fn rejected_versions(tally: &Tally, id: EntryId) -> usize {
+pub fn rejected_versions(tally: &Tally, id: EntryId) -> usize {
     rejected_proposals(tally, id).len()
 }
 
 /// Returns the comments on a proposal, on its renewals, and on the earlier proposals equal to it.
-pub(crate) fn comments_of_version(tally: &Tally, id: EntryId) -> Vec<(&Entry, &Comment)> {
+pub fn comments_of_version(tally: &Tally, id: EntryId) -> Vec<(&Entry, &Comment)> {
     equal_proposals(tally, id)
         .into_iter()
         .flat_map(|it| tally.versions(it))
@@ -97,7 +97,7 @@ pub(super) fn reviews_of(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
 
 /// Returns the reviews of a version, without those that do not count. They are in the order of
 /// their proposals, and then of each member's lane.
-pub(crate) fn reviews_of_version(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
+pub fn reviews_of_version(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
     let mut all = Vec::new();
     for proposal in equal_proposals(tally, id) {
         let mut reviews = reviews_of(tally, proposal);
@@ -120,7 +120,7 @@ fn last_of_each_member(reviews: Vec<SignedReview<'_>>) -> Vec<SignedReview<'_>> 
 }
 
 /// Returns the rejections of a version that their members hold, whatever maintainers have said.
-pub(crate) fn rejections_of_version(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
+pub fn rejections_of_version(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
     let mut reviews = reviews_of_version(tally, id);
     reviews.retain(|it| !is_for_maintainer(it.review));
     let mut last = last_of_each_member(reviews);
@@ -129,21 +129,21 @@ pub(crate) fn rejections_of_version(tally: &Tally, id: EntryId) -> Vec<SignedRev
 }
 
 /// Returns whether a member's last review of a version only reports the act of a maintainer.
-pub(crate) fn is_answered_by_maintainer(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
+pub fn is_answered_by_maintainer(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
     let mut reviews = reviews_of_version(tally, id).into_iter();
     let last = reviews.rfind(|it| it.entry.member == *member);
     last.is_some_and(|it| is_for_maintainer(it.review))
 }
 
 /// Returns each member's last review of a proposal, or else its rejection of an equal one.
-pub(crate) fn standing_reviews(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
+pub fn standing_reviews(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
     let mut own = reviews_of_version(tally, id);
     own.retain(|it| tally.first_version(it.review.proposal) == tally.first_version(id));
     last_of_each_member([rejections_of_version(tally, id), own].concat())
 }
 
 /// Returns the verdict of a member's [standing review](standing_reviews).
-pub(crate) fn standing_verdict(tally: &Tally, id: EntryId, member: &MemberName) -> Option<Verdict> {
+pub fn standing_verdict(tally: &Tally, id: EntryId, member: &MemberName) -> Option<Verdict> {
     let mut reviews = standing_reviews(tally, id).into_iter();
     let own = reviews.find(|it| it.entry.member == *member)?;
     Some(own.review.verdict)
@@ -152,7 +152,7 @@ pub(crate) fn standing_verdict(tally: &Tally, id: EntryId, member: &MemberName) 
 /// Returns the rejections of equal proposals that nothing has answered on `id`.
 ///
 /// The ledger's own objections miss one that was answered for a maintainer on the earlier proposal.
-pub(crate) fn carried_rejections(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
+pub fn carried_rejections(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
     let mut rejections = rejections_of_version(tally, id);
     rejections.retain(|it| {
         let member = &it.entry.member;

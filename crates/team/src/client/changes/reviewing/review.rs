@@ -178,7 +178,7 @@ pub fn withdraw(writer: &mut Writer, id: EntryId) -> Result<Answer<ProposalAnswe
 
 /// The same as [`withdraw`], with a reason unless it is blank. The reason becomes a comment in the
 /// same entry. A ledger without comments gets the withdrawal alone.
-pub(crate) fn withdraw_because(
+pub fn withdraw_because(
     writer: &mut Writer,
     id: EntryId,
     reason: &str,
@@ -208,7 +208,7 @@ pub(crate) fn withdraw_because(
 }
 
 /// Whether the member's latest review, under the charter in force, is this one.
-pub(crate) fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<bool> {
+pub fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<bool> {
     let session = writer.session();
     let tally = &session.loaded.tally;
     let (charter, _) = session.charter()?;
@@ -280,7 +280,7 @@ pub(crate) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
 
 /// Refuses a proposal whose objects are missing or differ from its claims. Also refuses a proposed
 /// charter that this program cannot use.
-pub(crate) fn check_objects(writer: &Writer, id: EntryId) -> Result<()> {
+pub fn check_objects(writer: &Writer, id: EntryId) -> Result<()> {
     let loaded = &writer.session().loaded;
     writer.session().check_bound(id)?;
     let charter_change = loaded.tally.charter_change(id);

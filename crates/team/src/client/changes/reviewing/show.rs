@@ -252,7 +252,7 @@ pub(crate) fn paths(session: &Session, from: Option<Oid>, to: Option<Oid>) -> Bo
 }
 
 /// What a charter proposal changes. A charter of a newer format version cannot be compared.
-pub(crate) fn charter_difference(tally: &Tally, id: EntryId) -> Vec<String> {
+pub fn charter_difference(tally: &Tally, id: EntryId) -> Vec<String> {
     let Some(change) = tally.charter_change(id) else {
         return Vec::new();
     };

@@ -19,7 +19,7 @@ const SHOWN: usize = 3;
 ///
 /// Why: a withdrawal is only an opinion. A late approval could still bring about the decision, and
 /// the new proposal would lose its slot.
-pub(crate) fn check_not_withdrawn(writer: &Writer, id: EntryId) -> Result<()> {
+pub fn check_not_withdrawn(writer: &Writer, id: EntryId) -> Result<()> {
     let session = writer.session();
     let tally = &session.loaded.tally;
     if tally.is_decided(id) || tally.deciding_batch(id).is_some() {

@@ -19,7 +19,8 @@ impl Session {
 
     /// Returns the notes of this session, and what nobody may miss: bypassed refs, and charters that
     /// weaken a rule that the member holds. `None` means the member of this clone.
-    pub(crate) fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {
+    #[doc(hidden)]
+    pub fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {
         let mut notes = self.notes_after_sync(member);
         // A late vote on one's own removal stays on the server for ever, and needs no action.
         notes.retain(|it| {

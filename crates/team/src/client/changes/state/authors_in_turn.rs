@@ -15,7 +15,7 @@ const URGENT: usize = 3;
 
 /// Where a change stands in a member's list. Lower places come first.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Place {
+pub struct Place {
     /// How many changes of the same author come before it.
     round: usize,
     /// The sequence number of the member's last review for that author. Zero if none is recent.
@@ -30,7 +30,7 @@ impl Place {
 }
 
 /// Hands out the places of one list.
-pub(crate) struct AuthorsInTurn(BTreeMap<MemberName, Place>);
+pub struct AuthorsInTurn(BTreeMap<MemberName, Place>);
 
 impl AuthorsInTurn {
     pub fn for_member(tally: &Tally, member: &MemberName) -> Self {

@@ -14,7 +14,7 @@ use crate::repo::RepoError;
 
 /// Whether a list has the dormant changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Dormant {
+pub enum Dormant {
     Listed,
     Hidden,
 }
@@ -48,7 +48,8 @@ impl Session {
     }
 
     /// Returns how many changes are dormant: those of one member, or all.
-    pub(crate) fn dormant_count(&self, member: Option<&MemberName>) -> usize {
+    #[doc(hidden)]
+    pub fn dormant_count(&self, member: Option<&MemberName>) -> usize {
         let tally = &self.loaded.tally;
         let is_wanted =
             |author: &MemberName| member.is_none() || present_name(tally, author) == member;

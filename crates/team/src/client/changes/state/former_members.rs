@@ -25,7 +25,7 @@ pub(crate) fn is_removed(tally: &Tally, member: &MemberName) -> bool {
 }
 
 /// The same as [`is_closed`] for the state that the proposal has in the ledger.
-pub(crate) fn is_closed_now(tally: &Tally, id: EntryId) -> bool {
+pub fn is_closed_now(tally: &Tally, id: EntryId) -> bool {
     tally
         .state(id)
         .is_some_and(|state| is_closed(tally, id, state))

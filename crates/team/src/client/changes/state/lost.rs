@@ -89,7 +89,7 @@ impl LostProposal {
     }
 
     /// The same as [`Self::obstacle`], and names the other change if its view knows that.
-    pub(crate) fn obstacle_in(&self, view: &ProposalView) -> Option<String> {
+    pub fn obstacle_in(&self, view: &ProposalView) -> Option<String> {
         match &view.status.lost_to {
             Some(conflict) => Some(conflict.words()),
             None => self.obstacle(),
@@ -124,7 +124,7 @@ impl LostProposal {
     }
 
     /// Says why it must be proposed again although nothing is wrong with it, as [`Self::obstacle`] does.
-    pub(crate) fn why_overtaken(&self) -> String {
+    pub fn why_overtaken(&self) -> String {
         match &self.winner {
             Some(Winner {
                 change_id,
@@ -144,7 +144,7 @@ impl LostProposal {
     }
 
     /// Returns whether it conflicts, and waits for its turn.
-    pub(crate) fn waits_for_turn(&self) -> bool {
+    pub fn waits_for_turn(&self) -> bool {
         self.repeat.is_none() && self.subject.ref_name().is_some()
     }
 

@@ -2,7 +2,7 @@
 
 /// A conflict with a change that was decided first.
 #[derive(Debug, Clone)]
-pub(crate) struct LostTo {
+pub struct LostTo {
     /// The id of that change, its quoted title and its author.
     pub other: String,
     pub has_landed: bool,

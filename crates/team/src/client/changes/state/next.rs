@@ -273,7 +273,8 @@ impl Session {
     }
 
     /// Returns the tasks to revise that their author may also leave, by their proposals.
-    pub(crate) fn outvotable_among(&self, tasks: &[Task]) -> Result<BTreeMap<EntryId, Outvotable>> {
+    #[doc(hidden)]
+    pub fn outvotable_among(&self, tasks: &[Task]) -> Result<BTreeMap<EntryId, Outvotable>> {
         let mut found = BTreeMap::new();
         for task in tasks.iter().filter(|it| it.kind == TaskKind::Revise) {
             if let Some(it) = self.outvotable(&self.view_without_rivals(task.proposal)?) {

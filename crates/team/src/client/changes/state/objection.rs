@@ -62,7 +62,7 @@ pub(crate) fn failures(report: &ProposalReport) -> Vec<&CheckResult> {
 }
 
 /// Returns the statement behind the result of a check on a version.
-pub(crate) fn signed_report<'t>(
+pub fn signed_report<'t>(
     tally: &'t Tally,
     version: EntryId,
     result: &CheckResult,

@@ -17,7 +17,7 @@ pub(crate) const TAKEN_OVER: &str = "change-";
 
 /// The origins of changes, by their change ids.
 #[derive(Default)]
-pub(crate) struct Origins(BTreeMap<EntryId, Origin>);
+pub struct Origins(BTreeMap<EntryId, Origin>);
 
 impl Origins {
     /// Finds none in other clones, whose working trees may belong to members that review each other.

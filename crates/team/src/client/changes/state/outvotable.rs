@@ -14,7 +14,7 @@ use crate::wording::with_and;
 
 /// A rejection that does not stop its change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Outvotable {
+pub struct Outvotable {
     /// Who rejects the change, and the start of the reason.
     pub reason: String,
     /// The members whose approvals can still bring it in.

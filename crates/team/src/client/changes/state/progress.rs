@@ -31,7 +31,7 @@ use crate::ledger::Verdict;
 /// How far a change has come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Stage {
+pub enum Stage {
     /// Its ref has it.
     Landed,
     /// A member rejects it.
@@ -65,7 +65,7 @@ impl Stage {
 
 /// A change, and what became of it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Progress {
+pub struct Progress {
     /// How far it has come.
     pub stage: Stage,
     /// The change as it is now.
@@ -122,7 +122,7 @@ pub(crate) struct Progress {
 
 /// A rejection, or the report of a failed check. Its texts are untrusted.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Complaint {
+pub struct Complaint {
     /// Who signed it.
     pub member: MemberName,
     /// The check. Absent for a rejection.

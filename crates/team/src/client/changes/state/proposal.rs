@@ -89,7 +89,8 @@ pub struct ProposalView {
 impl ProposalView {
     /// Returns who wrote the change, quoted for a line: an agent's branch, the login for a pull
     /// request, and otherwise the proposer.
-    pub(crate) fn author(&self) -> String {
+    #[doc(hidden)]
+    pub fn author(&self) -> String {
         match (&self.status.origin, &self.status.request) {
             (Some(origin), _) => format!("branch {}", quote::line(&origin.branch)),
             (None, Some(request)) => request.real_author(&self.proposer),
@@ -98,7 +99,8 @@ impl ProposalView {
     }
 
     /// Returns whether its origin is known, and is another working tree.
-    pub(crate) fn is_elsewhere(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_elsewhere(&self) -> bool {
         self.status
             .origin
             .as_ref()
@@ -108,7 +110,8 @@ impl ProposalView {
     /// Returns whether the change can still land without a new proposal, and needs more than `land`
     /// for that. A clearance is under way until the forge merges it, and a conflicting change
     /// until its turn comes.
-    pub(crate) fn is_under_way(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_under_way(&self) -> bool {
         self.state.is_open()
             || self.status.waits_for_turn()
             || (self.status.is_for_forge && self.state == ProposalState::Decided)
@@ -136,7 +139,8 @@ impl Session {
     }
 
     /// Returns a view whose list of rivals is empty. Finding them reads every change of the slot.
-    pub(crate) fn view_without_rivals(&self, id: EntryId) -> Result<ProposalView> {
+    #[doc(hidden)]
+    pub fn view_without_rivals(&self, id: EntryId) -> Result<ProposalView> {
         self.view_with(id, &self.ref_standing([id])?)
     }
 
@@ -258,7 +262,8 @@ impl Session {
     }
 
     /// Returns the ids of all open proposals.
-    pub(crate) fn open_ids(&self) -> Result<Vec<EntryId>> {
+    #[doc(hidden)]
+    pub fn open_ids(&self) -> Result<Vec<EntryId>> {
         Ok(self.open_ids_with(&self.standing_of(self.loaded.tally.proposed_refs())?))
     }
 
@@ -333,7 +338,8 @@ impl Session {
     }
 
     /// The same as [`Session::waiting_for_authors`] for the proposals that are wanted.
-    pub(crate) fn lost_changes(
+    #[doc(hidden)]
+    pub fn lost_changes(
         &self,
         limit: usize,
         dormant: Dormant,

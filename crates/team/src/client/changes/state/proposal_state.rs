@@ -59,7 +59,8 @@ impl ProposalState {
     }
 
     /// Returns whether the change is decided, or its ref has all of it already.
-    pub(crate) fn is_done(self) -> bool {
+    #[doc(hidden)]
+    pub fn is_done(self) -> bool {
         self.is_decided() || self == Self::Contained
     }
 

@@ -10,11 +10,12 @@ use crate::client::{NextStep, Repeat, Replacement, Result};
 use crate::id::Oid;
 
 /// The setting that says that a landing account moves protected refs.
-pub(crate) const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
+pub const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
 
 impl Session {
     /// Returns the next step for a proposal. `member` is who asks, or `None` for an observer.
-    pub(crate) fn next_step(
+    #[doc(hidden)]
+    pub fn next_step(
         &self,
         proposal: &ProposalView,
         member: Option<&MemberName>,

@@ -20,7 +20,7 @@ const RECENT_ENTRIES: usize = 500;
 /// Something that is harmless once, and costs the team if one member keeps doing it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Habit {
+pub enum Habit {
     /// Open proposals that nobody has reviewed.
     Unreviewed,
     /// Open changes whose tests gave way to other changes.
@@ -54,7 +54,7 @@ impl Habit {
 
 /// A member that does something more than twice as often as all others together.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct StandsOut {
+pub struct StandsOut {
     /// The member.
     pub member: MemberName,
     /// What it does, and how often, among the open proposals and the last 500 entries.
@@ -62,7 +62,7 @@ pub(crate) struct StandsOut {
 }
 
 /// Returns the present members that stand out.
-pub(crate) fn standing_out(tally: &Tally) -> Vec<StandsOut> {
+pub fn standing_out(tally: &Tally) -> Vec<StandsOut> {
     let members = charter_in_force(tally).map_or(&[][..], |it| it.members());
     if members.len() < 2 {
         return Vec::new();

@@ -70,6 +70,29 @@ pub enum Blocker {
     Merge,
 }
 
+impl Blocker {
+    /// Returns the blocker in a word or two.
+    #[doc(hidden)]
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Reviews => "Awaits reviews",
+            Self::Checks => "Awaits checks",
+            Self::Votes => "Approved",
+            Self::Queue | Self::Batch => "Queued",
+            Self::Landing => "Landing",
+            Self::Request => "Awaits its request",
+            Self::Merge => "Ready to merge",
+            Self::Stack => "Stacked",
+            Self::Person => "Needs the owner",
+            Self::CannotLand => "Cannot land",
+            Self::Objection => "Objection",
+            Self::FailedCheck => "Check failed",
+            Self::Conflict => "Conflict",
+            Self::MissingAnswer | Self::Outdated => "Outdated",
+        }
+    }
+}
+
 /// What a member does when it is its turn.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -91,6 +114,19 @@ pub enum Duty {
     Vote,
     /// Renew the change. Any sync does that.
     Renew,
+}
+
+impl Duty {
+    /// Returns the heading under which a member finds this duty.
+    #[doc(hidden)]
+    pub fn label(&self) -> &'static str {
+        match self {
+            Self::Review => "Your review",
+            Self::Check { .. } => "Your check",
+            Self::Revise | Self::ProposeAgain => "Your revision",
+            Self::Vote | Self::Renew => "Your sync",
+        }
+    }
 }
 
 /// Something that a change waits for from one member.
@@ -130,7 +166,8 @@ pub struct Status {
     pub overridden_by: Vec<MemberName>,
     /// The approvals that members have signed for maintainers, and that are not their own opinions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) relayed: Vec<Relayed>,
+    #[doc(hidden)]
+    pub relayed: Vec<Relayed>,
     /// The member that renewed it in place of its author.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub renewed_by: Option<MemberName>,
@@ -145,10 +182,12 @@ pub struct Status {
     pub stack: Option<StackStatus>,
     /// Where it stands in a panel's conflict queue. Absent if it is not in that queue.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) line: Option<QueuePlace>,
+    #[doc(hidden)]
+    pub line: Option<QueuePlace>,
     /// `None` unless it waits in the conflict queue for a change that this clone knows.
     #[serde(skip)]
-    pub(crate) ahead: Option<Ahead>,
+    #[doc(hidden)]
+    pub ahead: Option<Ahead>,
     /// Its pull request. Absent unless a forge merges the ref, and until a local change has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request: Option<RequestView>,
@@ -159,20 +198,25 @@ pub struct Status {
     /// The decided change that it conflicts with. Only views with their rivals have this, because it
     /// takes merges.
     #[serde(skip)]
-    pub(crate) lost_to: Option<LostTo>,
+    #[doc(hidden)]
+    pub lost_to: Option<LostTo>,
     /// The approved change ahead that it conflicts with, if it waits for its renewal. Only views with
     /// their rivals have this.
     #[serde(skip)]
-    pub(crate) conflict_ahead: Option<EntryId>,
+    #[doc(hidden)]
+    pub conflict_ahead: Option<EntryId>,
     /// Whether it is closed, because its author is no longer a member.
     #[serde(skip)]
-    pub(crate) is_closed: bool,
+    #[doc(hidden)]
+    pub is_closed: bool,
     /// Whether a forge merges its ref.
     #[serde(skip)]
-    pub(crate) is_for_forge: bool,
+    #[doc(hidden)]
+    pub is_for_forge: bool,
     /// What is missing, and from whom, also where it is not their turn yet.
     #[serde(skip)]
-    pub(crate) lacks: (Need, BTreeSet<MemberName>),
+    #[doc(hidden)]
+    pub lacks: (Need, BTreeSet<MemberName>),
     /// Whether `land` can move the ref to this very decision.
     #[serde(skip)]
     pub(super) lands_directly: bool,
@@ -235,7 +279,8 @@ impl Status {
 
     /// Returns what the ledger says about a proposal in this state. For a proposal that can still
     /// be decided, this is the whole status.
-    pub(crate) fn in_ledger(
+    #[doc(hidden)]
+    pub fn in_ledger(
         tally: &Tally,
         proposal: &Proposal,
         report: &ProposalReport,
@@ -305,13 +350,15 @@ impl Status {
 
     /// Returns whether the change has a conflict that its author resolves only in her turn, if the
     /// panel has a conflict queue.
-    pub(crate) fn needs_turn(&self) -> bool {
+    #[doc(hidden)]
+    pub fn needs_turn(&self) -> bool {
         self.blocker == Some(Blocker::Conflict) && self.can_be_in_conflict_queue()
     }
 
     /// Sets the change's place in a conflict queue. A conflict that the panel has not seen yet
     /// waits too.
-    pub(crate) fn set_place(&mut self, tally: &Tally, queue: &ConflictQueue, change: EntryId) {
+    #[doc(hidden)]
+    pub fn set_place(&mut self, tally: &Tally, queue: &ConflictQueue, change: EntryId) {
         self.line = match queue.place_of(change) {
             place if self.needs_turn() => place.or(Some(QueuePlace::Ready)),
             place @ Some(QueuePlace::Behind(_)) if self.can_be_in_conflict_queue() => place,
@@ -327,12 +374,14 @@ impl Status {
     }
 
     /// Returns whether the change waits for its turn, so that its author should not merge.
-    pub(crate) fn waits_for_turn(&self) -> bool {
+    #[doc(hidden)]
+    pub fn waits_for_turn(&self) -> bool {
         matches!(self.line, Some(QueuePlace::Ready | QueuePlace::Behind(_)))
     }
 
     /// Returns the members from whom the next step is missing.
-    pub(crate) fn awaited_members(&self) -> &BTreeSet<MemberName> {
+    #[doc(hidden)]
+    pub fn awaited_members(&self) -> &BTreeSet<MemberName> {
         &self.lacks.1
     }
 
@@ -528,7 +577,8 @@ impl Session {
     }
 
     /// Returns the state of a proposal, from its state in the ledger and the value of its ref.
-    pub(crate) fn proposal_state(
+    #[doc(hidden)]
+    pub fn proposal_state(
         &self,
         id: EntryId,
         in_ledger: State,
@@ -598,7 +648,7 @@ pub(crate) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
 }
 
 /// Returns whether a proposal is open or approved, so that it can still be decided as it is.
-pub(crate) fn is_pending(tally: &Tally, id: EntryId) -> bool {
+pub fn is_pending(tally: &Tally, id: EntryId) -> bool {
     match tally.proposal(id) {
         Some(proposal) if proposal.is_for_forge() => forge_state(tally, proposal).is_open(),
         _ => matches!(tally.state(id), Some(State::Open | State::Approved)),
@@ -606,7 +656,7 @@ pub(crate) fn is_pending(tally: &Tally, id: EntryId) -> bool {
 }
 
 /// Returns whether a change can still be decided, as it is or after a renewal.
-pub(crate) fn can_go_on(tally: &Tally, change: EntryId) -> bool {
+pub fn can_go_on(tally: &Tally, change: EntryId) -> bool {
     is_pending(tally, tally.current_version(change)) || tally.slot_for_renewal(change).is_some()
 }
 

@@ -11,17 +11,13 @@ use crate::id::EntryId;
 use crate::ledger::Verdict;
 
 /// Returns what a proposal is if only a person may judge it.
-pub(crate) fn kind_for_person(session: &Session, view: &ProposalView) -> Option<&'static str> {
+pub fn kind_for_person(session: &Session, view: &ProposalView) -> Option<&'static str> {
     kind_for_person_in(&session.loaded.tally, view.id, view.accepts.is_some())
 }
 
 /// The same as [`kind_for_person`], without a clone. `accepts_move` is whether the proposal accepts
 /// a move of its ref that nobody decided.
-pub(crate) fn kind_for_person_in(
-    tally: &Tally,
-    id: EntryId,
-    accepts_move: bool,
-) -> Option<&'static str> {
+pub fn kind_for_person_in(tally: &Tally, id: EntryId, accepts_move: bool) -> Option<&'static str> {
     let Some(change) = tally.ref_change(id) else {
         if tally.proposal(id)?.slot.subject.is_charter() {
             return Some("a charter");

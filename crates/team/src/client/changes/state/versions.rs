@@ -22,7 +22,7 @@ const REPETITIONS_WITHIN: usize = 256;
 ///
 /// An entry that withdraws one proposal and makes another one replaces the first by the second.
 /// A replacement can be replaced too.
-pub(crate) fn successor(tally: &Tally, id: EntryId) -> Option<EntryId> {
+pub fn successor(tally: &Tally, id: EntryId) -> Option<EntryId> {
     if !tally.is_withdrawn(id) {
         return None;
     }
@@ -75,7 +75,7 @@ fn replaced_by(tally: &Tally, proposal: &Proposal) -> Option<EntryId> {
 }
 
 /// Returns the changes that a change replaces, directly or through others, the newest first.
-pub(crate) fn replaced_changes(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
+pub fn replaced_changes(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
     let first = tally.first_version(change);
     let chain = std::iter::successors(Some(first), |id| replaced_by(tally, tally.proposal(*id)?));
     chain.skip(1).take(REPLACEMENTS)
@@ -143,7 +143,7 @@ fn judged_version(tally: &Tally, change: EntryId, member: &MemberName) -> Option
 }
 
 /// Returns the changes that replace a change, directly or through others, the newest first.
-pub(crate) fn revisions(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
+pub fn revisions(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
     let last = tally.first_version(successor(tally, change).unwrap_or(change));
     let back = [last].into_iter().chain(replaced_changes(tally, last));
     back.take_while(move |id| *id != change)

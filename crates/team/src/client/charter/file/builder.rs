@@ -57,7 +57,7 @@ pub fn assemble(
 }
 
 /// The same as [`assemble`], in any format version. Some rules are valid only with their policy.
-pub(crate) fn assemble_in(
+pub fn assemble_in(
     version: Version,
     (mut members, mut protect, mut removed): (Vec<Member>, Vec<RefPattern>, Vec<Removal>),
     (mut rules, workflow, policy): (RulesInput, Workflow, Policy),
@@ -103,7 +103,7 @@ pub fn in_version(charter: Charter, version: Version) -> Result<Charter> {
     with_workflow(charter, version, workflow)
 }
 
-pub(crate) fn broken_rule(error: &CharterError) -> Error {
+pub fn broken_rule(error: &CharterError) -> Error {
     let message = format!("The charter breaks a rule: {error}.");
     let failure = Error::new(Code::BadCharter, message);
     if matches!(error, CharterError::Concentrated { .. }) {

@@ -63,7 +63,7 @@ impl Conclusions {
 /// Something that a reader must know. Its texts are untrusted.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 #[schemars(rename = "AuditFinding")]
-pub(crate) struct FindingView {
+pub struct FindingView {
     /// The stable code.
     pub kind: FindingKind,
     /// How serious it is.

@@ -5,5 +5,5 @@ pub mod audit;
 pub(crate) mod conclusions;
 pub mod decision_record;
 pub mod verify;
-pub(crate) mod violations;
+pub mod violations;
 pub mod why;

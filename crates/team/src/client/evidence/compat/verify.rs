@@ -125,7 +125,8 @@ pub fn verify_with_records(
 }
 
 impl VerifiedWithRecords {
-    pub(crate) fn of(checked: Checked, limit: usize) -> Self {
+    #[doc(hidden)]
+    pub fn of(checked: Checked, limit: usize) -> Self {
         let found = checked.examination;
         let conclusions = Conclusions::of(&found).first(limit);
         let violations = Bounded::first(violations(&found), limit);

@@ -96,7 +96,8 @@ impl WhyWithRecords {
     }
 
     /// Keeps the first `limit` origins and decisions, and what belongs to them.
-    pub(crate) fn of(mut found: Explanation, limit: usize) -> Self {
+    #[doc(hidden)]
+    pub fn of(mut found: Explanation, limit: usize) -> Self {
         let sources = Bounded::first(take(&mut found.sources), limit);
         let decisions = Bounded::first(take(&mut found.decisions), limit);
         if sources.more > 0 {

@@ -2,7 +2,7 @@
 
 mod history;
 mod lines;
-pub(crate) mod model;
+pub mod model;
 mod query;
 mod trace;
 
@@ -34,7 +34,7 @@ use trace::Tracer;
 
 /// Explains lines of a file, a commit, a tag or a proposal. The result is negative if a part of it
 /// is not approved.
-pub(crate) fn explain(session: &Session, request: &Why) -> Result<Answer<Explanation>> {
+pub fn explain(session: &Session, request: &Why) -> Result<Answer<Explanation>> {
     check_whole(&session.repo)?;
     let mut answer = match proposal_with_prefix(session, &request.asked)? {
         Some(id) => explain_proposal(session, id)?,

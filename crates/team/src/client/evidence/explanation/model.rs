@@ -41,7 +41,7 @@ pub struct LineRange {
 
 /// The rows of an account that were asked about, with the records of their changes.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Explanation {
+pub struct Explanation {
     /// `None` if a proposal was asked about.
     pub name: Option<RefName>,
     pub value: Option<Oid>,
@@ -62,7 +62,7 @@ pub(crate) struct Explanation {
 
 /// A commit, or lines without one.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Source {
+pub struct Source {
     pub commit: Option<Oid>,
     pub head: CommitHead,
     /// `None` if it never came into the ref, and is not decided for it.
@@ -83,7 +83,7 @@ pub(crate) struct Source {
 
 /// How a commit relates to what was asked about.
 #[derive(Debug, Clone)]
-pub(crate) enum Remark {
+pub enum Remark {
     /// It has moved or copied lines that another commit wrote.
     Moved {
         path: String,
@@ -105,7 +105,7 @@ pub(crate) enum Remark {
 
 /// What a ref has at a path, if that is no text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum PathKind {
+pub enum PathKind {
     Deleted,
     Directory,
     Submodule,

@@ -90,7 +90,7 @@ pub struct Exported {
 
 /// A directory that was written.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ExportSummary {
+pub struct ExportSummary {
     #[serde(flatten)]
     pub exported: Exported,
     /// The findings about commits without a known approval, besides violations. Absent if there are
@@ -130,7 +130,7 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
 }
 
 /// The same as [`export`]. The files for people can also show what a forge has merged.
-pub(crate) fn export_with_merges(
+pub fn export_with_merges(
     repo: Repo,
     context: &Context,
     directory: &Path,

@@ -10,7 +10,7 @@ use crate::client::evidence::records::record::ChangeRecord;
 use crate::id::{EntryId, Oid};
 
 /// The findings of a report, by the change or the commit that they are about.
-pub(crate) struct FindingIndex<'a> {
+pub struct FindingIndex<'a> {
     by_proposal: HashMap<EntryId, Vec<&'a AuditFinding>>,
     by_commit: HashMap<Oid, Vec<&'a AuditFinding>>,
 }

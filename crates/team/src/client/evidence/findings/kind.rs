@@ -25,7 +25,7 @@ pub enum Severity {
 /// What was found. Later versions can add kinds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum FindingKind {
+pub enum FindingKind {
     /// A ref does not hold what was decided.
     Violation,
     /// A ref was moved, created or deleted without a decision.

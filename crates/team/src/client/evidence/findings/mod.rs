@@ -3,10 +3,10 @@
 
 pub(super) mod changes;
 pub(super) mod charters;
-pub(crate) mod index;
-pub(crate) mod kind;
+pub mod index;
+pub mod kind;
 pub(super) mod ledger;
-pub(crate) mod model;
+pub mod model;
 pub(super) mod names;
 pub(super) mod refs;
 pub(super) mod rejections;

@@ -22,7 +22,7 @@ use crate::consensus::{Fault, Tally};
 use crate::id::{EntryId, Oid};
 
 #[derive(Debug, Clone)]
-pub(crate) struct AuditFinding {
+pub struct AuditFinding {
     pub kind: FindingKind,
     pub severity: Severity,
     /// `None` unless `verify` fails because of it, even without `--strict`.
@@ -39,7 +39,7 @@ pub(crate) struct AuditFinding {
 
 /// What a finding rests on.
 #[derive(Debug, Clone)]
-pub(crate) enum Basis {
+pub enum Basis {
     /// An event without a decision, and what it brought.
     Incident(Key, Box<Incident>, MoveContent),
     /// Sightings that are the only trace of such an event.
@@ -108,7 +108,7 @@ pub(crate) enum Basis {
 
 /// The overrides that have decided a charter.
 #[derive(Debug, Clone)]
-pub(crate) struct CharterOverride {
+pub struct CharterOverride {
     pub acts: Vec<AmendmentFact>,
     pub before: Charter,
     pub after: Charter,
@@ -123,7 +123,7 @@ impl CharterOverride {
 
 /// What names a decision to a reader.
 #[derive(Debug, Clone)]
-pub(crate) struct DecisionHead {
+pub struct DecisionHead {
     /// Untrusted.
     pub title: String,
     pub author: MemberName,

@@ -22,7 +22,7 @@ use crate::repo::RepoError;
 
 /// One period of a branch that a forge merges.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct BranchView {
+pub struct BranchView {
     /// The branch.
     #[serde(rename = "ref")]
     pub name: RefName,
@@ -71,7 +71,7 @@ pub(crate) struct BranchView {
 
 /// Why a branch, or the commit that was asked about, does not pass.
 #[derive(Debug, Clone)]
-pub(crate) enum BranchProblem {
+pub enum BranchProblem {
     Rewritten(RewriteView),
     NotOnBranch(Oid),
     /// The commit is inside a rebased request.
@@ -83,7 +83,7 @@ pub(crate) enum BranchProblem {
 
 /// The number of open gaps with one cause.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct CauseCount {
+pub struct CauseCount {
     /// The cause.
     pub cause: GapCause,
     /// How many commits have it.
@@ -92,7 +92,7 @@ pub(crate) struct CauseCount {
 
 /// The evidence that a branch has lost commits.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct RewriteView {
+pub struct RewriteView {
     /// The reasons.
     pub causes: Vec<RewriteCause>,
     /// The values that voters have signed, and that are not on the branch.
@@ -101,7 +101,7 @@ pub(crate) struct RewriteView {
 
 /// An owner's acceptance of the whole history up to a commit.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct StartingPointView {
+pub struct StartingPointView {
     /// The acknowledgement.
     #[serde(flatten)]
     pub acknowledgement: AcknowledgementView,

@@ -16,7 +16,7 @@ use crate::ledger::{Receipt, Statement, Verdict};
 /// Why a commit is a gap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum GapCause {
+pub enum GapCause {
     /// No receipt names it. It was pushed directly, its request never had a clearance, or the
     /// receipt has not arrived yet.
     NoReceipt,

@@ -50,7 +50,7 @@ impl RequestFact {
 
 /// A merge that a clearance explains.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct MergeView {
+pub struct MergeView {
     /// The commit that the merge left on the branch.
     pub commit: Oid,
     /// The position of that commit after the start, from 1.
@@ -164,7 +164,7 @@ fn heads_of_request(tally: &Tally, proposal: EntryId) -> BTreeSet<Oid> {
 
 /// A commit that no clearance explains.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct GapView {
+pub struct GapView {
     /// The commit.
     pub commit: Oid,
     /// Its position after the start, from 1.
@@ -226,7 +226,7 @@ pub(crate) fn view_gaps(
 
 /// The gaps that an acknowledgement accepts.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct AcceptedRange {
+pub struct AcceptedRange {
     /// The commit after which it accepts gaps. `None` for a starting point.
     pub from: Option<Oid>,
     /// The last commit that it accepts. `None` for a standing rule.
@@ -247,7 +247,7 @@ impl AcceptedRange {
 
 /// An owner's acceptance of gaps.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct AcknowledgementView {
+pub struct AcknowledgementView {
     /// The owner.
     pub member: MemberName,
     /// The entry that has the statement.

@@ -15,7 +15,7 @@ use crate::store::Trust;
 
 /// How a commit came into a branch that a forge merges.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ForgeOrigin {
+pub struct ForgeOrigin {
     /// The commit that was asked about, or that the lines come from.
     pub commit: Oid,
     /// Its result. It is `intermediate` for each commit of a merged request but the merge itself.

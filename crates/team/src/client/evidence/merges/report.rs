@@ -16,7 +16,7 @@ use crate::quote::shell_word;
 
 /// What a forge has merged. Both lists are empty for a ledger in direct mode.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct ForgeReport {
+pub struct ForgeReport {
     /// Each period in which a forge has merged a branch, the earliest first. Gaps are listed whatever
     /// dates the report is about. Absent if there is no such period.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -28,7 +28,7 @@ pub(crate) struct ForgeReport {
 
 /// A decision that allows the forge to merge a change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ClearanceView {
+pub struct ClearanceView {
     /// The proposal.
     pub proposal: EntryId,
     /// Its pull request. Absent if it has none.

@@ -86,6 +86,19 @@ pub enum ApprovalBasis {
     EarlierHead,
 }
 
+impl ApprovalBasis {
+    /// Says how the person approved.
+    #[doc(hidden)]
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Signed => "signed",
+            Self::Maintainer => "as maintainer on the forge",
+            Self::Observed => "on the forge",
+            Self::EarlierHead => "an earlier head on the forge",
+        }
+    }
+}
+
 impl Approvers {
     pub(super) fn of(testimony: &Testimony<'_>, observation: Option<&Observation>) -> Self {
         let Testimony { tally, facts, .. } = *testimony;

@@ -80,9 +80,23 @@ pub enum CheckOutcome {
     NoResult,
 }
 
+impl CheckOutcome {
+    /// Says how the check ended.
+    #[doc(hidden)]
+    pub fn words(&self) -> &'static str {
+        match self {
+            Self::Passed => "passed",
+            Self::Failed { .. } => "FAILED",
+            Self::Waived { .. } => "WAIVED",
+            Self::NotRun { .. } => "did not run",
+            Self::NoResult => "had no result",
+        }
+    }
+}
+
 /// How an author's own pass on a batch has counted for a check that excludes authors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum AuthorsPass {
+pub enum AuthorsPass {
     /// She ran the charter's command, and more than f members passed the batch. Watchers do that.
     Routine,
     /// It was no run of that command, or all members that passed the batch may be faulty.

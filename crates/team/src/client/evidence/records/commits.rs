@@ -14,7 +14,7 @@ use crate::repo::{Ancestry, CommitHead, FileLines, ObjectKind, Objects, RepoErro
 const MESSAGES: usize = 100;
 
 /// Plain facts about commits.
-pub(crate) trait Commits: Sync {
+pub trait Commits: Sync {
     fn head(&self, commit: Oid) -> Result<CommitHead>;
 
     /// Returns the time that a commit claims, in seconds since 1970. `None` if it is malformed.

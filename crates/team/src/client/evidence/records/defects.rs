@@ -48,7 +48,8 @@ pub struct KnownDefect {
     pub accepted_by: Vec<String>,
     /// The same, with their sources apart.
     #[serde(skip)]
-    pub(crate) people: Vec<Claim>,
+    #[doc(hidden)]
+    pub people: Vec<Claim>,
     /// The reason that they gave.
     pub reason: String,
     /// What has become of its line on the branch.
@@ -109,7 +110,7 @@ impl KnownDefect {
 }
 
 /// Groups the findings at one line of one version. Those without a line must have the same text.
-pub(crate) fn by_line(findings: &[KnownDefect]) -> Vec<Vec<&KnownDefect>> {
+pub fn by_line(findings: &[KnownDefect]) -> Vec<Vec<&KnownDefect>> {
     let mut indices = HashMap::new();
     let mut defects: Vec<Vec<&KnownDefect>> = Vec::new();
     for known in findings {
@@ -128,11 +129,7 @@ pub(crate) fn by_line(findings: &[KnownDefect]) -> Vec<Vec<&KnownDefect>> {
 
 /// Returns whether a change, or one that it replaces, has a blocking finding in a wanted file. That
 /// is much cheaper than its record.
-pub(crate) fn may_have_defects(
-    tally: &Tally,
-    id: EntryId,
-    is_wanted: impl Fn(&str) -> bool,
-) -> bool {
+pub fn may_have_defects(tally: &Tally, id: EntryId, is_wanted: impl Fn(&str) -> bool) -> bool {
     let overruled = OverrulingReason::believed_on(tally, id)
         .into_iter()
         .filter_map(|it| last_rejected_by(tally, id, &it.ruling.member));

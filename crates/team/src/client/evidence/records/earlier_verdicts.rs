@@ -24,15 +24,13 @@ use crate::repo::Objects;
 /// file can have thousands of changes.
 const MOST_COMPARED: usize = 8;
 
-impl EarlierVerdict {
-    fn new(change_id: EntryId, signed: SignedReview<'_>, fate: Fate) -> Self {
-        Self {
-            change_id,
-            member: signed.entry.member.clone(),
-            reason: signed.review.text.clone(),
-            is_contained: true,
-            fate,
-        }
+fn verdict_of(change_id: EntryId, signed: SignedReview<'_>, fate: Fate) -> EarlierVerdict {
+    EarlierVerdict {
+        change_id,
+        member: signed.entry.member.clone(),
+        reason: signed.review.text.clone(),
+        is_contained: true,
+        fate,
     }
 }
 
@@ -81,7 +79,7 @@ impl<'a> Judge<'a> {
                 if let Some(fate) = self.fate(id, decision, &rejection) {
                     record.earlier_verdicts.push(EarlierVerdict {
                         is_contained: matches!(rejection.link, Link::SameChange | Link::Commit),
-                        ..EarlierVerdict::new(rejection.change_id, rejection.signed, fate)
+                        ..verdict_of(rejection.change_id, rejection.signed, fate)
                     });
                 }
             }
@@ -190,7 +188,7 @@ pub(crate) fn of_undecided_commit(
             .is_some_and(|it| it.name == *cause.origin(name) && !it.rewrite && it.from.is_some());
         if is_about_commit && tally.proposal(id).is_some_and(|it| !is_accepted(tally, it)) {
             let rejections = rejections_of_version(tally, id).into_iter();
-            found.extend(rejections.map(|it| EarlierVerdict::new(id, it, Fate::Unanswered)));
+            found.extend(rejections.map(|it| verdict_of(id, it, Fate::Unanswered)));
         }
     }
     found

@@ -16,7 +16,7 @@ use crate::id::{EntryId, Oid};
 use crate::parallel;
 
 /// A ledger, with the known values of its refs in direct mode.
-pub(crate) struct LedgerFacts<'a> {
+pub struct LedgerFacts<'a> {
     pub tally: &'a Tally,
     pub values: Vec<RefAudit>,
     /// The value of each ref's account, also if the ref is no longer protected.
@@ -24,7 +24,7 @@ pub(crate) struct LedgerFacts<'a> {
 }
 
 /// One period of a branch that a forge merges.
-pub(crate) struct BranchFacts {
+pub struct BranchFacts {
     /// The ledger that has walked it.
     pub ledger: EntryId,
     pub name: RefName,
@@ -35,7 +35,7 @@ pub(crate) struct BranchFacts {
 
 /// All changes. Those of a ref are in the order in which they happened.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Records {
+pub struct Records {
     /// What came into the refs in direct mode, and then the merges and gaps.
     pub records: Vec<ChangeRecord>,
     /// The decided changes that have yet to land in direct mode.

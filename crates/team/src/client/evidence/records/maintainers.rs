@@ -43,7 +43,7 @@ impl From<Account> for Maintainer {
 }
 
 /// Returns each list that differs from the one before it, the earliest first.
-pub(crate) fn maintainer_lists(tally: &Tally) -> Vec<MaintainerList> {
+pub fn maintainer_lists(tally: &Tally) -> Vec<MaintainerList> {
     let charters = Vec::from_iter(notices_of_owners(tally, tally.charter_in_force()));
     let mut lists: Vec<MaintainerList> = Vec::new();
     for mut notices in charters.into_iter().rev() {

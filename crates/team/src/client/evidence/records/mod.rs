@@ -5,22 +5,30 @@
 
 pub(crate) mod approvers;
 mod authors;
-pub(crate) mod checks;
-pub(crate) mod commits;
-pub(crate) mod defects;
+#[doc(hidden)]
+pub mod checks;
+#[doc(hidden)]
+pub mod commits;
+#[doc(hidden)]
+pub mod defects;
 pub(crate) mod earlier_verdicts;
 mod exceptions;
-pub(crate) mod history;
+#[doc(hidden)]
+pub mod history;
 pub(crate) mod landings;
-pub(crate) mod maintainers;
+#[doc(hidden)]
+pub mod maintainers;
 mod moved_line;
 mod observations;
 pub(crate) mod reader;
-pub(crate) mod record;
-pub(crate) mod recorder;
+#[doc(hidden)]
+pub mod record;
+#[doc(hidden)]
+pub mod recorder;
 pub(super) mod rejected;
 pub(crate) mod search;
-pub(crate) mod testimony;
+#[doc(hidden)]
+pub mod testimony;
 
 pub use super::merges::commits::RequestFact;
 pub use crate::audit::evidence_line::NoCi;

@@ -31,10 +31,12 @@ pub struct ChangeRecord {
     pub title: String,
     /// The text of the proposal. The decisions have it in JSON.
     #[serde(skip)]
-    pub(crate) description: String,
+    #[doc(hidden)]
+    pub description: String,
     /// The time of the decision. A forge merges only later. `None` if it is not decided.
     #[serde(skip)]
-    pub(crate) decided: Option<String>,
+    #[doc(hidden)]
+    pub decided: Option<String>,
     /// The proposal. For a gap, it is the last one of the request, and may differ from the merge.
     pub proposal: Option<EntryId>,
     /// The first version of that proposal, by which commands name the change.
@@ -74,12 +76,14 @@ pub struct ChangeRecord {
     pub own_approval_counted: bool,
     /// `None` unless its author's pass on a batch counted for a check that excludes authors.
     #[serde(skip)]
-    pub(crate) authors_pass: Option<AuthorsPass>,
+    #[doc(hidden)]
+    pub authors_pass: Option<AuthorsPass>,
     /// The members whose own last verdict is a rejection, whatever their tools have voted.
     pub rejections: Vec<Rejection>,
     /// The rejections of other proposals that bear on it.
     #[serde(skip)]
-    pub(crate) earlier_verdicts: Vec<EarlierVerdict>,
+    #[doc(hidden)]
+    pub earlier_verdicts: Vec<EarlierVerdict>,
     /// The checks that the charter asked for. The forge's CI is the check `ci`.
     pub checks: Vec<CheckRecord>,
     /// The edits of existing tests that followed a failed check, in words. Absent if empty.
@@ -91,7 +95,8 @@ pub struct ChangeRecord {
     pub known_defects: Vec<KnownDefect>,
     /// JSON has this in `forge_branches`.
     #[serde(skip)]
-    pub(crate) forge: Option<ForgeCommit>,
+    #[doc(hidden)]
+    pub forge: Option<ForgeCommit>,
 }
 
 /// What has become of a change.
@@ -133,7 +138,7 @@ pub struct Quorum {
 
 /// What the walk of a forge branch says about a commit.
 #[derive(Debug, Clone)]
-pub(crate) enum ForgeCommit {
+pub enum ForgeCommit {
     Merge(Box<MergeView>),
     Gap(Box<GapView>),
 }
@@ -152,7 +157,8 @@ pub struct ChangeException {
     pub responsible: Vec<String>,
     /// The same, with their sources apart.
     #[serde(skip)]
-    pub(crate) people: Vec<Claim>,
+    #[doc(hidden)]
+    pub people: Vec<Claim>,
     /// The reason that they gave. Empty if they gave none.
     pub reason: String,
     /// The members on whose unconfirmed word it rests. Absent if it is established.
@@ -236,7 +242,8 @@ impl ExceptionKind {
     }
 
     /// Returns whether this can happen without anybody's choice.
-    pub(crate) fn follows_from_rules(self) -> bool {
+    #[doc(hidden)]
+    pub fn follows_from_rules(self) -> bool {
         matches!(
             self,
             Self::LateObjection | Self::AbsentReviewer | Self::NoCi
@@ -276,14 +283,16 @@ impl ChangeRecord {
         by_line(&self.known_defects)
     }
 
-    pub(crate) fn merge(&self) -> Option<&MergeView> {
+    #[doc(hidden)]
+    pub fn merge(&self) -> Option<&MergeView> {
         match self.forge.as_ref()? {
             ForgeCommit::Merge(merge) => Some(merge),
             ForgeCommit::Gap(_) => None,
         }
     }
 
-    pub(crate) fn gap(&self) -> Option<&GapView> {
+    #[doc(hidden)]
+    pub fn gap(&self) -> Option<&GapView> {
         match self.forge.as_ref()? {
             ForgeCommit::Gap(gap) => Some(gap),
             ForgeCommit::Merge(_) => None,

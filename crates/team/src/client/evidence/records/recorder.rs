@@ -21,7 +21,7 @@ use crate::id::{EntryId, Oid};
 use crate::time::rfc3339;
 
 /// Makes the records of one ref in one ledger.
-pub(crate) struct Recorder<'a> {
+pub struct Recorder<'a> {
     pub(super) tally: &'a Tally,
     pub(super) commits: &'a dyn Commits,
     pub(super) name: &'a RefName,

@@ -14,7 +14,7 @@ use crate::id::EntryId;
 use crate::ledger::{EntryIndex, Verdict};
 
 /// What members have signed about one proposal.
-pub(crate) struct Testimony<'a> {
+pub struct Testimony<'a> {
     pub tally: &'a Tally,
     pub facts: &'a ProposalFacts,
     /// The charter of the decision, or else of the proposal.

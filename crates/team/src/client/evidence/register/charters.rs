@@ -13,7 +13,7 @@ use crate::wording::{charter_changes, describe_policy};
 
 /// The charters and the lists of maintainers that were in force during a period, the earliest first.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Authority {
+pub struct Authority {
     pub charters: Vec<(EntryId, Charter)>,
     pub maintainers: Vec<MaintainerList>,
 }

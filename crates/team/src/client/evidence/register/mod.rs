@@ -1,12 +1,12 @@
 //! `audit`: examines the whole ledger, and lists the decisions and charters of a period beside that.
 
 pub(crate) mod charters;
-pub(crate) mod model;
-pub(crate) mod panels;
+pub mod model;
+pub mod panels;
 pub(crate) mod questions;
 pub(crate) mod repository;
 mod rows;
-pub(crate) mod table;
+pub mod table;
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -64,7 +64,7 @@ pub struct Audit {
 
 /// An examination, with the tables that only the audit has.
 #[derive(Debug, Clone)]
-pub(crate) struct Audited {
+pub struct Audited {
     pub examination: Examination,
     pub register: Register,
     pub forge: ForgeReport,
@@ -75,7 +75,7 @@ pub(crate) struct Audited {
 
 /// Which ledger a report is about, and what it adds to an [`Audit`].
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Scope {
+pub struct Scope {
     /// The ledger id, or its first digits.
     pub genesis: Option<String>,
     /// The first digits of a ledger that this one continues. The report is then about that ledger.
@@ -88,7 +88,7 @@ pub(crate) struct Scope {
 }
 
 /// Makes the report, with the merges and gaps of forge branches.
-pub(crate) fn audit_with_merges(
+pub fn audit_with_merges(
     repo: Repo,
     context: &Context,
     request: &Audit,

@@ -15,7 +15,7 @@ use crate::id::EntryId;
 
 /// The decisions and charters of a period.
 #[derive(Debug, Clone)]
-pub(crate) struct Register {
+pub struct Register {
     /// The ends of the period, as they were asked for.
     pub from: Option<String>,
     pub to: Option<String>,
@@ -47,7 +47,7 @@ impl Register {
 
 /// The counts that show that no decision was left out.
 #[derive(Debug, Clone)]
-pub(crate) struct Counts {
+pub struct Counts {
     pub decided: usize,
     pub listed: usize,
     pub outside_period: usize,
@@ -263,7 +263,7 @@ pub struct CharterPeriod {
 
 impl CharterPeriod {
     /// What is new with this charter: its changes, or the policy of the first one.
-    pub(crate) fn news(&self) -> &[String] {
+    pub fn news(&self) -> &[String] {
         match self.title {
             Some(_) => &self.changes,
             None => &self.policy,
@@ -299,7 +299,7 @@ pub struct Sample {
 
 /// A decision, or a part of a decided batch.
 #[derive(Debug, Clone)]
-pub(crate) struct ListedDecision {
+pub struct ListedDecision {
     /// The place among everything that was decided in the ledger, from 1.
     pub number: usize,
     pub facts: ProposalFacts,

@@ -11,7 +11,7 @@ use crate::consensus::Tally;
 
 /// What the reviews of voters say about the machines that hold their keys.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct PanelCounts {
+pub struct PanelCounts {
     /// The most panels that signed reviews for one decision. It is 0 if no review names a panel.
     pub most: usize,
     /// How many listed decisions a voter has reviewed.

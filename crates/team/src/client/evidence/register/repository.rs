@@ -6,7 +6,7 @@ use crate::client::session::{Session, usual_remote};
 use crate::repo::public_address;
 
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Repository {
+pub struct Repository {
     /// Names the forge or the server, or else this repository's directory.
     pub name: Option<String>,
     /// Without secrets. `None` for a directory of this machine.

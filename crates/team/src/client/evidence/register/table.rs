@@ -21,7 +21,7 @@ use crate::id::EntryId;
 
 /// Who is behind the changes.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct MergeTable {
+pub struct MergeTable {
     /// The lists of maintainers that owners have signed, the earliest first. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub maintainers: Vec<MaintainerList>,
@@ -40,7 +40,7 @@ pub(crate) struct MergeTable {
 
 /// How often somebody approved the changes of an author. Both names are untrusted text.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ApprovalCount {
+pub struct ApprovalCount {
     /// A member, or a login with the words "on the forge".
     pub approver: String,
     /// A member or a login.

@@ -5,12 +5,32 @@ use crate::audit::account::{Acceptance, EarlierVerdict, Fate};
 use crate::charter::{MemberName, RefName};
 use crate::client::Bounded;
 use crate::client::evidence::merges::commits::{AcceptedRange, AcknowledgementView};
-use crate::client::evidence::records::record::ChangeRecord;
+use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
 use crate::client::excerpt::{REASON, start_of};
 use crate::id::Oid;
 use crate::quote::{self, Untrusted};
 use crate::wording::{and_more, counted, with_and, with_commas};
+
+/// Says what became of a change, as the predicate of a sentence about it.
+pub fn what_became_of(record: &ChangeRecord) -> String {
+    let name = record.name.short();
+    match record.state {
+        ChangeState::Landed if record.commit.is_none() => format!("deleted {name}"),
+        ChangeState::Landed | ChangeState::Merged => {
+            format!("came into {name} as {}", commit(record))
+        }
+        ChangeState::Gap => format!("came into {name} WITHOUT APPROVAL"),
+        ChangeState::Missing | ChangeState::Decided => {
+            format!("was approved, but has not landed on {name}")
+        }
+        ChangeState::Unknown => {
+            format!("was approved, but nothing here shows that it landed on {name}")
+        }
+        ChangeState::Rejected => "was rejected".to_owned(),
+        ChangeState::Undecided => "is not decided".to_owned(),
+    }
+}
 
 /// How many commits and files a text names.
 pub const NAMED: usize = 10;

@@ -101,18 +101,9 @@ pub fn branch_problem(name: &str, place: &Location, problem: &BranchProblem) -> 
 }
 
 fn rewrite_cause(rewrite: &RewriteView, cause: RewriteCause) -> String {
-    match cause {
-        RewriteCause::TipsLost => {
-            let lost = quote::first_few(rewrite.lost.shown.iter().map(Oid::short), NAMED);
-            format!("voters have signed values that it no longer has ({lost})")
-        }
-        RewriteCause::StartLost => "it no longer has the charter's start".to_owned(),
-        RewriteCause::HandoverLost => {
-            "it no longer has the value at which this ledger took it over".to_owned()
-        }
-        RewriteCause::OldLedgerUnusable => {
-            "the entries of the earlier ledger are missing here, or do not fit".to_owned()
-        }
-        RewriteCause::RewrittenInOldLedger => "the earlier ledger shows that".to_owned(),
+    if cause != RewriteCause::TipsLost {
+        return cause.description().to_owned();
     }
+    let lost = quote::first_few(rewrite.lost.shown.iter().map(Oid::short), NAMED);
+    format!("{} ({lost})", cause.description())
 }

@@ -20,11 +20,10 @@ use crate::repo::{Prepared, Repo};
 use crate::store::{Soundness, check_binding};
 
 /// The first and the longest pause before a check without a result runs again.
-pub(crate) const CHECK_BACKOFF: (Duration, Duration) =
-    (Duration::from_secs(30), Duration::from_secs(600));
+pub const CHECK_BACKOFF: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(600));
 
 /// A check whose files are written. It can run in another thread.
-pub(crate) struct CheckRun {
+pub struct CheckRun {
     pub name: MemberName,
     pub log: RunLog,
     command: CheckCommand,
@@ -100,29 +99,20 @@ impl CheckRun {
 }
 
 /// Returns the name of a check, and where its output goes.
-pub(crate) fn describe_run(name: &MemberName, log: Option<&Path>) -> String {
+pub fn describe_run(name: &MemberName, log: Option<&Path>) -> String {
     match log {
         Some(log) => format!("{name}, with its output in {}", quote::path(log)),
         None => name.to_string(),
     }
 }
 
-pub(crate) fn create_log(
-    repo: &Repo,
-    logs: &Logs,
-    name: &str,
-    command: &CheckCommand,
-) -> Result<RunLog> {
+pub fn create_log(repo: &Repo, logs: &Logs, name: &str, command: &CheckCommand) -> Result<RunLog> {
     let secrets = SecretValues::of(&command.request.environment).and(command.files.values()?);
     RunLog::create_in(logs.clone(), repo, name, secrets)
 }
 
 /// Returns the report to sign for a run.
-pub(crate) fn check_report(
-    proposal: EntryId,
-    name: &MemberName,
-    outcome: &CheckOutcome,
-) -> CheckReport {
+pub fn check_report(proposal: EntryId, name: &MemberName, outcome: &CheckOutcome) -> CheckReport {
     CheckReport {
         evidence: Vec::new(),
         log: Some(outcome.log),
@@ -134,7 +124,7 @@ pub(crate) fn check_report(
 }
 
 /// Says in a line how a run ended.
-pub(crate) fn outcome_text(logs: &Logs, name: &MemberName, outcome: &CheckOutcome) -> String {
+pub fn outcome_text(logs: &Logs, name: &MemberName, outcome: &CheckOutcome) -> String {
     if outcome.passed {
         return format!("{name} passed");
     }
@@ -147,7 +137,7 @@ pub(crate) fn outcome_text(logs: &Logs, name: &MemberName, outcome: &CheckOutcom
 
 /// Returns whether the files of a proposal are those of its ref with the change that members judged.
 /// Nobody reads a renewal or batch, so its maker could put any code there.
-pub(crate) fn is_safe_to_check(session: &Session, id: EntryId) -> Result<bool> {
+pub fn is_safe_to_check(session: &Session, id: EntryId) -> Result<bool> {
     let tally = &session.loaded.tally;
     let Some(change) = tally.ref_change(id) else {
         return Ok(false);

@@ -103,7 +103,7 @@ impl Checker {
     }
 
     /// Runs all commands in this confinement, if there is one.
-    pub(crate) fn confined(mut self, confinement: Option<Confinement>) -> Self {
+    pub fn confined(mut self, confinement: Option<Confinement>) -> Self {
         self.confinement = confinement;
         self
     }
@@ -120,7 +120,7 @@ impl Checker {
     }
 
     /// Says what the code under test can reach.
-    pub(crate) fn exposure(&self, repo: &Repo) -> Result<String> {
+    pub fn exposure(&self, repo: &Repo) -> Result<String> {
         describe_exposure(repo, self.confinement.as_ref())
     }
 

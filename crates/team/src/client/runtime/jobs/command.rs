@@ -47,7 +47,7 @@ impl RunOptions {
     }
 
     /// The same as [`RunOptions::request`], with a cache that stays.
-    pub(crate) fn command_with_cache(
+    pub fn command_with_cache(
         &self,
         repo: &Repo,
         words: &[OsString],
@@ -76,7 +76,7 @@ fn lasting_cache(repo: &Repo, is_approved: bool) -> Result<PathBuf> {
 }
 
 /// The command of a check, and the files that it gets beside those of the commit.
-pub(crate) struct CheckCommand {
+pub struct CheckCommand {
     pub request: IsolatedCommand,
     pub files: ExtraFiles,
     /// The cache that we keep for it between runs. Never a directory that the user has named.
@@ -162,7 +162,7 @@ impl CheckCommand {
 
 /// Returns the error for a failure that the change may not have caused. `before` is the value of its
 /// ref, on which the command has failed too.
-pub(crate) fn unconfirmed_failure(before: Option<Oid>) -> Error {
+pub fn unconfirmed_failure(before: Option<Oid>) -> Error {
     let why = match before {
         Some(_) => "It also fails without the change",
         None => "The ref has no earlier value to compare with",
@@ -176,7 +176,7 @@ pub(crate) fn unconfirmed_failure(before: Option<Oid>) -> Error {
 }
 
 /// Returns what to report if a first run has failed, and a second one has passed.
-pub(crate) fn passed_again(first: CheckOutcome) -> CheckOutcome {
+pub fn passed_again(first: CheckOutcome) -> CheckOutcome {
     CheckOutcome {
         passed: true,
         text: format!("{SECOND_RUN} The first one did not: {}", first.text),
@@ -185,7 +185,7 @@ pub(crate) fn passed_again(first: CheckOutcome) -> CheckOutcome {
 }
 
 /// The shell command that keeps proposed code away from the user's files. `None` if none is set.
-pub(crate) fn runner(repo: &Repo) -> Result<Option<String>> {
+pub fn runner(repo: &Repo) -> Result<Option<String>> {
     // After a final line break, the shell would run the arguments without the runner.
     let setting = repo.config(RUNNER)?.map(|text| text.trim().to_owned());
     Ok(setting.filter(|text| !text.is_empty()))
@@ -207,7 +207,7 @@ pub fn charter_command(
 }
 
 /// The further runs that come before a failure of the charter's command is signed.
-pub(crate) struct SecondOpinion {
+pub struct SecondOpinion {
     repo: Repo,
     /// The value of the ref without the change.
     before: Option<Oid>,

@@ -10,7 +10,7 @@ impl RunOptions {
     /// Returns a request of these options in confinement.
     ///
     /// Run the request on prepared files, because it may write its `HOME` and `TMPDIR`.
-    pub(super) fn confine(
+    pub fn confine(
         &self,
         request: IsolatedCommand,
         confinement: &Confinement,
@@ -42,7 +42,7 @@ impl CheckCommand {
 }
 
 /// Fails if a runner is set. In confinement it could not reach its container engine.
-pub(crate) fn refuse_runner(repo: &Repo) -> Result<()> {
+pub fn refuse_runner(repo: &Repo) -> Result<()> {
     if runner(repo)?.is_none() {
         return Ok(());
     }
@@ -52,7 +52,7 @@ pub(crate) fn refuse_runner(repo: &Repo) -> Result<()> {
 }
 
 /// Says what the code that a member tests can reach.
-pub(crate) fn describe_exposure(repo: &Repo, confinement: Option<&Confinement>) -> Result<String> {
+pub fn describe_exposure(repo: &Repo, confinement: Option<&Confinement>) -> Result<String> {
     if let Some(confinement) = confinement {
         let text = "Tests run confined. They cannot read your keys, but they can use the network.";
         return Ok(match confinement.holds().gaps() {

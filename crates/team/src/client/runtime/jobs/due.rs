@@ -8,7 +8,7 @@ use crate::id::{EntryId, Oid};
 
 /// One member's run of a check on a proposal.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct CheckId {
+pub struct CheckId {
     pub proposal: EntryId,
     pub check: MemberName,
     pub member: MemberName,
@@ -53,7 +53,7 @@ fn is_retry_due(tally: &Tally, version: EntryId, check: &MemberName, tester: &Me
 
 /// Returns whether the ledger has a member's report, and asks for no other. A new charter ends a
 /// pass, so a report alone does not show that.
-pub(crate) fn has_reported(
+pub fn has_reported(
     tally: &Tally,
     proposal: EntryId,
     check: &MemberName,

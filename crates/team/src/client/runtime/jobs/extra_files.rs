@@ -16,7 +16,7 @@ const ORDINARY_BYTES: usize = 12;
 /// For each path in the directory of a job, the file that is copied there.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(try_from = "BTreeMap<PathBuf, PathBuf>")]
-pub(crate) struct ExtraFiles(BTreeMap<PathBuf, PathBuf>);
+pub struct ExtraFiles(BTreeMap<PathBuf, PathBuf>);
 
 impl TryFrom<BTreeMap<PathBuf, PathBuf>> for ExtraFiles {
     type Error = &'static str;

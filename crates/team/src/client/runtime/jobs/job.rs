@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 use crate::client::error::{Error, Result};
 
 /// Wakes whoever waits for a job.
-pub(crate) type Alarm = Arc<dyn Fn() + Send + Sync>;
+pub type Alarm = Arc<dyn Fn() + Send + Sync>;
 
 /// Work that was started. It ends with a verdict `V`, or with an error: no result, and its cause.
 /// Dropping the job ends the work.
-pub(crate) struct Job<V> {
+pub struct Job<V> {
     pub started: Instant,
     result: Option<Result<V>>,
     stop: Arc<AtomicBool>,

@@ -38,7 +38,7 @@ const BYTES_PER_LINE: usize = 200;
 
 /// Where logs are written, and how.
 #[derive(Debug, Clone)]
-pub(crate) struct Logs {
+pub struct Logs {
     /// Holds `logs/` and `failures/`. `None` if the user has no cache.
     directory: Option<PathBuf>,
     /// Whether the files have no secrets either. Reports never have them.
@@ -106,7 +106,7 @@ impl Logs {
 }
 
 /// The output of one run.
-pub(crate) struct RunLog {
+pub struct RunLog {
     logs: Logs,
     /// `None` if the cache cannot be written.
     file: Option<(File, PathBuf)>,
@@ -267,7 +267,7 @@ fn make_room(directory: &Path, most: usize) -> io::Result<()> {
 }
 
 /// Returns an output without colors and secrets. A color could split a secret.
-pub(crate) fn masked(output: &str, secrets: &SecretValues) -> String {
+pub fn masked(output: &str, secrets: &SecretValues) -> String {
     secrets.mask(&without_colors(output))
 }
 
@@ -289,7 +289,7 @@ fn last_lines(output: &[u8], secrets: &SecretValues, count: usize, bytes: usize)
 
 /// Removes the escape sequences with which programs color their output, or set a window's title.
 /// Other control characters stay.
-pub(crate) fn without_colors(text: &str) -> String {
+pub fn without_colors(text: &str) -> String {
     // Each line gets a new parser, so that a title without an end hides no later line.
     let lines: Vec<_> = text.split('\n').map(line_without_colors).collect();
     lines.join("\n")

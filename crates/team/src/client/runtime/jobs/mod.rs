@@ -10,24 +10,23 @@ mod full_disk;
 mod job;
 mod log;
 mod neighbours;
-pub(crate) mod schedule;
+pub mod schedule;
 mod trial;
 mod tried_review;
-pub(crate) mod turns;
+pub mod turns;
 
-pub(crate) use check_run::{
+pub use check_run::{
     CHECK_BACKOFF, CheckRun, check_report, create_log, describe_run, is_safe_to_check, outcome_text,
 };
 pub use checker::{CheckNews, CheckStage, Checker};
-pub(crate) use command::{CheckCommand, SecondOpinion, passed_again, runner, unconfirmed_failure};
+pub use command::{CheckCommand, SecondOpinion, passed_again, runner, unconfirmed_failure};
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
-pub(crate) use confined::{describe_exposure, refuse_runner};
-pub(crate) use due::CheckId;
-#[cfg(all(test, feature = "ci"))]
-pub(crate) use due::has_reported;
-pub(crate) use extra_files::ExtraFiles;
-pub(crate) use job::{Alarm, Job};
-pub(crate) use log::{Logs, RunLog, masked, without_colors};
-pub(crate) use trial::try_confined;
+pub use confined::{describe_exposure, refuse_runner};
+pub use due::CheckId;
+pub use due::has_reported;
+pub use extra_files::ExtraFiles;
+pub use job::{Alarm, Job};
+pub use log::{Logs, RunLog, masked, without_colors};
+pub use trial::try_confined;
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

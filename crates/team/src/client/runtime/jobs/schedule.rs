@@ -24,7 +24,7 @@ use crate::id::EntryId;
 use crate::ledger::Statement;
 
 /// A run that has begun.
-pub(crate) struct Attempt {
+pub struct Attempt {
     pub id: CheckId,
     /// When it began, in milliseconds since 1970.
     pub since: i64,
@@ -55,7 +55,7 @@ impl Attempt {
 }
 
 /// What a member knows about its own machine.
-pub(crate) trait Tester {
+pub trait Tester {
     /// Whether code that no quorum approves may run.
     fn runs_unapproved(&self) -> bool;
 
@@ -70,7 +70,7 @@ pub(crate) trait Tester {
 }
 
 /// The checks of one member at one moment.
-pub(crate) struct Schedule<'a, W: Merges, R: Remote<W>> {
+pub struct Schedule<'a, W: Merges, R: Remote<W>> {
     writer: &'a Writer<W, R>,
     tally: &'a Tally,
     turns: &'a mut Turns,

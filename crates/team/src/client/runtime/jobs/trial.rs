@@ -161,7 +161,7 @@ pub fn try_proposal(
 /// Does the same as [`try_proposal`], but in confinement and in a new directory.
 ///
 /// The reused directory would pass files to the next trial, which may not be confined.
-pub(crate) fn try_confined(
+pub fn try_confined(
     session: &Session,
     id: EntryId,
     trial: &Trial,

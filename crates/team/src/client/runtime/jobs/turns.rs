@@ -25,7 +25,7 @@ const LONGEST_REST: Duration = Duration::from_secs(3600);
 /// The timers of one member. Times are in milliseconds.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Turns {
+pub struct Turns {
     /// When the member began to wait for each check of a proposal.
     since: BTreeMap<String, i64>,
     /// The timers of the last look. Those that this look does not ask for are dropped.

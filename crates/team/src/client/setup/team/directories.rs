@@ -18,7 +18,7 @@ use crate::wording::with_and;
 
 /// The directory in which a member works. Somebody may have deleted it.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct MemberDirectory {
+pub struct MemberDirectory {
     pub member: MemberName,
     path: PathBuf,
 }
@@ -77,10 +77,7 @@ impl MemberDirectory {
 ///
 /// # Errors
 /// If this clone has no member, or no directory for one of the `named` members.
-pub(crate) fn member_directories(
-    session: &Session,
-    named: &[MemberName],
-) -> Result<Vec<MemberDirectory>> {
+pub fn member_directories(session: &Session, named: &[MemberName]) -> Result<Vec<MemberDirectory>> {
     let mut directories = known_directories(session)?;
     if directories.is_empty() {
         return Err(no_member(session)?);

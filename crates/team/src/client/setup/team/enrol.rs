@@ -17,12 +17,7 @@ use crate::wording::with_and;
 ///
 /// # Errors
 /// If no ledger id is pinned or given, because a member must confirm it.
-pub(crate) fn enrol(
-    repo: &Repo,
-    context: &Context,
-    request: &Join,
-    program: &Path,
-) -> Result<Vec<Note>> {
+pub fn enrol(repo: &Repo, context: &Context, request: &Join, program: &Path) -> Result<Vec<Note>> {
     if has_service(repo) {
         let message = "This clone needs no `team watch`, because the service of `git quorum start` \
                        votes, tests and lands.";

@@ -8,8 +8,8 @@ mod own_team;
 mod recorded_paths;
 mod remove;
 
-pub(crate) use directories::{MemberDirectory, member_directories};
-pub(crate) use enrol::enrol;
-pub(crate) use new::{Elsewhere, TeamOptions, new_team_with};
+pub use directories::{MemberDirectory, member_directories};
+pub use enrol::enrol;
+pub use new::{Elsewhere, TeamOptions, new_team_with};
 pub use new::{NewTeam, Team, TeamMember, new_team};
 pub use remove::{Departure, RemoveFromTeam, remove_from_team};

@@ -147,7 +147,7 @@ pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Ans
 
 /// What a team can have beside a [`NewTeam`].
 #[derive(Default)]
-pub(crate) struct TeamOptions {
+pub struct TeamOptions {
     pub elsewhere: Vec<Elsewhere>,
     /// The kind of all members. `None` means agents.
     pub kind: Option<MemberKind>,
@@ -167,14 +167,14 @@ pub(crate) struct TeamOptions {
 }
 
 /// A member that keeps its private key to itself.
-pub(crate) struct Elsewhere {
+pub struct Elsewhere {
     pub name: MemberName,
     pub key: PublicKey,
 }
 
 /// The same as [`new_team`], with further options. If all members but one are elsewhere, this clone
 /// becomes that member's.
-pub(crate) fn new_team_with(
+pub fn new_team_with(
     repo: &Repo,
     context: &Context,
     request: &NewTeam,

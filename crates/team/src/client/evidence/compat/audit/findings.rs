@@ -25,7 +25,7 @@ const EXCEPTIONS: [Question; 8] = [
 
 impl Report {
     /// Returns the findings, the most serious first. `decisions` are those of this report.
-    pub(crate) fn findings(&self, decisions: &[ListedDecision]) -> Vec<AuditFinding> {
+    pub fn findings(&self, decisions: &[ListedDecision]) -> Vec<AuditFinding> {
         let mut findings = Vec::new();
         for violation in &self.violations {
             let details = violation.content.iter().flat_map(content_lines).collect();

@@ -13,7 +13,7 @@ use crate::client::evidence::register::table::MergeTable;
 
 /// What this clone knows about the decisions of a period, and about what a forge has merged.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ReportWithMerges {
+pub struct ReportWithMerges {
     #[serde(flatten)]
     report: Report,
     #[serde(flatten)]

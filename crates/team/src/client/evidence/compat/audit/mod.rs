@@ -2,7 +2,7 @@
 //! what the report cannot show. Checks every signature again and trusts no cache.
 
 mod findings;
-pub(crate) mod json;
+pub mod json;
 pub mod report;
 mod row;
 

@@ -34,7 +34,7 @@ pub struct DecisionRow {
 }
 
 impl DecisionRow {
-    pub(crate) fn of(row: ListedDecision) -> Self {
+    pub fn of(row: ListedDecision) -> Self {
         Self {
             dossier: Dossier::of(row.facts),
             number: row.number,

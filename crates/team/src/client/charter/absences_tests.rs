@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::*;
-use crate::charter::Holders;
+use crate::analysis::absences::*;
+use crate::charter::{Charter, Condition, Holders, Member};
 use crate::client::charter::file::tests::member;
 use crate::client::charter::file::{RulesInput, assemble};
 

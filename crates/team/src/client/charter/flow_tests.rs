@@ -1,7 +1,7 @@
 use std::path::Path;
 
-use super::*;
-use crate::charter::{PathPattern, PublicKey};
+use crate::analysis::flow::*;
+use crate::charter::{Charter, PathPattern, PublicKey};
 use crate::client::charter::file::CharterFile;
 
 /// Returns a charter of four voters with the role `all`, and these further lines. Ann and Bob have

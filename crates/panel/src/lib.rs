@@ -1,0 +1,26 @@
+//! Panels: a service that runs reviewer programs and tests, signs their results, and works with a
+//! forge.
+//!
+//! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
+#![allow(
+    missing_docs,
+    reason = "most items are public only for our other crates"
+)]
+
+pub mod http;
+pub mod preview;
+pub mod reviewer;
+pub mod service;
+// Clippy recognizes test code only by a plain `cfg(test)`.
+#[cfg(test)]
+#[cfg(feature = "ci")]
+mod simulator;
+pub mod start;
+pub mod workflows;
+
+use git_quorum_core::{charter, consensus, id, ledger};
+use git_quorum_repository::{
+    audit, backoff, confine, failpoint, gate, hint, install, quote, reader, repo, signer, store,
+    time, wording,
+};
+use git_quorum_team::{background, client, detection, host};
