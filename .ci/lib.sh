@@ -14,6 +14,8 @@ export GIT_QUORUM_PYTHON=$cache/python/bin/python
 # With the same options in every step, cargo compiles each crate once.
 features=(--features "ci,mcp")
 everything=(--locked --workspace "${features[@]}")
+# The program for servers and auditors.
+small=(--locked -p git-quorum --no-default-features)
 
 # The slowest stories, which .ci/run leaves to .ci/full. The simulators and the main
 # stories of `cargo test` cover their subjects in every run.
