@@ -51,7 +51,7 @@ pub fn terms(step: &FlowStep) -> Vec<String> {
     }
     if !step.overriders.is_empty() {
         facts.push(format!(
-            "or one override, by {}",
+            "or one override, by {}, even as the author",
             with_commas(&step.overriders)
         ));
     }

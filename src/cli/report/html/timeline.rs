@@ -166,7 +166,7 @@ pub fn timeline(decisions: &Decisions) -> Markup {
             }
             figcaption {
                 "Each mark leads to a decision. "
-                @if has(Emphasis::Unusual) { span class="key" { "Decision with a remark that few others have" } " " }
+                @if has(Emphasis::Unusual) { span class="key" { "Unusual decision, such as an override" } " " }
                 @if has(Emphasis::Alarm) { span class="key alarm" { "First decision after a bypass" } " " }
                 @if !changes.is_empty() { span class="key line" { "New charter" } }
             }

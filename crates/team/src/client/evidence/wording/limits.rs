@@ -9,7 +9,7 @@ const NOT_SHOWN: [&str; 4] = [
     "An approval shows that a key signed. It does not show who held the key, or read the change.",
     "Nothing proves the times, test results, branch names and co-authors that members state, or that a member is a person.",
     "A server can withhold entries of the ledger. Only a comparison with another copy would show that.",
-    "The report omits unprotected branches. It would not show a bypass that was undone or approved before members saw it.",
+    "The report omits unprotected branches. It misses a bypass if its commit was removed or properly approved before any member's program saw it on the server.",
 ];
 
 /// The caveat that the report adds if nobody vouched for the ledger id.

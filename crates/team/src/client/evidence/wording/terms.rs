@@ -122,14 +122,15 @@ const TERMS: &[Term] = &[
     Term {
         name: "Independent",
         signs: &["independent"],
-        meaning: "Two different members are independent, unless the charter says that they could \
-                  fail together, or one machine holds both keys.",
+        meaning: "Two different members are independent, unless one machine holds both keys. A \
+                  charter can also declare that two members are not, for example because both \
+                  are programs that ask the same AI model.",
     },
     Term {
         name: "Fault domain",
         signs: &["domain ", "domains"],
         meaning: "A group of members that could fail together, such as two programs that use the \
-                  same model. A member outside any such group is a fault domain by itself.",
+                  same AI model. A member outside any such group is a fault domain by itself.",
     },
     Term {
         name: "Merged lines",
