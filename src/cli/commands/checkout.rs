@@ -35,7 +35,8 @@ fn text_of(view: &Switched) -> String {
         None => String::new(),
     };
     format!(
-        "HEAD is at {}, the commit of {}{saved}",
+        "HEAD is at {}, the commit of {}{saved}\n\
+         read it, or commit on it to stack your change; the step below leads back",
         view.commit,
         view.change_id.short()
     )
