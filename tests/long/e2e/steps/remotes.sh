@@ -19,8 +19,8 @@ fetch_lane() {
 
 Sync() {
     behind
-    reach show "$ID"
-    changes 'git quorum show "$ID"'
+    reach checkout "$ID"
+    changes 'git quorum checkout "$ID"'
 }
 
 SyncWithAnother() {
@@ -51,7 +51,7 @@ SyncAndFetch() {
 FetchFrom() {
     behind
     reach compare ../alice
-    changes 'git quorum show "$ID"'
+    changes 'git quorum checkout "$ID"'
 }
 
 Unshallow() {
