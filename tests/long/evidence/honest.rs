@@ -118,7 +118,7 @@ const ROTATE: &str = "git quorum charter rotate bob NEW";
 const REMOVE: &str = "git quorum charter remove-member dave";
 
 /// The commands that git-quorum advises to a team that has tests. They work in any order.
-const ADVICE: [&str; 11] = [
+const ADVICE: [&str; 10] = [
     "git quorum charter protect 'refs/tags/*'",
     "git quorum charter require guard --charter --kind agent",
     "git quorum charter add-member erin ERIN --kind ci --no-vote",
@@ -126,20 +126,21 @@ const ADVICE: [&str; 11] = [
     "git quorum charter role carol --give lead",
     "git quorum charter set --own-approval false --objections",
     "git quorum charter upgrade --format 4 --yes",
-    "GIT_EDITOR=\"sed -i 's/^patience_seconds = /&1/'\" git quorum charter edit -m Wait",
     "git quorum charter show --toml | sed 's/^patience_seconds = /&1/' >../next.toml &&
      git quorum charter propose --file ../next.toml -m Wait",
     ROTATE,
     REMOVE,
 ];
 
-/// The other commands. The first five propose nothing, and the last two protect less on purpose.
-const NOT_ADVISED: [&str; 7] = [
+/// The other commands. The first five propose nothing, `edit` is `propose --file` on a terminal, and
+/// the last two protect less on purpose.
+const NOT_ADVISED: [&str; 8] = [
     "help",
     "show",
     "history",
     "diff",
     "import",
+    "edit",
     "unprotect",
     "unrequire",
 ];
