@@ -121,9 +121,9 @@ fn ledger(register: &Register, mut lines: Vec<String>) -> Option<Section> {
     }
     lines.extend(register.delays.as_ref().map(delay_words));
     lines.push(
-        "Each member numbers the entries that it adds after the ledger's first one. If a report from \
-         another copy of the repository shows a higher number than this table, this report lacks \
-         entries."
+        "The entry that created the ledger is not in this table. Each member numbers its other \
+         entries. If a report from another copy of the repository shows a higher number, this report \
+         lacks entries."
             .to_owned(),
     );
     let ends = lanes.iter().map(|it| {
