@@ -320,7 +320,7 @@ fn agreement(decision: &DecisionFact) -> impl Iterator<Item = Event> {
         later => format!(" in round {later}"),
     };
     let votes = format!(
-        "confirmed by the automatic votes of {}{round}, {}; {} of {} were needed{}",
+        "confirmed by the automatic votes of {}{round}, {}; {} of {} votes were needed{}",
         signers(decision.votes.iter().map(|vote| &vote.member)),
         decision.time,
         decision.quorum,

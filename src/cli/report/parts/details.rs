@@ -121,9 +121,9 @@ fn ledger(register: &Register, mut lines: Vec<String>) -> Option<Section> {
     }
     lines.extend(register.delays.as_ref().map(delay_words));
     lines.push(
-        "The entry that created the ledger is not in this table. Each member numbers its other \
-         entries. If a report from another copy of the repository shows a higher number, this report \
-         lacks entries."
+        "Each member numbers its entries, and the table below has the latest numbers. The very first \
+         entry, which created the ledger, has none. If a report from another copy of the repository \
+         shows a higher number, this report lacks entries."
             .to_owned(),
     );
     let ends = lanes.iter().map(|it| {
