@@ -32,16 +32,17 @@ const SERVER_COMMANDS: [&str; 18] = [
 
 /// Makes a command line name its bare repository, as Git 3.0 demands.
 pub(crate) fn in_bare_repository(line: &str, git_dir: &Path) -> String {
-    let is_for_server = |rest: &str| SERVER_COMMANDS.iter().any(|it| rest.starts_with(it));
-    let commands = line
-        .split(" && ")
-        .map(|command| match command.strip_prefix("git ") {
-            Some(rest) if is_for_server(rest) => {
-                format!("git --git-dir={} {rest}", shell_path(git_dir))
-            }
-            _ => command.to_owned(),
-        });
-    Vec::from_iter(commands).join(" && ")
+    let mut commands = Vec::new();
+    for command in line.split(" && ") {
+        if let Some(rest) = command.strip_prefix("git ")
+            && SERVER_COMMANDS.iter().any(|it| rest.starts_with(it))
+        {
+            commands.push(format!("git --git-dir={} {rest}", shell_path(git_dir)));
+        } else {
+            commands.push(command.to_owned());
+        }
+    }
+    commands.join(" && ")
 }
 
 /// Where the user goes on with a commit. No command of ours detaches her `HEAD` for that.

@@ -193,8 +193,11 @@ pub fn new_team_with(
     }
     // The order of the names may differ between runs, and the creator must not. Voters come first,
     // because the creator's first entry reports where the protected refs start.
-    let rank = |it: &&TeamMember| (options.approvers.contains(&it.name), it.name.clone());
-    let Some(founder) = plan.members.iter().min_by_key(rank) else {
+    let first = plan
+        .members
+        .iter()
+        .min_by_key(|it| (options.approvers.contains(&it.name), &it.name));
+    let Some(founder) = first else {
         let message = "A member must sign the new ledger, and none has its key here.";
         let hint = "name yourself without a key, as in `git quorum team new alice bob=KEY`";
         return Err(Error::new(Code::NoKey, message).hint(hint));
