@@ -18,6 +18,7 @@ mod pager;
 mod panel;
 mod panel_health;
 mod people;
+mod presentation;
 mod progress;
 mod quoted_output;
 mod reply;

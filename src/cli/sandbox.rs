@@ -4,10 +4,8 @@
 
 use std::path::PathBuf;
 
-use git_quorum_forge_types::GitAddress;
-
-use super::{Failure, environment, shell};
-use crate::client::{Code, has_service, own_sign_state, service_remote};
+use super::{Failure, environment, presentation, shell};
+use crate::client::{Code, own_sign_state};
 use crate::quote;
 use crate::repo::FileObstacle;
 
@@ -41,7 +39,8 @@ pub fn with_advice(failure: Failure) -> Failure {
         }
         if has_code(&Code::AccessDenied)
             && failure.is_http_forbidden
-            && let Some(address) = service_address()
+            && let Ok(repo) = shell::open_repo()
+            && let Some(address) = presentation::of(&repo).local_server(&repo)
         {
             return failure.blocked(format!(
                 "Claude Code's sandbox does not allow the service: add \"{address}\" to \
@@ -68,15 +67,6 @@ pub fn with_advice(failure: Failure) -> Failure {
     advised
 }
 
-/// Returns the host and the port of this clone's service. `None` if it has none.
-fn service_address() -> Option<String> {
-    let repo = shell::open_repo().ok()?;
-    let remote = service_remote(&repo)?;
-    let url = repo.config(&format!("remote.{remote}.url")).ok()??;
-    let server = GitAddress::parse(&url).http()?.printable_server()?;
-    Some(quote::line(server))
-}
-
 /// Returns every directory that commands write to, so that one change of the setting is enough.
 fn written_directories() -> Vec<PathBuf> {
     let Ok(repo) = shell::open_repo() else {
@@ -88,10 +78,7 @@ fn written_directories() -> Vec<PathBuf> {
     directories.retain(|state| !state.starts_with(repo.git_dir()));
     directories.push(repo.git_dir().to_owned());
     directories.push(repo.worktree_git_dir().to_owned());
-    // Only commands that run proposed code use the cache. With a service, that is the service's job.
-    if !has_service(&repo) {
-        directories.extend(repo.cache_root());
-    }
+    directories.extend(presentation::of(&repo).directory_of_checks(&repo));
     directories.dedup();
     directories
 }

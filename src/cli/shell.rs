@@ -7,9 +7,8 @@ use std::sync::{Arc, OnceLock};
 
 use super::output::note_if_possible;
 use super::{Failure, environment, progress, style};
-use crate::client::{
-    Code, Context, Participant, Session, SystemClock, WriteOptions, service_remote,
-};
+use crate::client::session::backend;
+use crate::client::{Code, Context, Participant, Session, SystemClock, WriteOptions};
 use crate::id::LedgerNonce;
 use crate::repo::{Environment, Repo};
 use crate::signer;
@@ -180,16 +179,9 @@ pub fn absolute(path: &Path) -> Result<PathBuf, Failure> {
 /// Why: that sandbox has a loopback of its own, where nothing listens. Its proxy leads to the real
 /// one, if the user has allowed that address.
 fn through_proxy(repo: Repo) -> Result<Repo, Failure> {
-    if let Some(proxy) = environment::proxy_of_sandbox()
-        && let Some(remote) = service_remote(&repo)
-    {
-        let mut git = Environment::of_process();
-        git.set("GIT_CONFIG_COUNT", "1");
-        git.set("GIT_CONFIG_KEY_0", format!("remote.{remote}.proxy"));
-        git.set("GIT_CONFIG_VALUE_0", proxy);
-        git.set("NO_PROXY", "");
-        git.set("no_proxy", "");
-        return Ok(Repo::of_user(Path::new("."), git)?);
-    }
-    Ok(repo)
+    let Some(proxy) = environment::proxy_of_sandbox() else {
+        return Ok(repo);
+    };
+    let git = Environment::of_process();
+    Ok(backend::of(&repo).with_proxy(repo, Path::new("."), &proxy, git)?)
 }

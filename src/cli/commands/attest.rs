@@ -7,7 +7,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::evidence::attest::{Attest, Attestation, Attested, ForReaders, attest_any};
 use crate::client::evidence::attest_merges::AttestedMerges;
-use crate::client::session::published::fetch_published;
+use crate::client::session::backend::fetch_published;
 use crate::quote;
 
 /// Attest that a protected ref holds what was decided.

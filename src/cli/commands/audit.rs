@@ -18,7 +18,7 @@ use crate::client::evidence::findings::kind::FindingKind;
 use crate::client::evidence::register::{Audit, Audited, Scope, audit_with_merges};
 use crate::client::evidence::violation::require_evidence;
 use crate::client::evidence::wording::labels::verdict_label;
-use crate::client::session::published::fetch_published;
+use crate::client::session::backend::fetch_published;
 use crate::client::{Error, NextStep, Note, SHOWN};
 
 /// The format of the report.

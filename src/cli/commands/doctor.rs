@@ -10,10 +10,10 @@ use self::text::{PANEL_HEALTH, Setting};
 use crate::cli::panel_health::WithPanel;
 use crate::cli::reply::{reply, warn_of_debug_build, with_hint};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, confining, panel, shell};
+use crate::cli::{CommandResult, Failure, confining, panel, presentation, shell};
 use crate::client::session::identity::note_on_owner_keys;
 use crate::client::setup::doctor::{conclude, doctor};
-use crate::client::{Code, Error, Session, has_service};
+use crate::client::{Code, Error, Session};
 use crate::doctor::{Diagnosis, RepositoryKind, Status};
 use crate::hint::Hint;
 
@@ -72,9 +72,7 @@ pub fn run(args: DoctorArgs) -> CommandResult {
     if diagnosis.kind == RepositoryKind::Clone {
         diagnosis.findings.push(confining::finding(&repo)?);
     }
-    if has_service(&repo)
-        && let Some(panel) = &panel
-    {
+    if let Some(panel) = presentation::of(&repo).vital_panel(panel.as_deref()) {
         notes.extend(panel.note_on_mirror(&repo)?);
     }
     let mut roster = None;

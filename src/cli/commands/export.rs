@@ -8,7 +8,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::export::{ExportSummary, export_with_merges};
-use crate::client::session::published::fetch_published;
+use crate::client::session::backend::fetch_published;
 use crate::quote;
 use crate::wording::counted;
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use super::join::KEEP_WATCHING;
 use super::man;
 use super::policy_args::PolicyArgs;
 use crate::analysis::absences::describe_absences;
 use crate::charter::{Charter, Member, MemberKind, Policy, Version};
+use crate::cli::presentation::KEEP_WATCHING;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;

@@ -6,9 +6,9 @@ use super::prime::AGENTS_LINE;
 use crate::charter::RefName;
 use crate::cli::reply::{never, reply, warn_of_debug_build};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, shell};
+use crate::cli::{CommandResult, Failure, presentation, shell};
+use crate::client::Code;
 use crate::client::setup::install::{Install, Installed, install, install_gate};
-use crate::client::{Code, has_service};
 use crate::id::EntryId;
 use crate::install::{Forge, GateForm, InstalledClone, InstalledServer, ServerOptions};
 use crate::quote;
@@ -96,11 +96,7 @@ pub fn run(args: InstallArgs) -> CommandResult {
     if args.server {
         return warn_of_debug_build(reply(answer, render, never));
     }
-    // `start` has set up the help, and has written its own line for agents.
-    if has_service(&repo) {
-        return reply(answer, render, never);
-    }
-    let line = format!("For agents, add this line to AGENTS.md:\n  {AGENTS_LINE}\n");
+    let line = presentation::of(&repo).instruct_agents(AGENTS_LINE);
     reply(answer, |it| render(it) + &line, never)
 }
 

@@ -4,13 +4,12 @@ use crate::cli::hints;
 use crate::cli::reply::{incomplete, never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure};
-use crate::client::approver::is_approver;
+use crate::cli::{CommandResult, Failure, presentation};
 use crate::client::session::configured_member;
 use crate::client::session::own_key::OwnKey;
 use crate::client::setup::join::{Join, Joined, join};
 use crate::client::setup::join_request::{JoinRequest, RequestNeeds, Wishes, request_to_join};
-use crate::client::{Answer, Code, Session, WriteOptions, has_service, parse_name};
+use crate::client::{Answer, Code, WriteOptions, parse_name};
 use crate::hint::Hint;
 use crate::quote;
 use crate::wording::describe_threshold;
@@ -38,10 +37,6 @@ pub struct JoinArgs {
     #[command(flatten)]
     write: WriteArgs,
 }
-
-/// What each member of a team does after joining.
-pub(super) const KEEP_WATCHING: &str =
-    "Each member votes, tests and lands by keeping this running: git quorum team watch";
 
 fn request(options: &WriteOptions, wishes: Wishes) -> CommandResult {
     let opened = shell::open_repo();
@@ -135,19 +130,13 @@ pub fn run(args: JoinArgs) -> CommandResult {
         options,
     };
     let answer = join(&repo, &shell::context(), &request)?;
-    let next = match answer.view.member {
-        Some(_) => "git quorum next",
-        None => "git quorum status",
+    let (next, advice) = match &answer.view.member {
+        Some(member) => (
+            "git quorum next",
+            presentation::of(&repo).advice_for_member(repo, member)?,
+        ),
+        None => ("git quorum status", None),
     };
-    let mut advice = None;
-    if let Some(member) = &answer.view.member
-        && !has_service(&repo)
-    {
-        let session = Session::open(repo, &shell::context())?;
-        if !session.has_panel_elsewhere() && !is_approver(session.charter()?.1, member) {
-            advice = Some(KEEP_WATCHING.to_owned());
-        }
-    }
     let joined = reply(answer, text, incomplete)?.with_notes(advice);
     Ok(joined.with_next(Some(Hint::command(next))))
 }

@@ -13,7 +13,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, progress, texts};
+use crate::cli::{CommandResult, presentation, progress, texts};
 use crate::client::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
 use crate::client::changes::proposing::owners_override::OwnersOverride;
 use crate::client::changes::proposing::propose::{
@@ -27,7 +27,7 @@ use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use crate::client::session::author::with_proposer;
-use crate::client::{Answer, Code, Context, Outcome, Session, WriteOptions, has_service};
+use crate::client::{Answer, Code, Context, Outcome, Session, WriteOptions};
 use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::repo::Repo;
@@ -257,10 +257,8 @@ fn run_and_wait(
     writing: (&Context, &WriteOptions),
     owner: Option<OwnersOverride>,
 ) -> CommandResult {
-    // In a team, other members may take a change further without this user's panel.
-    let depends_on_panel = has_service(repo);
-    // A stopped panel ends the wait, but nothing shows whether the members of a team are running.
-    let mut must_explain = !depends_on_panel && !shell::is_json();
+    let presentation = presentation::of(repo);
+    let mut must_explain = !shell::is_json();
     let mut must_explain_landing = must_explain;
     let mut must_tell_rejection = !shell::is_json();
     let started = Instant::now();
@@ -271,7 +269,7 @@ fn run_and_wait(
         {
             must_explain_landing = false;
             must_explain = false;
-            note_if_possible(format!("The landing fails, and is tried again: {why}"));
+            presentation.explain_wait(format!("The landing fails, and is tried again: {why}"));
         }
         let panel = panel::of_clone(repo);
         let is_reading = panel
@@ -288,14 +286,15 @@ fn run_and_wait(
         }
         if must_explain && so_far.stage == Stage::Pending && started.elapsed() >= EXPLAIN_AFTER {
             must_explain = false;
-            note_if_possible(format!(
+            presentation.explain_wait(format!(
                 "{summary}\nStill waiting. If nothing happens, ask the members to review it \
                  (`git quorum next`), and to keep `git quorum team watch` running. If a tester is \
                  away, the next one takes over, by default after a minute."
             ));
         }
         progress::say(&summary);
-        if depends_on_panel && panel.is_some_and(|it| it.cannot_run() || it.is_frozen()) {
+        let vital = presentation.vital_panel(panel.as_deref());
+        if vital.is_some_and(|it| it.cannot_run() || it.is_frozen()) {
             return ControlFlow::Break(());
         }
         ControlFlow::Continue(())
@@ -303,13 +302,12 @@ fn run_and_wait(
     let delivery = panel::await_delivery(repo, &answer.view.progress);
     let panel = panel::of_clone(repo);
     let mut repair = None;
-    if let Some(panel) = panel.as_deref()
-        && depends_on_panel
+    if let Some(panel) = presentation.vital_panel(panel.as_deref())
         && answer.view.progress.stage == Stage::Pending
     {
         repair = blame_panel(&mut answer, panel);
     }
-    if panel.is_none() && !depends_on_panel && answer.view.progress.stage == Stage::Pending {
+    if panel.is_none() && answer.view.progress.stage == Stage::Pending {
         let session = Session::open(repo.clone(), writing.0)?;
         answer.notes.extend(session.note_on_panel_elsewhere()?);
     }

@@ -4,11 +4,11 @@ use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, panel, panel_health, shell, texts};
+use crate::cli::{CommandResult, panel, presentation, shell, texts};
+use crate::client::SHOWN;
 use crate::client::changes::landing::queue::{Conflict, Queue, QueuedChange, queue};
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Blocker;
-use crate::client::{SHOWN, has_service};
 use crate::quote;
 use crate::wording::and_more;
 
@@ -36,10 +36,8 @@ pub const DATA: Data = Data::of::<Queue>();
 
 pub fn run(args: QueueArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
-    if has_service(&session.repo) {
-        let panel = panel::of_clone(&session.repo);
-        panel_health::catch_up(&mut session, panel.as_deref())?;
-    }
+    let panel = panel::of_clone(&session.repo);
+    presentation::of(&session.repo).catch_up(&mut session, panel.as_deref(), None)?;
     let limit = if args.all { usize::MAX } else { SHOWN };
     reply(queue(&session, limit)?, text, never)
 }

@@ -12,13 +12,13 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
-use crate::cli::{CommandResult, hints, shell, texts};
+use crate::cli::{CommandResult, hints, presentation, shell, texts};
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::changes::state::pending::{Owed, OwedKind, record_owed};
 use crate::client::changes::state::standing_out::{StandsOut, standing_out};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
-use crate::client::{Answer, Bounded, Note, Result, SHOWN, Session, has_service};
+use crate::client::{Answer, Bounded, Result, SHOWN, Session};
 use crate::hint::Rank;
 use crate::wording::{and_more, counted, describe_threshold, duration};
 
@@ -105,12 +105,8 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
     let panel = panel::of_clone(&session.repo);
     panel_health::catch_up_from_forge(&mut session, panel.as_deref())?;
-    let is_shared = has_service(&session.repo);
-    if is_shared {
-        panel_health::catch_up(&mut session, panel.as_deref())?;
-    } else if let Some(typed) = &args.id {
-        shell::fetch_if_unknown(&mut session, typed)?;
-    }
+    let presentation = presentation::of(&session.repo);
+    presentation.catch_up(&mut session, panel.as_deref(), args.id.as_deref())?;
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;
         let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
@@ -121,23 +117,15 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let mut answer = overview(&session, limit, args.mine)?;
     let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
     let branches = session.forge_branches()?;
-    if is_shared || !(args.all || shell::is_json()) {
-        // These warnings were news when the charter was made. Scripts find them among the data.
-        answer
-            .notes
-            .retain(|note| !matches!(note, Note::Charter(_)));
-    }
-    let mut lines = if is_shared && !has_trouble(&answer.view) {
-        texts::plain_status::lines(&session, &answer.view, panel.as_deref())?
+    presentation.drop_old_warnings(&mut answer.notes, args.all || shell::is_json());
+    let plain = presentation.plain_status(&session, &answer.view, panel.as_deref())?;
+    let mut lines = if let Some(lines) = plain {
+        lines
     } else if args.mine {
-        with_pending(
-            proposals_text(&session, &answer.view, is_shared)?,
-            &owed,
-            args.all,
-        )
+        with_pending(proposals_text(&session, &answer.view)?, &owed, args.all)
     } else {
         with_pending(
-            overview_text(&session, &answer.view, &branches, args.all, is_shared)?,
+            overview_text(&session, &answer.view, &branches, args.all)?,
             &owed,
             args.all,
         )
@@ -152,14 +140,6 @@ pub fn run(args: StatusArgs) -> CommandResult {
     lines.extend(texts::request::branch_lines(&branches));
     let answer = answer.map(|overview| WithDormant { overview, dormant });
     reply_with_panel(&session, panel, answer, owed, branches, lines, args.all)
-}
-
-/// Returns whether the ledger has something that only the words of the protocol can say.
-fn has_trouble(view: &Overview) -> bool {
-    !view.pinned
-        || !view.faults.shown.is_empty()
-        || !view.forks.is_empty()
-        || view.subjects.shown.iter().any(|it| !it.rivals.is_empty())
 }
 
 /// Adds who keeps changes waiting. Without `all`, a wait is worth a line only after a minute.
@@ -252,7 +232,7 @@ fn proposal_status_text(status: &ProposalStatus) -> Text {
 }
 
 /// Open proposals, and the reader's rejected, stale and superseded ones.
-fn proposals_text(session: &Session, view: &Overview, is_shared: bool) -> Result<Text> {
+fn proposals_text(session: &Session, view: &Overview) -> Result<Text> {
     let mut lines = Vec::new();
     if view.proposals.shown.is_empty() {
         lines.push(Text::from("no open proposal"));
@@ -260,7 +240,7 @@ fn proposals_text(session: &Session, view: &Overview, is_shared: bool) -> Result
     lines.extend(texts::proposal::open(&view.proposals));
     lines.extend(texts::proposal::open(&view.waiting_for_authors));
     lines.extend(view.stacked.iter().map(texts::proposal::lines));
-    lines.extend(texts::proposal::lost(session, &view.lost, is_shared)?);
+    lines.extend(texts::proposal::lost(session, &view.lost)?);
     Ok(Text::lines(lines))
 }
 
@@ -269,7 +249,6 @@ fn overview_text(
     view: &Overview,
     branches: &[ForgeBranchView],
     all: bool,
-    is_shared: bool,
 ) -> Result<Text> {
     let pinned = if view.pinned { "" } else { "  UNPINNED" };
     let mut lines = vec![Text::from(format!("ledger {}", view.ledger)).with(Role::Bad, pinned)];
@@ -286,7 +265,7 @@ fn overview_text(
         view.subjects.more,
         "more refs: git quorum status --all",
     ));
-    lines.push(proposals_text(session, view, is_shared)?);
+    lines.push(proposals_text(session, view)?);
     lines.extend(texts::question::unanswered(view.questions).map(Text::from));
     lines.extend(texts::fault::lines(&view.faults));
     for fork in &view.forks {

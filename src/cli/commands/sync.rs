@@ -46,7 +46,7 @@ pub fn run(args: SyncArgs) -> CommandResult {
         .notes(session.do_upkeep());
     record_owed(&session, &*context.clock, &answer.view.proposals.shown);
     let is_alone = session.is_author_of_panel();
-    let lost = texts::proposal::lost(&session, &answer.view.lost, is_alone)?;
+    let lost = texts::proposal::lost(&session, &answer.view.lost)?;
     reply(answer, |it| synced_text(it, lost, is_alone), incomplete)
 }
 

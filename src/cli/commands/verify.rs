@@ -19,8 +19,8 @@ use crate::client::evidence::verification::{Checked, Verify, VerifyOptions, chec
 use crate::client::evidence::verify_wait::verify_waiting;
 use crate::client::evidence::violation::require_evidence;
 use crate::client::evidence::wording::handovers::earlier_ledger;
-use crate::client::session::published::{Refresh, fetch_published};
-use crate::client::session::service::has_service;
+use crate::client::session::backend::{self, fetch_published};
+use crate::client::session::published::Refresh;
 use crate::client::{Bounded, NextStep, SHOWN};
 use crate::quote::{self, Untrusted};
 use crate::wording::{counted, override_clause};
@@ -104,11 +104,10 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     };
     let context = shell::context();
     let repo = shell::open_repo()?;
-    let fetched = if args.wait.is_some() && has_service(&repo) {
-        // The wait fetches the same, and only its last notes are true.
-        Refresh::default()
-    } else {
-        fetch_published(&repo, request.genesis.as_deref())?
+    let asked = request.genesis.as_deref();
+    let fetched = match args.wait {
+        Some(_) => backend::of(&repo).fetch_before_waiting(&repo, asked)?,
+        None => fetch_published(&repo, asked)?,
     };
     let options = VerifyOptions {
         is_strict: args.strict,

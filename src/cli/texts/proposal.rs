@@ -370,7 +370,8 @@ pub fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
 /// The user's rejected, stale and superseded proposals, in a line each: which, why, and what to do.
 ///
 /// If agents share the member, what to do depends on the worktree, and only `next` knows it.
-pub fn lost(session: &Session, lost: &Bounded<LostProposal>, is_shared: bool) -> Result<Vec<Text>> {
+pub fn lost(session: &Session, lost: &Bounded<LostProposal>) -> Result<Vec<Text>> {
+    let is_shared = session.is_author_of_panel();
     let mut texts = Vec::new();
     for one in &lost.shown {
         texts.push(lost_line(one, &session.view(one.id)?, is_shared));

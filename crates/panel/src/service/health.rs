@@ -13,12 +13,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::versions::replaced_changes;
-use crate::client::{Code, Error, NextStep, Result, has_service, pinned_ledger};
+use crate::client::{Code, Error, NextStep, Result, pinned_ledger};
 use crate::consensus::Tally;
 use crate::failpoint;
 use crate::http;
 use crate::id::{Digest, EntryId};
-use crate::repo::Repo;
+use crate::repo::{Keeper, Repo};
 use crate::service::forge::MirrorState;
 use crate::service::panel::Report;
 use crate::service::state::directory::{Recorded, is_served};
@@ -96,7 +96,7 @@ impl PanelHealth {
             return Ok(None);
         };
         // `stop --remove` leaves the directory, but takes the marker and the clone's setting.
-        let is_connected = has_service(repo);
+        let is_connected = matches!(repo.kind().keeper, Keeper::Panel { .. });
         let is_removed = panel.service().is_some() && !panel.is_in_use() && !is_connected;
         // The service reports a record of a move that cannot be read.
         if let Ok(Some(record)) = Move::read(&panel)

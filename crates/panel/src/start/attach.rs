@@ -12,14 +12,14 @@ use super::request::{Site, usage};
 use crate::charter::{Charter, MemberName, PublicKey, RefName};
 use crate::client::error::path_setting;
 use crate::client::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY};
-use crate::client::session::service::{AUTHORS, PANEL_KEY, follow_landing};
-use crate::client::session::{MEMBER_KEY, REMOTE_KEY, pinned_ledger};
+use crate::client::session::service::{AUTHORS, follow_landing};
+use crate::client::session::{MEMBER_KEY, pinned_ledger};
 use crate::client::setup::install::{Install, Uninstall, install, note_on_jj, uninstall};
 use crate::client::setup::switch_ledger::{Succeed, succeed};
 use crate::client::{Error, Note, Result, parse_name};
 use crate::id::EntryId;
 use crate::quote;
-use crate::repo::{Repo, lfs_address, remove_all, service_key};
+use crate::repo::{Keeper, PANEL_KEY, REMOTE_KEY, Repo, lfs_address, remove_all, service_key};
 use crate::service::state::Address;
 
 /// Where the keys for a new ledger wait, below [`AUTHORS`], until the clone follows that ledger.
@@ -121,7 +121,7 @@ fn remove_directory(path: &Path) -> Result<()> {
 
 /// Fails if the name of our remote is taken.
 pub(super) fn check_remote_is_free(repo: &Repo) -> Result<()> {
-    if repo.remote_exists(REMOTE)? && repo.config(PANEL_KEY)?.is_none() {
+    if repo.remote_exists(REMOTE)? && matches!(repo.kind().keeper, Keeper::Team) {
         let next = "rename it: git remote rename quorum other";
         return Err(usage("This clone has a remote quorum already.", next));
     }

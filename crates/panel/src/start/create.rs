@@ -16,7 +16,7 @@ use super::forge::request_mode::RequestMode;
 use super::forge::{ledger_copy, request_table};
 use super::inheritance::Inheritance;
 use super::instructions::{self, Guidance, Instructed};
-use super::locate::DRAFT_KEY;
+use super::locate::{DRAFT_KEY, Tie};
 use super::lost_entries::{recover, recover_from_rival};
 use super::main_branch::main_branch;
 use super::names::OWNER;
@@ -32,9 +32,8 @@ use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::error::path_setting;
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::runtime::events::EventKind;
+use crate::client::session::Session;
 use crate::client::session::project::LEDGER_FILE;
-use crate::client::session::service::{PANEL_KEY, has_service};
-use crate::client::session::{Session, configured_member};
 use crate::client::setup::init::{Init, create_ledger, refuse_second_ledger};
 use crate::client::setup::settings::remember;
 use crate::client::setup::switch_ledger::{Succeed, found_successor, succeed};
@@ -43,7 +42,7 @@ use crate::consensus::Period;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::quote;
-use crate::repo::{Repo, remove_all};
+use crate::repo::{PANEL_KEY, Repo, remove_all};
 use crate::service::forge::MirrorState;
 use crate::service::panel::team_settings::settings_in_effect;
 use crate::service::restore::Gap;
@@ -224,8 +223,7 @@ pub(super) fn successor(
         None => Inheritance::default(),
     };
     lines.extend(inheritance.lines());
-    let is_new_clone =
-        may_run_elsewhere && !has_service(site.repo) && configured_member(site.repo)?.is_none();
+    let is_new_clone = may_run_elsewhere && Tie::of(site.repo)? == Tie::Nothing;
     // In a new clone the owner's key is lost with the rest, and no protection can be taken over.
     if !(is_new_clone && site.owner_key.is_some()) {
         require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;

@@ -5,11 +5,10 @@ use super::document::Document;
 use super::forge::address::{lasting, push_addresses};
 use super::names::OWNER;
 use super::request::Site;
-use crate::client::session::service::PANEL_KEY;
-use crate::client::session::{Session, pinned_ledger};
+use crate::client::session::{Session, configured_member, pinned_ledger};
 use crate::client::{Code, Error, NextStep, Result, parse_name};
 use crate::id::EntryId;
-use crate::repo::Repo;
+use crate::repo::{Keeper, PANEL_KEY, Repo};
 use crate::service::state::{Home, Move, PanelHome, SignedSettings};
 use crate::service::takeover::latest;
 
@@ -46,16 +45,37 @@ impl Situation {
         let has_owner = session.charter()?.1.may_override(&parse_name(OWNER)?);
         let has_left = Move::read(&site.home.panel(ledger))?.is_some();
         // Only a member who is no owner runs reviewers for a panel elsewhere.
-        let is_team_member = match session.member()? {
-            Some(member) => {
+        let is_team_member = match (Tie::of(site.repo)?, session.member()?) {
+            (Tie::Member, Some(member)) => {
                 !session.has_panel_elsewhere() || !session.charter()?.1.may_override(&member)
             }
-            None => false,
+            _ => false,
         };
-        if has_owner && (has_left || named.is_some() || !is_team_member) {
+        if has_owner && (has_left || !is_team_member) {
             return Ok(Self::Lost(ledger));
         }
         Ok(Self::Team(ledger))
+    }
+}
+
+/// What ties a clone to a ledger whose panel is not on this machine.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Tie {
+    /// `start` has connected it to the panel, which is gone.
+    Connection,
+    /// It has a member, who works through a remote.
+    Member,
+    /// Nothing, because the clone is new.
+    Nothing,
+}
+
+impl Tie {
+    pub fn of(repo: &Repo) -> Result<Self> {
+        Ok(match repo.kind().keeper {
+            Keeper::Panel { .. } => Self::Connection,
+            Keeper::Team if configured_member(repo)?.is_some() => Self::Member,
+            Keeper::Team => Self::Nothing,
+        })
     }
 }
 

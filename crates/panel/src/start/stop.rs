@@ -3,7 +3,7 @@
 use super::announce::announce;
 use super::attach::detach;
 use super::instructions;
-use super::locate::Situation;
+use super::locate::{Situation, Tie};
 use super::machines::operator;
 use super::main_branch::main_branch;
 use super::moving::departure::move_of_clone;
@@ -12,10 +12,10 @@ use super::request::{Site, usage};
 use crate::background::Stopped;
 use crate::charter::RefName;
 use crate::client::runtime::events::EventKind;
-use crate::client::session::service::{PANEL_KEY, has_service};
-use crate::client::session::{Session, configured_member};
+use crate::client::session::Session;
 use crate::client::{Answer, Note, Result};
 use crate::id::EntryId;
+use crate::repo::PANEL_KEY;
 use crate::service::daemon::Service;
 use crate::service::forge::MirrorState;
 use crate::service::forge::requests::STATUS;
@@ -98,9 +98,7 @@ fn works_through_forge(site: &Site<'_>, situation: Situation) -> Result<bool> {
     if let Some((_, record)) = move_of_clone(site)? {
         return Ok(!record.may_sign());
     }
-    Ok(matches!(situation, Situation::Lost(_))
-        && !has_service(site.repo)
-        && configured_member(site.repo)?.is_some())
+    Ok(matches!(situation, Situation::Lost(_)) && Tie::of(site.repo)? == Tie::Member)
 }
 
 /// Disconnects the clone of one of several machines. The project's files stay, for the others.

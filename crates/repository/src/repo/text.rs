@@ -60,6 +60,11 @@ pub(super) fn os_string(bytes: &[u8]) -> OsString {
     std::os::unix::ffi::OsStringExt::from_vec(bytes.to_vec())
 }
 
+/// Returns whether the value of a boolean setting is anything but a known form of "off".
+pub(super) fn means_on(value: &str) -> bool {
+    !matches!(&*value.to_ascii_lowercase(), "false" | "no" | "off" | "0")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -68,7 +68,6 @@ pub use session::identity::own_sign_state;
 pub use session::identity::{check_may_judge, configured_owner};
 pub use session::participant::{Observer, Participant};
 pub use session::remote::{GitRemote, Remote};
-pub use session::service::{has_service, service_remote};
 pub use session::workspace::{MemberClone, Workspace};
 pub use session::writer::Writer;
 pub use session::{Session, check_whole, choose_remote, find_id, pinned_ledger, usual_remote};

@@ -13,7 +13,7 @@ use crate::client::evidence::compat::why::WhyWithRecords;
 use crate::client::evidence::explanation::explain;
 use crate::client::evidence::explanation::model::{Explanation, Source, Why};
 use crate::client::evidence::freshness::Freshness;
-use crate::client::session::published::fetch_published;
+use crate::client::session::backend::fetch_published;
 use crate::client::{NextStep, SHOWN, Session};
 use text::Story;
 

@@ -6,13 +6,12 @@ use std::time::Duration;
 
 use super::claim::Claims;
 use crate::client::error::path_setting;
-use crate::client::session::service::PANEL_KEY;
 use crate::client::session::{Session, pinned_ledger};
-use crate::client::{Error, Result, has_service};
+use crate::client::{Error, Result};
 use crate::failpoint;
 use crate::host::Host;
 use crate::id::EntryId;
-use crate::repo::remove_all;
+use crate::repo::{Keeper, PANEL_KEY, remove_all};
 use crate::service::panel::Report;
 use crate::service::state::{Home, Move, MoveStage, PanelHome, StateFile};
 use crate::service::takeover::latest;
@@ -53,7 +52,7 @@ pub(crate) fn move_of_clone(site: &Site<'_>) -> Result<Option<(EntryId, Move)>> 
 
 /// Lets a clone of an exported panel go on as a member's clone of the forge.
 pub(crate) fn leave_for_forge(site: &Site<'_>, ledger: EntryId) -> Result<()> {
-    if !has_service(site.repo) {
+    if let Keeper::Team = site.repo.kind().keeper {
         return Ok(());
     }
     let mut session = Session::open(site.repo.clone(), site.context)?;

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::keeper;
 use super::rule;
 use super::state::{
     CloneState, Protected, is_from_remote, ledger_remote, read_and_update_list, read_values,
@@ -17,52 +18,15 @@ use crate::gate::scene::{Scene, proposed, short_value};
 use crate::id::Oid;
 use crate::repo::Repo;
 
-/// The setting that marks a clone whose ledger a panel of the user holds.
-pub const PANEL_KEY: &str = "quorum.panel";
-
 /// The header of HTTP with which a clone asks its panel to poll the forge.
 pub const POLL_HEADER: &str = "quorum-poll-forge";
 
-pub(super) fn has_panel(repo: &Repo) -> Result<bool, Refusal> {
-    Ok(repo.config(PANEL_KEY).map_err(unreadable)?.is_some())
-}
-
-/// Returns the remote that is the forge. `None` unless the clone has a panel.
-pub(super) fn remote(repo: &Repo) -> Result<Option<String>, Refusal> {
-    if !has_panel(repo)? {
-        return Ok(None);
-    }
-    repo.usual_remote(&ledger_remote(repo)?).map_err(unreadable)
-}
-
-/// Whoever resets or deletes the branch in the clone of a panel wants a clean copy of it. So no hint
-/// there proposes to drop what has landed.
-pub(super) fn for_owner(
-    repo: &Repo,
-    refusal: Refusal,
-    moved: &PushedRef,
-) -> Result<Refusal, Refusal> {
-    const HELP: &str = "the branch holds only what has landed, so it needs no reset";
-    if !has_panel(repo)? {
-        return Ok(refusal);
-    }
-    if refusal.code == RefusalCode::WentBack || moved.new.is_none() {
-        return Ok(refusal.with_help(HELP));
-    }
-    // No decision names a commit from before `start`.
-    if let (Some(old), Some(new)) = (moved.old, moved.new)
-        && let Ok(objects) = repo.objects()
-        && objects.is_ancestor(new, old).unwrap_or(false)
-    {
-        let reason = format!("{} only moves forward", moved.name);
-        return Ok(Refusal::new(RefusalCode::WentBack, reason, HELP));
-    }
-    Ok(refusal)
-}
-
 /// Returns whether a ref is to get the value that the forge was seen to hold.
 pub(super) fn is_pulled(repo: &Repo, update: &Update) -> Result<bool, Refusal> {
-    let Some(name) = remote(repo)?.and_then(|forge| tracking(&forge, &update.name)) else {
+    let Some(name) = keeper::rules(repo)
+        .forge(repo)?
+        .and_then(|forge| tracking(&forge, &update.name))
+    else {
         return Ok(false);
     };
     let seen = repo.read(&name).map_err(unreadable)?;

@@ -1,7 +1,7 @@
 //! Judges a branch in pull-request mode in a clone (`ledger-spec/pull-requests.md`, section 11).
 //! The branch follows whatever the forge has, and gets no commits here.
 
-use super::forge;
+use super::keeper;
 use super::recovery::{Stopped, is_amend, with_merge_abort, with_proposal, with_undo};
 use super::state::{tracking, unreadable};
 use crate::gate::commands::PushedRef;
@@ -15,7 +15,7 @@ use crate::repo::Repo;
 /// Returns the remote that is the forge of a branch. Without a panel, that is the remote which the
 /// branch tracks, or `origin`. Returns `None` if the clone has no such remote.
 pub(super) fn forge_of(repo: &Repo, name: &str) -> Result<Option<String>, Refusal> {
-    if let Some(remote) = forge::remote(repo)? {
+    if let Some(remote) = keeper::rules(repo).forge(repo)? {
         return Ok(Some(remote));
     }
     let key = format!("branch.{}.remote", short_name(name));

@@ -7,6 +7,7 @@ use git_quorum_forge_types::GitAddress;
 
 use super::forge;
 use super::forge_branch;
+use super::keeper;
 use super::merge::Merge;
 use super::protected_list;
 use super::recovery::{
@@ -190,7 +191,7 @@ fn judge_update(
             return forge_branch::judge_move(repo, scene, &moved, &seen, stopped);
         }
         judge_move(repo, scene, &moved, &seen, stopped)
-            .or_else(|refusal| Err(forge::for_owner(repo, refusal, &moved)?))
+            .map_err(|refusal| keeper::rules(repo).explain(repo, refusal, &moved))
     })
 }
 
@@ -317,8 +318,10 @@ pub fn judge_merge_of(repo: &Repo, merged: &[Oid]) -> Result<(), Refusal> {
 /// every other push.
 pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<(), Refusal> {
     if !goes_to(repo, target, &ledger_remote(repo)?)? {
-        if forge::has_panel(repo)? && goes_to_forge(repo, target, pushed)? {
-            return forge::judge_push(repo, pushed);
+        for remote in keeper::rules(repo).guarded_remotes(repo, pushed)? {
+            if goes_to(repo, target, &remote)? {
+                return forge::judge_push(repo, pushed);
+            }
         }
         return refuse_forge_branches(repo, target, pushed);
     }
@@ -370,21 +373,6 @@ fn refuse_forge_branches(
         }
     }
     Ok(())
-}
-
-/// Returns whether a push goes to the forge, or to the remote that the settings choose for its refs.
-fn goes_to_forge(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<bool, Refusal> {
-    for moved in pushed {
-        if let Some(remote) = repo.push_remote(&moved.name).map_err(unreadable)?
-            && goes_to(repo, target, &remote)?
-        {
-            return Ok(true);
-        }
-    }
-    match forge::remote(repo)? {
-        Some(forge) => goes_to(repo, target, &forge),
-        None => Ok(false),
-    }
 }
 
 /// Refuses a ref that Git could take for a guarded one. The pusher may have named the guarded ref,

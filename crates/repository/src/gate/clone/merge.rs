@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use super::forge::has_panel;
+use super::keeper;
 use crate::charter::RefName;
 use crate::consensus::State;
 use crate::gate::protected::{explain_state, rank};
@@ -92,10 +92,7 @@ impl Merge {
         match state {
             State::Decided => self.explain_decision(scene, id, &mut recognized)?,
             State::Open | State::Approved if tally.objections(id).is_empty() => {
-                let lander = match has_panel(self.objects.repo()) {
-                    Ok(true) => "the panel",
-                    _ => "`git quorum team watch`",
-                };
+                let lander = keeper::rules(self.objects.repo()).lander();
                 let (purpose, command) = match state {
                     State::Approved => ("wait for that", format!("git quorum wait {}", id.short())),
                     _ => ("see how far it is", status_command(id)),

@@ -5,6 +5,7 @@
 //! - `state` reads what the clone knows. `hooks` asks the rule.
 //! - `forge` asks it about a push to the forge that a panel mirrors to.
 //! - `forge_branch` takes the place of the rule for a branch in pull-request mode.
+//! - `keeper` has what differs between the clone of a team and that of a panel.
 //! - `merge` finds the proposal behind a refused merge.
 //! - `protected_list` keeps the list by which the hooks' scripts know whether to ask at all.
 //!
@@ -13,6 +14,7 @@
 mod forge;
 mod forge_branch;
 mod hooks;
+mod keeper;
 mod merge;
 mod protected_list;
 mod recovery;
@@ -20,7 +22,7 @@ mod rule;
 mod state;
 mod transaction;
 
-pub use forge::{PANEL_KEY, POLL_HEADER};
+pub use forge::POLL_HEADER;
 pub use hooks::judge_merge_of;
 pub(super) use hooks::leaves_as_is;
 pub use hooks::prepare_judgement;

@@ -15,11 +15,7 @@ const LISTEN: &str = "0A";
 impl Repo {
     /// Fails if a remote is the user's service, and another user listens on its port.
     pub(super) fn check_listener(&self, remote: &str) -> Result<(), TransportError> {
-        if !self.is_service(remote)? {
-            return Ok(());
-        }
-        let url = self.config(&format!("remote.{remote}.url"))?;
-        let Some(port) = url.as_deref().and_then(port_of) else {
+        let Some(port) = self.link(remote)?.port else {
             return Ok(());
         };
         let Some(user) = listener_on(port) else {
@@ -35,11 +31,6 @@ impl Repo {
             message: format!("the user {user} listens on port {port}, so nothing was sent"),
         })
     }
-}
-
-fn port_of(url: &str) -> Option<u16> {
-    let (port, _) = url.strip_prefix("http://127.0.0.1:")?.split_once('/')?;
-    port.parse().ok()
 }
 
 /// Returns the id of the user who gets connections to a port of 127.0.0.1. `None` if that is

@@ -6,6 +6,7 @@ pub(super) mod configured;
 pub(super) mod deadline;
 pub(super) mod error;
 pub(super) mod lfs;
+mod link;
 mod listener;
 mod poll;
 pub(super) mod poll_memory;

@@ -103,13 +103,9 @@ impl Repo {
                 .map(|(name, oid)| (name.clone(), *oid))
                 .collect());
         }
-        let Some(memory) = &self.polls else {
+        let Some(memory) = self.link(remote)?.polls else {
             return self.ls_remote(remote, patterns);
         };
-        // The user's own service has no other refs, so a probe would save nothing.
-        if self.is_service(remote)? {
-            return self.ls_remote(remote, patterns);
-        }
         if let Some(listing) = memory.take_listing() {
             return Ok(listing);
         }

@@ -28,15 +28,12 @@ impl Repo {
         patterns: &[&str],
     ) -> Result<BTreeMap<String, Oid>, TransportError> {
         self.check_listener(remote)?;
-        let mut command = self
+        let command = self
             .git("ls-remote")
+            .configs(self.link(remote)?.listing_settings)
             .limited(self.listing_limit(remote)?)
             .args(["--quiet", "--", checked(remote)?])
             .args(patterns.iter().copied());
-        if self.is_service(remote)? {
-            // This version lists all refs in one request, and the service has no others.
-            command = command.config("protocol.version", "0");
-        }
         let output = command.output()?;
         if !output.status.success() {
             return Err(self.failure("ls-remote", remote, &output));
@@ -158,10 +155,10 @@ impl Repo {
         refspecs: &[String],
     ) -> Result<PushReport, TransportError> {
         self.check_listener(remote)?;
-        if self.is_service(remote)? {
-            command = command.config("push.gpgSign", "false").arg("--no-verify");
-        }
+        let link = self.link(remote)?;
         command = command
+            .configs(link.push_settings)
+            .args(link.push_options.iter().copied())
             .limited(self.time_limit(remote)?)
             .args(options)
             .args(["--", remote]);
@@ -219,13 +216,6 @@ impl Repo {
             .arg("--dry-run"))
     }
 
-    /// Returns whether a remote is the user's own service. It serves no files of Git LFS. Her `pre-push`
-    /// hooks get a dry push of each proposed commit, and none of the ledger's entries.
-    #[doc(hidden)]
-    pub fn is_service(&self, remote: &str) -> Result<bool, RepoError> {
-        Ok(self.remote_exists(remote)? && self.is_on(&service_key(remote))?)
-    }
-
     pub(in crate::repo) fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
         checked(remote)?;
         let mut command = without_colours(self.git("push")).with_her_hooks();
@@ -235,11 +225,10 @@ impl Repo {
             if self.config(&mirror)?.is_some() {
                 command = command.config(&mirror, "false");
             }
-            if self.is_on(&service_key(remote))? {
-                command = command.env("GIT_LFS_SKIP_PUSH", "1");
-            }
         }
-        let command = command.args(["--porcelain", "--no-follow-tags", "--recurse-submodules=no"]);
+        let command = command
+            .envs(self.link(remote)?.hook_variables.iter().copied())
+            .args(["--porcelain", "--no-follow-tags", "--recurse-submodules=no"]);
         Ok(command.watched(&self.watcher))
     }
 
@@ -357,11 +346,6 @@ fn plain_push(command: GitCommand) -> GitCommand {
     command
         .config("push.pushOption", "")
         .config("push.gpgSign", "false")
-}
-
-/// Returns the setting that marks a remote for [`Repo::is_service`].
-pub fn service_key(remote: &str) -> String {
-    format!("remote.{remote}.quorumService")
 }
 
 pub(in crate::repo) fn fetch_options(command: GitCommand) -> GitCommand {

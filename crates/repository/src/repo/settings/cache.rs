@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use super::clone_kind::CloneKind;
 use crate::repo::error::RepoError;
 
 /// A cache of all settings and their values, in git's order.
@@ -19,35 +20,40 @@ pub(in crate::repo) type Listing = Vec<(String, Vec<u8>)>;
 #[derive(Debug)]
 struct Known {
     listing: Arc<Listing>,
+    kind: Arc<CloneKind>,
     /// What the repository's own file held at that time. `None` if it was not read.
     own_file: Option<Vec<u8>>,
+}
+
+impl Known {
+    fn new(own_file: Option<Vec<u8>>, listing: Listing) -> Self {
+        Self {
+            kind: Arc::new(CloneKind::of(&listing)),
+            listing: Arc::new(listing),
+            own_file,
+        }
+    }
 }
 
 impl SettingsCache {
     /// Returns a cache of settings that are known already.
     pub fn of(listing: Listing) -> Self {
-        let known = Known {
-            listing: Arc::new(listing),
-            own_file: None,
-        };
-        Self(Arc::new(Mutex::new(Some(known))))
+        Self(Arc::new(Mutex::new(Some(Known::new(None, listing)))))
     }
 
     pub fn get_or_read(
         &self,
         own_file: &Path,
         read: impl FnOnce() -> Result<Listing, RepoError>,
-    ) -> Result<Arc<Listing>, RepoError> {
+    ) -> Result<(Arc<Listing>, Arc<CloneKind>), RepoError> {
         let mut cached = self.lock();
-        if let Some(known) = &*cached {
-            return Ok(known.listing.clone());
-        }
-        let known = Known {
+        let known = match cached.take() {
+            Some(known) => known,
             // Git reports a file that cannot be read.
-            own_file: std::fs::read(own_file).ok(),
-            listing: Arc::new(read()?),
+            None => Known::new(std::fs::read(own_file).ok(), read()?),
         };
-        Ok(cached.insert(known).listing.clone())
+        let known = cached.insert(known);
+        Ok((known.listing.clone(), known.kind.clone()))
     }
 
     /// Returns the settings if nobody has changed the repository's own file since they were read.

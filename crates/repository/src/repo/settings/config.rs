@@ -7,10 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::cache::Listing;
+use super::clone_kind::CloneKind;
 use crate::failpoint;
 use crate::quote;
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::refs::transaction::PAUSES;
+use crate::repo::text::means_on;
 use crate::repo::{GitError, Repo, RepoError, list_directory};
 
 /// The exit status of `git config` if there is nothing to unset.
@@ -82,8 +84,7 @@ impl Repo {
     /// Returns whether a boolean setting is on. A value that is not a known form of "off" counts as
     /// on.
     pub fn is_on(&self, key: &str) -> Result<bool, RepoError> {
-        let value = self.config(key)?.map(|value| value.to_ascii_lowercase());
-        Ok(value.is_some_and(|value| !matches!(value.as_str(), "false" | "no" | "off" | "0")))
+        Ok(self.config(key)?.as_deref().is_some_and(means_on))
     }
 
     /// Sets a setting in the repository's own file, and replaces all its values there.
@@ -135,8 +136,20 @@ impl Repo {
         Ok(self.promisor_file()?.map(|file| LeftoverPromisor { file }))
     }
 
+    /// Returns the kind of this clone. If the settings cannot be read, that is a team's: every
+    /// command and hook reads other settings too, and fails there.
+    #[doc(hidden)]
+    pub fn kind(&self) -> Arc<CloneKind> {
+        self.cached_settings()
+            .map_or_else(|_| Arc::default(), |(_, kind)| kind)
+    }
+
     /// Returns all settings, in git's order.
     pub(in crate::repo) fn settings(&self) -> Result<Arc<Listing>, RepoError> {
+        Ok(self.cached_settings()?.0)
+    }
+
+    fn cached_settings(&self) -> Result<(Arc<Listing>, Arc<CloneKind>), RepoError> {
         self.settings
             .get_or_read(&self.config_file(), || all_settings(self.git("config")))
     }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::verification::{Checked, Verify, VerifyOptions, check};
-use crate::client::session::service::has_service;
 use crate::client::session::{Session, check_whole};
 use crate::client::{Answer, Context, Note, Result, Retry, choose_remote};
 use crate::id::Oid;
@@ -75,12 +74,7 @@ fn fetch(session: &mut Session, remote: Option<&str>) -> Result<Fetched> {
     }
     let ledger = session.repo.list(&[session.loaded.refs.prefix()])?;
     let notes = session.fetch_from_forge()?;
-    // A clone of `start` has both the forge's value and the panel's copy by now.
-    let source = if has_service(&session.repo) {
-        None
-    } else {
-        remote
-    };
+    let source = session.backend().source_of_branches(remote);
     let mut branches = Vec::new();
     for period in session.loaded.tally.periods() {
         let branch = session.fetch_forge_branch(&period.name, source)?;

@@ -22,8 +22,8 @@ use crate::client::changes::proposing::stacking::propose_stacked;
 use crate::client::changes::state::status::open_changes;
 use crate::client::error::{Error, Result};
 use crate::client::session::author::Author;
+use crate::client::session::backend;
 use crate::client::session::participant::Participant;
-use crate::client::session::service::with_limits_for;
 use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
 use crate::client::session::{Session, choose_remote, configured_member};
 use crate::client::{
@@ -498,7 +498,7 @@ impl<'a> CloneNode<'a> {
         if self.session.has_notes_on_fetch() && self.repo.remove_stale_locks() {
             return Ok(Poll::SyncIsDue);
         }
-        let repo = with_limits_for(&self.repo, remote);
+        let repo = backend::of(&self.repo).with_limits_for(&self.repo, remote);
         let mut is_own = false;
         let listing = self.plan.polls.get_or_list(&repo, remote, || {
             is_own = true;

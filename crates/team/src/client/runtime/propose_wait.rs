@@ -19,13 +19,12 @@ use crate::client::changes::state::progress::{Progress, Stage};
 use crate::client::changes::state::status::{Blocker, open_changes};
 use crate::client::session::Session;
 use crate::client::session::author::{Author, with_proposer};
-use crate::client::session::service::has_service;
 use crate::client::{
     Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN, WriteOptions,
 };
 use crate::id::{EntryId, Oid};
 use crate::quote;
-use crate::repo::Repo;
+use crate::repo::{Keeper, Repo};
 
 /// How long the command waits by default. With its last sync it returns within 100 seconds, which
 /// is before the shell of an agent gives up on it.
@@ -286,7 +285,7 @@ fn follow(
     report: &mut impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
 ) -> Result<Followed> {
     let mut member = CloneNode::open(repo, context, write, plan)?;
-    if !has_service(repo) {
+    if let Keeper::Team = repo.kind().keeper {
         member.plan.lander = Some(Lander::of_member());
     }
     let report_interval = report_interval(&member.session);

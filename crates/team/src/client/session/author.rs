@@ -29,10 +29,8 @@ impl Author {
         if session.charter()?.1.member(&name).is_none_or(|it| it.vote) {
             return Ok(None);
         }
-        match choose_remote(repo, options.remote.as_deref())? {
-            Some(remote) if repo.is_service(&remote)? => Ok(Some(Self { name, remote })),
-            _ => Ok(None),
-        }
+        let remote = choose_remote(repo, options.remote.as_deref())?;
+        Ok(remote.and_then(|remote| session.peer(&remote).author(name, remote)))
     }
 
     /// Returns whether the service may lack entries of her lane, as after a crash.
@@ -87,10 +85,11 @@ impl Writer {
             return Ok(false);
         };
         let session = self.session();
-        if !session.repo.is_service(remote)? || session.charter()?.1.votes(self.member()) {
+        let peer = session.peer(remote);
+        if session.charter()?.1.votes(self.member()) {
             return Ok(false);
         }
-        let Some(key) = self.workspace_mut().release_key() else {
+        let Some(key) = peer.release_key(self.workspace_mut()) else {
             return Ok(false);
         };
         step(self);

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use super::Session;
-use super::service::with_limits_for;
 use crate::client::{Code, Error, Note, Result};
 use crate::id::Oid;
 use crate::install::complete_refspecs;
@@ -23,11 +22,8 @@ const PAUSES: [Duration; 4] = [
 const FETCH_LOCK: &str = "fetching";
 
 impl Session {
-    /// Fetches. The many worktrees of a service's clone take turns, because they move the same refs.
+    /// Fetches after the other worktrees of the clone, which move the same refs.
     pub(super) fn fetch_in_turn(&mut self, remote: &str) -> Result<BTreeMap<String, Oid>> {
-        if !self.repo.is_service(remote)? {
-            return self.fetch(remote);
-        }
         let mut lock = self.repo.clone_lock(FETCH_LOCK);
         lock.acquire_unless(|_| false);
         self.fetch_under(lock, remote)
@@ -101,7 +97,7 @@ impl Session {
     pub(crate) fn exchange_with(&mut self, remote: &str) -> Result<Exchange> {
         self.repo.remove_stale_locks();
         let exchanged = self.exchange_and_watch(remote);
-        let mut found = exchanged.map_err(|error| self.or_service_down(remote, error))?;
+        let mut found = exchanged.map_err(|error| self.backend().explain(remote, error))?;
         let resettled = std::mem::take(&mut found.resettled).into_iter();
         self.notes.extend(resettled.map(Note::Resettled));
         let untracked = std::mem::take(&mut found.untracked).into_iter();
@@ -140,7 +136,7 @@ impl Session {
     /// Syncs with a remote. Tries again if another process moves the same refs of this
     /// repository, such as a `watch` of another member in a linked worktree.
     fn exchange_with_retries(&mut self, remote: &str) -> Result<Exchange> {
-        let repo = with_limits_for(&self.repo, remote);
+        let repo = self.backend().with_limits_for(&self.repo, remote);
         for pause in PAUSES {
             let error = match exchange(&repo, &mut self.loaded, remote) {
                 Ok(found) => return Ok(found),

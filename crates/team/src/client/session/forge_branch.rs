@@ -1,7 +1,6 @@
 //! The value of a branch that a forge merges. A clone's own branch says nothing about it, because
 //! that branch can be behind the forge, or ahead of it.
 
-use super::service::with_limits_for;
 use super::{Session, usual_remote};
 use crate::audit::{Location, ProtectedValue};
 use crate::charter::RefName;
@@ -88,7 +87,7 @@ impl Session {
     }
 
     pub(super) fn fetch_branch(&self, remote: &str, name: &RefName) -> Result<ProtectedValue> {
-        let repo = with_limits_for(&self.repo, remote);
+        let repo = self.backend().with_limits_for(&self.repo, remote);
         let listed = repo.ls_remote(remote, &[name.as_str()])?;
         let mut value = listed.get(name.as_str()).copied();
         if value.is_some() {

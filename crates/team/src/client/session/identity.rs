@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::service::step_to_a_member;
+use super::backend;
 use crate::charter::{Charter, MemberName, PublicKey};
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
@@ -59,7 +59,7 @@ impl Identity {
                 Code::NoMember,
                 "This clone does not say which member writes here.",
             )
-            .next(step_to_a_member(repo))
+            .next(backend::of(repo).step_to_a_member(repo))
         })?;
         let member = parse_name(&name)?;
         if configured_owner(repo)?.as_ref() == Some(&member) {

@@ -1,6 +1,7 @@
 //! A repository with its loaded ledger. Loading needs neither a network nor a key.
 
 pub mod author;
+pub mod backend;
 pub(crate) mod binding;
 pub(crate) mod close_lane;
 mod exchange;
@@ -13,6 +14,7 @@ pub mod own_key;
 mod panel_elsewhere;
 mod panel_news;
 pub mod participant;
+mod peer;
 pub mod project;
 mod proposed_commit;
 pub mod published;
@@ -50,7 +52,6 @@ use crate::store::{
 };
 use crate::wording::with_commas;
 
-pub use remote_choice::REMOTE_KEY;
 pub(crate) use remote_choice::is_address;
 pub use remote_choice::{choose_remote, usual_remote};
 
@@ -625,13 +626,7 @@ fn not_here(pin: EntryId) -> Error {
 fn only_ledger(repo: &Repo, asked: Option<&str>, trust: Trust) -> Result<EntryId> {
     let here = find_ledgers(repo)?;
     match (here.as_slice(), asked) {
-        ([], _) if repo.config(crate::gate::clone::PANEL_KEY)?.is_some() => {
-            let message =
-                "Nothing is protected here, because `git quorum start` has not succeeded yet.";
-            Err(Error::new(Code::NoLedger, message).next(NextStep::OwnerStarts))
-        }
-        ([], _) if matches!(trust, Trust::Nothing) => Err(project::no_ledger_to_audit(repo)),
-        ([], _) => Err(project::no_ledger(repo)),
+        ([], _) => Err(backend::of(repo).no_ledger(repo, trust)),
         ([one], _) => Ok(*one),
         (several, Some(asked)) => find_id(asked, "ledger", several.iter().copied()),
         (several, None) => Err(LoadError::Several(several.to_vec()).into()),

@@ -3,7 +3,7 @@
 use super::identity::OWNER_SETTING;
 use super::machines::witnesses;
 use super::project::{LEDGER_FILE, named_ledger};
-use super::service::{AUTHORS, FORGE_MEMBER, has_service};
+use super::service::{AUTHORS, FORGE_MEMBER};
 use super::{MEMBER_KEY, Session};
 use crate::charter::{Charter, MemberKind};
 use crate::client::{Note, Result};
@@ -16,14 +16,14 @@ impl Session {
     /// decided. No ledger shows whether its panel still exists.
     #[doc(hidden)]
     pub fn has_panel_elsewhere(&self) -> bool {
-        self.lacks_its_panel() && !is_detached(&self.repo)
+        self.backend().lacks_panel(self) && !is_detached(&self.repo)
     }
 
     /// Says what this clone cannot know about its panel. `None` if it is connected to the panel, or
     /// if the ledger is a team's own.
     #[doc(hidden)]
     pub fn note_on_panel_elsewhere(&self) -> Result<Option<Note>> {
-        if !self.lacks_its_panel() {
+        if !self.backend().lacks_panel(self) {
             return Ok(None);
         }
         if is_detached(&self.repo) {
@@ -59,13 +59,13 @@ impl Session {
         is_ledger_of_start(&self.loaded.tally) && !charter.votes(&member)
     }
 
-    fn lacks_its_panel(&self) -> bool {
+    /// Returns whether `start` has created the ledger for a project on a forge.
+    pub(super) fn needs_panel(&self) -> bool {
         let Some(present) = self.loaded.charter() else {
             return false;
         };
         is_ledger_of_start(&self.loaded.tally)
             && (has_mirror_member(present) || witnesses(present).next().is_some())
-            && !has_service(&self.repo)
     }
 }
 

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::service::has_service;
 use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
 use crate::client::{Code, Context, Error, NextStep, Note, Result};
 use crate::hint::Hint;
@@ -162,7 +161,7 @@ pub fn landed_ref(ledger: EntryId) -> String {
     format!("{}landed", LedgerRefs::of(ledger).prefix())
 }
 
-/// The result of [`fetch_published`].
+/// The result of a fetch before an audit.
 #[derive(Debug, Clone, Default)]
 pub struct Refresh {
     pub notes: Vec<Note>,
@@ -189,16 +188,11 @@ impl Refresh {
     }
 }
 
-/// Fetches the ledger that an auditor names. A clone of `start` always fetches its panel's ledger.
+/// Fetches the ledger that an auditor names.
 ///
 /// Uses no network on a server, or in a clone that pins another ledger. If the fetch fails and an
 /// earlier one has brought the ledger, a note says so.
-pub fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
-    if has_service(repo)
-        && let Some(pin) = pinned_ledger(repo)?
-    {
-        return fetch_from_panel(repo, pin);
-    }
+pub(super) fn fetch_for_auditor(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
     let Some(asked) = asked else {
         return Ok(Refresh::default());
     };
@@ -229,7 +223,7 @@ pub fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
     Ok(refresh)
 }
 
-fn fetch_from_panel(repo: &Repo, ledger: EntryId) -> Result<Refresh> {
+pub(super) fn fetch_from_panel(repo: &Repo, ledger: EntryId) -> Result<Refresh> {
     // The command loads the ledger again, and reports a failure with its hint.
     let Ok(loaded) = load(repo, ledger, Trust::Cache) else {
         return Ok(Refresh::default());

@@ -1,10 +1,7 @@
 //! Which remote a clone syncs with.
 
 use crate::client::{Code, Error, NextStep, Result};
-use crate::repo::Repo;
-
-/// The setting that names the remote to sync with.
-pub const REMOTE_KEY: &str = "quorum.remote";
+use crate::repo::{REMOTE_KEY, Repo};
 
 /// The name that `start` gives to the remote of its panel.
 pub const PANEL_REMOTE: &str = "quorum";

@@ -139,7 +139,7 @@ pub(crate) struct HookResults {
 }
 
 /// A key whose lock was released for a while.
-pub(super) struct ReleasedKey {
+pub(crate) struct ReleasedKey {
     key: PublicKey,
     signer: Signer,
     state_root: PathBuf,

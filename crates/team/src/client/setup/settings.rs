@@ -4,9 +4,9 @@ use std::path::Path;
 
 use crate::charter::MemberName;
 use crate::client::error::{Result, path_setting};
-use crate::client::session::{REMOTE_KEY, is_address};
+use crate::client::session::is_address;
 use crate::id::EntryId;
-use crate::repo::Repo;
+use crate::repo::{REMOTE_KEY, Repo};
 
 /// The member of a working tree, and its key.
 pub struct Membership<'a> {

@@ -6,8 +6,7 @@ use std::path::PathBuf;
 
 use super::conflict_queue::{ConflictQueue, QUEUE_HEADER};
 use crate::client::changes::proposing::stack_files::StackFiles;
-use crate::client::session::Session;
-use crate::client::session::service::{service_remote, with_limits_for};
+use crate::client::session::{Session, backend};
 use crate::client::{Error, Result};
 use crate::id::EntryId;
 use crate::repo::{QUORUM_DIR, Repo};
@@ -22,8 +21,7 @@ fn path_in(repo: &Repo) -> PathBuf {
 /// Until the first answer the queue counts as empty, so that no command advises a merge out of
 /// turn.
 pub(crate) fn known_queue(repo: &Repo) -> Option<ConflictQueue> {
-    service_remote(repo)?;
-    match std::fs::read_to_string(path_in(repo)) {
+    match backend::of(repo).saved_answer(&path_in(repo)) {
         Ok(text) => ConflictQueue::from_names(text.lines()),
         Err(_) => Some(ConflictQueue::default()),
     }
@@ -36,13 +34,10 @@ pub(crate) fn known_queue(repo: &Repo) -> Option<ConflictQueue> {
 /// # Errors
 /// If the answer cannot be saved, because the author would then never hear of her turn.
 pub(crate) fn ask_for_queue(repo: &Repo, change: Option<EntryId>) -> Result<Option<ConflictQueue>> {
-    let Some(remote) = service_remote(repo) else {
-        return Ok(None);
-    };
     let value = change.map_or("none".to_owned(), |id| id.to_string());
     let header = format!("{QUEUE_HEADER}: {value}");
-    let Ok(refs) = with_limits_for(repo, &remote).ask_service(&remote, &header) else {
-        // The old answer stays. Callers also sync, which reports a service that is away.
+    let Some(refs) = backend::of(repo).ask(repo, &header) else {
+        // The old answer stays.
         return Ok(None);
     };
     let queue = ConflictQueue::from_names(refs.keys().map(String::as_str));
@@ -82,9 +77,6 @@ impl Session {
     /// Updates the queue for a command that waits for a change, if the result depends on it: the
     /// change conflicts, or the wait `is_over` and must say why. `repo` must have no deadline.
     pub(crate) fn refresh_queue_for(&self, repo: &Repo, id: EntryId, is_over: bool) -> Result<()> {
-        if service_remote(repo).is_none() {
-            return Ok(());
-        }
         let lowest = self.changes_below(id)?.pop().unwrap_or(id);
         let view = self.change_view(lowest)?;
         if view.status.needs_turn() || (is_over && view.status.can_be_in_conflict_queue()) {

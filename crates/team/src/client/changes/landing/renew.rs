@@ -12,12 +12,12 @@ use crate::client::changes::state::former_members::is_closed_now;
 use crate::client::changes::state::unreviewed::{is_unreviewed, unreviewed_by};
 use crate::client::error::Result;
 use crate::client::session::remote::Remote;
-use crate::client::session::service::has_service;
 use crate::client::session::workspace::{MemberClone, Workspace};
 use crate::client::session::writer::Writer;
 use crate::consensus::{Group, Slot, Tally, TimerEvent};
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
+use crate::repo::Keeper;
 use crate::store::{
     can_form_batch, charter_in_force, fitting_parts, holds_first_versions, merge_parts,
 };
@@ -394,7 +394,8 @@ pub fn renew_for_check(writer: &mut Writer, id: EntryId) -> Result<()> {
 impl Merges for MemberClone {
     fn has_panel(&self) -> bool {
         // Before format 3, a gate drops the commit of a version that has lost its slot.
-        has_service(&self.session.repo) && holds_first_versions(self.tally())
+        matches!(self.session.repo.kind().keeper, Keeper::Panel { .. })
+            && holds_first_versions(self.tally())
     }
 
     fn can_renew(&self, change: EntryId, slot: &Slot) -> Result<bool> {

@@ -7,6 +7,7 @@ pub mod branch_change;
 pub mod branch_claim;
 pub mod draft;
 mod file_sizes;
+mod manners;
 mod old_base;
 mod own_hooks;
 mod own_merge;

@@ -16,7 +16,6 @@ use super::stacking::{close, find_own, propose_stacked, stack};
 use crate::charter::{History, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::clearance::{forge_state, is_final};
-use crate::client::changes::hazards::guards::refuse_hazard;
 use crate::client::changes::landing::renew::vote_and_renew;
 use crate::client::changes::reviewing::change_view::facts_for_author;
 use crate::client::changes::reviewing::merged::shown_paths;
@@ -269,8 +268,8 @@ pub fn submit(
     if let (Prepared::Ready(ready), Some(replaced)) = (&prepared, &replaced) {
         check_differs(replaced, &ready.wanted)?;
     }
-    if session.proposes_strictly() && !options.asks_owner && !options.overrides {
-        check_guards(session, &prepared)?;
+    if !options.asks_owner && !options.overrides {
+        session.manners().check_guards(session, &prepared)?;
     }
     let (id, existing, notes) = carry_out(writer, &order, prepared)?;
     if let Some(old) = unstacked.as_ref().filter(|old| old.id() != id) {
@@ -307,17 +306,6 @@ fn note_on_machines(session: &Session) -> Result<Option<Note>> {
     let text = "The commit is published on the forge before the reviews, because the other \
                 machines read it there.";
     Ok(Some(Note::ToDo(text.to_owned())))
-}
-
-fn check_guards(session: &Session, prepared: &Prepared) -> Result<()> {
-    match prepared {
-        Prepared::Ready(ready) => match ready.wanted.to {
-            Some(to) => refuse_hazard(session, ready.wanted.from, to),
-            None => Ok(()),
-        },
-        Prepared::Waits { commit, lower } => refuse_hazard(session, Some(lower.commit), *commit),
-        Prepared::Open(_) => Ok(()),
-    }
 }
 
 /// Adds to the error of a push that a proposal is not lost. A signature cannot be taken back, so

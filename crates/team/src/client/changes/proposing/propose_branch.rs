@@ -222,23 +222,10 @@ impl Search<'_> {
     fn is_up_to_date(&self, view: &ProposalView) -> Result<bool> {
         Ok(self.is_proposed_as(view)?
             && !is_outdated(view)
-            && !self.is_rejected_on_old_version(view)?)
-    }
-
-    /// Returns whether a rejected change is built on another one whose revision has landed. That may
-    /// have fixed the finding, so the author needs the rebase that proposing prints.
-    fn is_rejected_on_old_version(&self, view: &ProposalView) -> Result<bool> {
-        let session = self.session;
-        let tip = self.head.tip;
-        if !view.rejections.is_empty()
-            && session.proposes_strictly()
-            && let Some(change) = session.loaded.tally.ref_change(view.id)
-            && let Some(from) = session.ref_value(change.name.as_str())?
-        {
-            let branch = Branch::read(session, &change.name, (from, tip), true)?;
-            return Ok(branch.repeated.iter().any(|it| it.commit != tip));
-        }
-        Ok(false)
+            && !self
+                .session
+                .manners()
+                .needs_rebase(self.session, view, self.head.tip)?)
     }
 
     /// Returns the earlier version of a change at which the branch has stayed. `None` also if the

@@ -318,12 +318,7 @@ impl Order<'_> {
     ) -> Result<()> {
         let wanted = &mut ready.wanted;
         let description = self.intent.description.as_deref();
-        // The commit may land as it is, and its cherry-pick gets the title. Both must agree.
-        if session.proposes_strictly()
-            && let Some(subject) = squash.only_subject()
-        {
-            wanted.title = subject;
-        }
+        session.manners().fit_title(squash, &mut wanted.title);
         wanted.text = squash.text(&wanted.title, description);
         if let (Some(end), None) = (wanted.title.find('\n'), description) {
             wanted.title.truncate(end);
@@ -418,7 +413,8 @@ fn squash_into(
             None => contained(name, tip),
         });
     }
-    let keeps_subject = !session.proposes_strictly() || squash.has_subject(&ready.wanted.title);
+    let manners = session.manners();
+    let keeps_subject = manners.keeps_subject(squash, &ready.wanted.title);
     if keeps_subject && squash.is_needless()? {
         return Ok(());
     }
@@ -429,23 +425,7 @@ fn squash_into(
         let next = "run the same command with --keep-commits";
         return Err(Error::new(Code::BadInput, message).hint(next));
     }
-    if let Some(old) = branch.repeated.first()
-        && old.commit != tip
-        && session.proposes_strictly()
-    {
-        // What the author has taken out of that change would come back.
-        let message = format!(
-            "The branch is built on an old version of {}, whose revision has landed.",
-            old.id.short()
-        );
-        let next = NextStep::Rebase {
-            commit: tip,
-            after: old.commit,
-            onto: from,
-            replaces: None,
-        };
-        return Err(Error::new(Code::NotDescendant, message).next(next));
-    }
+    manners.check_base(branch, from)?;
     if !objects.is_ancestor(from, tip)? && !session.repo.have_common_history(from, tip)? {
         return Err(not_descendant(session, name, from, tip)?);
     }

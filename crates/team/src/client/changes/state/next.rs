@@ -26,7 +26,6 @@ use crate::client::list::{Bounded, SHOWN};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::identity::{how_to_go_on, replacement};
-use crate::client::session::service::step_to_a_member;
 use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
 use crate::id::EntryId;
@@ -134,7 +133,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
 pub(crate) fn own_name(session: &Session) -> Result<MemberName> {
     session.member()?.ok_or_else(|| {
         let message = "This clone is not set up for a member, and none was named.";
-        Error::new(Code::NoMember, message).next(step_to_a_member(&session.repo))
+        Error::new(Code::NoMember, message).next(session.backend().step_to_a_member(&session.repo))
     })
 }
 

@@ -1,8 +1,7 @@
 //! The name under which a report's readers know the repository.
 
 use crate::client::Result;
-use crate::client::session::service::has_service;
-use crate::client::session::{Session, usual_remote};
+use crate::client::session::Session;
 use crate::repo::public_address;
 
 #[derive(Debug, Clone, Default)]
@@ -16,12 +15,7 @@ pub struct Repository {
 impl Repository {
     pub(super) fn of(session: &Session) -> Result<Self> {
         let repo = &session.repo;
-        let remote = if has_service(repo) {
-            session.forge_remote()?
-        } else {
-            usual_remote(repo)?
-        };
-        let address = match remote {
+        let address = match session.backend().public_remote(repo)? {
             Some(remote) => public_address(&repo.fetch_address(&remote)?),
             None => repo.work_dir().to_string_lossy().into_owned(),
         };

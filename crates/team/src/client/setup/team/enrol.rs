@@ -5,10 +5,11 @@ use std::path::Path;
 use super::directories::known_directories;
 use super::new::install_hooks;
 use crate::charter::MemberName;
+use crate::client::session::backend;
 use crate::client::session::configured_member;
 use crate::client::session::own_key::{OwnKey, join_with_id};
 use crate::client::setup::join::{Join, join};
-use crate::client::{Code, Context, Error, Note, Result, Session, has_service, pinned_ledger};
+use crate::client::{Code, Context, Error, Note, Result, Session, pinned_ledger};
 use crate::hint::Hint;
 use crate::repo::Repo;
 use crate::wording::with_and;
@@ -18,12 +19,7 @@ use crate::wording::with_and;
 /// # Errors
 /// If no ledger id is pinned or given, because a member must confirm it.
 pub fn enrol(repo: &Repo, context: &Context, request: &Join, program: &Path) -> Result<Vec<Note>> {
-    if has_service(repo) {
-        let message = "This clone needs no `team watch`, because the service of `git quorum start` \
-                       votes, tests and lands.";
-        let hint = Hint::after("see whether it runs", "git quorum status");
-        return Err(Error::new(Code::NotFound, message).hint(hint));
-    }
+    backend::of(repo).check_needs_watcher()?;
     if request.genesis.is_none() && pinned_ledger(repo)?.is_none() {
         return Err(no_team(repo)?);
     }

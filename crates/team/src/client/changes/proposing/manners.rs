@@ -1,0 +1,111 @@
+//! The stricter manners of `propose`, which only clones of `start` were released with (ADR 0039).
+
+use super::branch::Branch;
+use super::proposed_value::Prepared;
+use super::squash::Squash;
+use crate::client::changes::hazards::guards::refuse_hazard;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::{Code, Error, NextStep, Result, Session};
+use crate::id::Oid;
+use crate::repo::Keeper;
+
+/// The provided methods are the lenient ones.
+pub(super) trait Manners {
+    /// May refuse a change that a guard would hold.
+    fn check_guards(&self, _: &Session, _: &Prepared) -> Result<()> {
+        Ok(())
+    }
+
+    /// May refuse a branch on an old version of a change that has landed.
+    fn check_base(&self, _: &Branch, _from: Oid) -> Result<()> {
+        Ok(())
+    }
+
+    /// Returns whether a change must be proposed again, so that its author gets that refusal.
+    fn needs_rebase(&self, _: &Session, _: &ProposalView, _tip: Oid) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// May replace the title that the author has given.
+    fn fit_title(&self, _: &Squash<'_>, _title: &mut String) {}
+
+    /// Returns whether a single commit may keep its subject. Otherwise `commit-msg` hooks see the
+    /// new one.
+    fn keeps_subject(&self, _: &Squash<'_>, _title: &str) -> bool {
+        true
+    }
+}
+
+impl Session {
+    pub(super) fn manners(&self) -> &'static dyn Manners {
+        match self.repo.kind().keeper {
+            Keeper::Team => &Lenient,
+            Keeper::Panel { .. } => &Strict,
+        }
+    }
+}
+
+struct Lenient;
+
+impl Manners for Lenient {}
+
+struct Strict;
+
+impl Manners for Strict {
+    fn check_guards(&self, session: &Session, prepared: &Prepared) -> Result<()> {
+        match prepared {
+            Prepared::Ready(ready) => match ready.wanted.to {
+                Some(to) => refuse_hazard(session, ready.wanted.from, to),
+                None => Ok(()),
+            },
+            Prepared::Waits { commit, lower } => {
+                refuse_hazard(session, Some(lower.commit), *commit)
+            }
+            Prepared::Open(_) => Ok(()),
+        }
+    }
+
+    fn check_base(&self, branch: &Branch, from: Oid) -> Result<()> {
+        if let Some(old) = branch.repeated.first()
+            && old.commit != branch.tip
+        {
+            // What the author has taken out of that change would come back.
+            let message = format!(
+                "The branch is built on an old version of {}, whose revision has landed.",
+                old.id.short()
+            );
+            let next = NextStep::Rebase {
+                commit: branch.tip,
+                after: old.commit,
+                onto: from,
+                replaces: None,
+            };
+            return Err(Error::new(Code::NotDescendant, message).next(next));
+        }
+        Ok(())
+    }
+
+    /// A rejected change may be built on another one whose revision has landed, and that may have
+    /// fixed the finding.
+    fn needs_rebase(&self, session: &Session, view: &ProposalView, tip: Oid) -> Result<bool> {
+        if !view.rejections.is_empty()
+            && let Some(change) = session.loaded.tally.ref_change(view.id)
+            && let Some(from) = session.ref_value(change.name.as_str())?
+        {
+            let branch = Branch::read(session, &change.name, (from, tip), true)?;
+            return Ok(branch.repeated.iter().any(|it| it.commit != tip));
+        }
+        Ok(false)
+    }
+
+    /// The commit may land as it is, and its cherry-pick gets the title. Both must agree.
+    fn fit_title(&self, squash: &Squash<'_>, title: &mut String) {
+        if let Some(subject) = squash.only_subject() {
+            *title = subject;
+        }
+    }
+
+    fn keeps_subject(&self, squash: &Squash<'_>, title: &str) -> bool {
+        squash.has_subject(title)
+    }
+}
