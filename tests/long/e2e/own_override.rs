@@ -25,6 +25,19 @@ fn only_a_holder_proposes_with_an_override_and_a_stacked_change_keeps_it() {
 }
 
 #[test]
+fn the_owner_of_a_clone_overrides_what_its_author_has_proposed_offline() {
+    let team = Team::with_options(&["alice", "bob"], &["--override", "alice"]);
+    let bob = &team.seats[1];
+    let key = bob.world.key("alice");
+    bob.git(&["config", "quorum.owner", "alice"]);
+    bob.git(&["config", "quorum.ownerKey", key.to_str().unwrap()]);
+    bob.commit("b", "b");
+    let proposed = bob.ok(&["propose", "-m", "Urgent", "--override", "--local"]);
+    assert_eq!(proposed["proposal"]["proposer"], "bob");
+    assert_eq!(proposed["proposal"]["overridden_by"], json!(["alice"]));
+}
+
+#[test]
 fn an_objection_passes_to_the_replacement_of_a_withdrawn_proposal() {
     let team = Team::with_options(&["alice", "bob"], &["--objections"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

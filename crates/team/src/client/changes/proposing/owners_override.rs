@@ -33,6 +33,8 @@ impl OwnersOverride {
     /// Overrides a change that was just proposed, and pushes. Without a reason, its title is one.
     pub fn sign(mut self, change: EntryId, reason: Option<&str>) -> Result<()> {
         let writer = &mut self.0;
+        // The author has signed since this writer was opened, and `--local` fetches nothing.
+        writer.workspace_mut().session.reload_if_moved()?;
         writer.refresh()?;
         if writer.session().loaded.tally.proposal(change).is_none() {
             let message = "The change is built on an open one, so it is not proposed yet. \
