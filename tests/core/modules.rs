@@ -560,6 +560,29 @@ fn only_the_edges_of_commands_use_the_released_views_of_evidence() {
     assert_eq!(users, ["client/evidence/compare", "client/evidence/export"]);
 }
 
+#[test]
+fn only_the_places_that_adr_0053_lists_branch_on_the_kind_of_a_clone() {
+    let page = project_root().join("docs/internals/adr/client-layer.md");
+    let mut listed = code_in(&std::fs::read_to_string(page).unwrap());
+    listed.retain(|it| it.contains("src/") && it.ends_with(".rs"));
+    assert!(listed.len() <= 12, "{listed:#?}");
+
+    let mut found = Vec::new();
+    for (module, file) in &Crate::ours().files {
+        let path = format!("src/{}.rs", module.join("/"));
+        for words in file.words.windows(2) {
+            if words[0] == "." && ["keeper", "marked_remotes"].contains(&words[1].as_str()) {
+                found.push(path.clone());
+            }
+        }
+    }
+    found.retain(|path| !path.ends_with("/clone_kind.rs"));
+    assert_eq!(found.len(), listed.len(), "{found:#?}");
+    for path in found {
+        assert!(listed.iter().any(|it| it.ends_with(&path)), "{path}");
+    }
+}
+
 /// In these modules an error that vanishes can give a wrong verdict.
 const JUDGING: [&str; 7] = [
     "crates/repository/src/audit",

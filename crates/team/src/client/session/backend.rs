@@ -131,6 +131,11 @@ impl Session {
         of(&self.repo)
     }
 
+    /// See [`Backend::no_ledger`].
+    pub(super) fn no_ledger(repo: &Repo, trust: Trust) -> Error {
+        of(repo).no_ledger(repo, trust)
+    }
+
     /// See [`Backend::forge`].
     pub(crate) fn forge_remote(&self) -> Result<Option<String>> {
         self.backend().forge(&self.repo)
