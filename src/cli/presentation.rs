@@ -1,4 +1,5 @@
-//! What commands show and advise differently if the user's own panel keeps the ledger (ADR 0053).
+//! What commands show, advise and wait for if the user's own panel keeps the ledger, and whether
+//! they fetch first (ADR 0053).
 
 use std::path::PathBuf;
 

@@ -19,7 +19,7 @@ use crate::client::evidence::verification::{Checked, Verify, VerifyOptions, chec
 use crate::client::evidence::verify_wait::verify_waiting;
 use crate::client::evidence::violation::require_evidence;
 use crate::client::evidence::wording::handovers::earlier_ledger;
-use crate::client::session::backend::{self, fetch_published};
+use crate::client::session::backend;
 use crate::client::session::published::Refresh;
 use crate::client::{Bounded, NextStep, SHOWN};
 use crate::quote::{self, Untrusted};
@@ -105,9 +105,10 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     let context = shell::context();
     let repo = shell::open_repo()?;
     let asked = request.genesis.as_deref();
+    let backend = backend::of(&repo);
     let fetched = match args.wait {
-        Some(_) => backend::of(&repo).fetch_before_waiting(&repo, asked)?,
-        None => fetch_published(&repo, asked)?,
+        Some(_) => backend.fetch_before_waiting(&repo, asked)?,
+        None => backend.fetch_for_audit(&repo, asked)?,
     };
     let options = VerifyOptions {
         is_strict: args.strict,

@@ -45,13 +45,13 @@ impl Situation {
         let has_owner = session.charter()?.1.may_override(&parse_name(OWNER)?);
         let has_left = Move::read(&site.home.panel(ledger))?.is_some();
         // Only a member who is no owner runs reviewers for a panel elsewhere.
-        let is_team_member = match (Tie::of(site.repo)?, session.member()?) {
-            (Tie::Member, Some(member)) => {
+        let is_team_member = match session.member()? {
+            Some(member) => {
                 !session.has_panel_elsewhere() || !session.charter()?.1.may_override(&member)
             }
-            _ => false,
+            None => false,
         };
-        if has_owner && (has_left || !is_team_member) {
+        if has_owner && (has_left || named.is_some() || !is_team_member) {
             return Ok(Self::Lost(ledger));
         }
         Ok(Self::Team(ledger))

@@ -1,5 +1,5 @@
 //! One table of an author's situations, for a team with a server, a team without one, and `start`.
-//! The results may differ only where ADR 0039 says so.
+//! The results may differ only where ADR 0039 and 0053 say so.
 
 mod desk;
 mod teams;

@@ -47,7 +47,7 @@ impl CloneKind {
             std::str::from_utf8(last).ok()
         };
         let mut kind = Self::default();
-        if value(PANEL_KEY).is_some() {
+        if settings.iter().any(|(name, _)| name == PANEL_KEY) {
             let remote = value(REMOTE_KEY).map(str::to_owned);
             kind.keeper = Keeper::Panel { remote };
         }
@@ -91,5 +91,11 @@ mod tests {
 
         repo.add_config(&service_key("Own.one"), "Off").unwrap();
         assert!(copy.kind().marked_remotes.is_empty());
+    }
+
+    #[test]
+    fn a_panel_counts_whatever_its_setting_contains() {
+        let kind = CloneKind::of(&[(PANEL_KEY.to_owned(), vec![0xff])]);
+        assert!(matches!(kind.keeper, Keeper::Panel { .. }));
     }
 }

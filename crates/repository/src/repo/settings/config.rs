@@ -140,8 +140,12 @@ impl Repo {
     /// command and hook reads other settings too, and fails there.
     #[doc(hidden)]
     pub fn kind(&self) -> Arc<CloneKind> {
-        self.cached_settings()
-            .map_or_else(|_| Arc::default(), |(_, kind)| kind)
+        self.try_kind().unwrap_or_default()
+    }
+
+    /// Like [`Repo::kind`], for a guard that must not be skipped because one read has failed.
+    pub(in crate::repo) fn try_kind(&self) -> Result<Arc<CloneKind>, RepoError> {
+        Ok(self.cached_settings()?.1)
     }
 
     /// Returns all settings, in git's order.

@@ -111,9 +111,10 @@ pub trait Backend {
         None
     }
 
-    /// Reads a saved answer to [`Backend::ask`]. The answers of a former service count as empty.
-    fn saved_answer(&self, _: &Path) -> io::Result<String> {
-        Ok(String::new())
+    /// Reads a saved answer to [`Backend::ask`]. `None` without a service, even if a former one
+    /// has left an answer.
+    fn saved_answer(&self, _: &Path) -> Option<io::Result<String>> {
+        None
     }
 }
 
@@ -265,16 +266,13 @@ impl Backend for Panel {
     fn ask(&self, repo: &Repo, header: &str) -> Option<BTreeMap<String, Oid>> {
         let remote = self.remote.as_deref()?;
         // Callers also sync, which reports a service that is away.
-        repo.expecting_quick_listing()
+        self.with_limits_for(repo, remote)
             .ask_service(remote, header)
             .ok()
     }
 
-    fn saved_answer(&self, path: &Path) -> io::Result<String> {
-        match self.remote {
-            Some(_) => std::fs::read_to_string(path),
-            None => Team.saved_answer(path),
-        }
+    fn saved_answer(&self, path: &Path) -> Option<io::Result<String>> {
+        self.remote.is_some().then(|| std::fs::read_to_string(path))
     }
 }
 

@@ -46,7 +46,7 @@ use crate::id::{EntryId, IdError, Oid};
 use crate::ledger::LaneRef;
 use crate::ledger::{Succession, parse_again};
 use crate::quote;
-use crate::repo::{ObjectKind, Repo};
+use crate::repo::{ObjectKind, REMOTE_KEY, Repo};
 use crate::store::{
     KeptRemotes, LoadError, Loaded, Trust, charter_in_force, find_ledgers, load, resettle,
 };
@@ -249,7 +249,7 @@ impl Session {
     /// A repository without remotes is its own home. Where several remotes exist and none is
     /// chosen, the remote that the caller names is taken.
     pub(crate) fn reaches_home(&self, remote: Option<&str>) -> Result<bool> {
-        let chosen = match self.repo.config("quorum.remote")? {
+        let chosen = match self.repo.config(REMOTE_KEY)? {
             Some(name) => Some(name),
             None => self.repo.default_remote()?,
         };

@@ -6,10 +6,9 @@ use std::collections::BTreeMap;
 use super::Session;
 use super::author::Author;
 use super::workspace::{MemberClone, ReleasedKey};
-use crate::charter::{MemberName, RefName};
+use crate::charter::MemberName;
 use crate::client::Result;
 use crate::id::Oid;
-use crate::repo::Repo;
 
 /// The provided methods are those for an ordinary remote.
 pub(crate) trait Peer {
@@ -28,17 +27,9 @@ pub(crate) trait Peer {
         None
     }
 
-    /// Runs the `pre-push` hooks that real pushes to the remote skip. They see `commit` as the push
-    /// of the branch whose commit is `tip`. Returns their words if they refuse.
-    fn run_skipped_hooks(
-        &self,
-        _: &Repo,
-        _remote: String,
-        _commit: Oid,
-        _tip: Oid,
-        _protected: &RefName,
-    ) -> Result<Option<String>> {
-        Ok(None)
+    /// Returns whether pushes to the remote run the user's `pre-push` hooks.
+    fn runs_hooks(&self) -> bool {
+        true
     }
 }
 
@@ -71,31 +62,7 @@ impl Peer for Service {
         clone.release_key()
     }
 
-    fn run_skipped_hooks(
-        &self,
-        repo: &Repo,
-        remote: String,
-        commit: Oid,
-        tip: Oid,
-        protected: &RefName,
-    ) -> Result<Option<String>> {
-        // Many hooks look at the remote's name. With a `pushurl`, Git would also ask that address.
-        let remote = match repo.usual_remote(&remote)? {
-            Some(forge) if repo.config(&format!("remote.{forge}.pushurl"))?.is_none() => forge,
-            _ => remote,
-        };
-        let mut branch = repo.head()?;
-        if repo.resolve("HEAD")? != Some(tip) {
-            let mut branches = repo.list(&["refs/heads/"])?.into_iter();
-            branch = branches.find(|it| it.1 == tip).map(|it| it.0).or(branch);
-        }
-        let branch = branch.filter(|it| it != protected.as_str());
-        let branch = branch.as_deref().unwrap_or("refs/heads/proposed-change");
-        // Hooks also look at the name of the local ref. A squash has none.
-        let source = match repo.read(branch)? {
-            Some(tip) if tip == commit => branch.to_owned(),
-            _ => commit.to_string(),
-        };
-        Ok(repo.refusal_of_push(&remote, &format!("{source}:{branch}"))?)
+    fn runs_hooks(&self) -> bool {
+        false
     }
 }

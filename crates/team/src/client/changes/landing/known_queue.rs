@@ -21,7 +21,7 @@ fn path_in(repo: &Repo) -> PathBuf {
 /// Until the first answer the queue counts as empty, so that no command advises a merge out of
 /// turn.
 pub(crate) fn known_queue(repo: &Repo) -> Option<ConflictQueue> {
-    match backend::of(repo).saved_answer(&path_in(repo)) {
+    match backend::of(repo).saved_answer(&path_in(repo))? {
         Ok(text) => ConflictQueue::from_names(text.lines()),
         Err(_) => Some(ConflictQueue::default()),
     }

@@ -37,8 +37,8 @@ pub(super) fn check_push(clone: &MemberClone, wanted: &Wanted, own: Option<Oid>)
     }
 }
 
-/// Shows a commit to her `pre-push` hooks, unless the real push runs them. Returns their words if
-/// they refuse.
+/// Shows a commit to her `pre-push` hooks as the push of the branch whose commit is `tip`, unless the
+/// real push runs them. Returns their words if they refuse.
 fn try_push(
     session: &Session,
     commit: Oid,
@@ -46,12 +46,30 @@ fn try_push(
     protected: &RefName,
 ) -> Result<Option<String>> {
     let repo = &session.repo;
-    match repo.config(REMOTE_KEY)? {
-        Some(remote) if !repo.is_on(SKIP_KEY)? => session
-            .peer(&remote)
-            .run_skipped_hooks(repo, remote, commit, tip, protected),
-        _ => Ok(None),
+    let Some(remote) = repo.config(REMOTE_KEY)? else {
+        return Ok(None);
+    };
+    if session.peer(&remote).runs_hooks() || repo.is_on(SKIP_KEY)? {
+        return Ok(None);
     }
+    // Many hooks look at the remote's name. With a `pushurl`, Git would also ask that address.
+    let remote = match repo.usual_remote(&remote)? {
+        Some(forge) if repo.config(&format!("remote.{forge}.pushurl"))?.is_none() => forge,
+        _ => remote,
+    };
+    let mut branch = repo.head()?;
+    if repo.resolve("HEAD")? != Some(tip) {
+        let mut branches = repo.list(&["refs/heads/"])?.into_iter();
+        branch = branches.find(|it| it.1 == tip).map(|it| it.0).or(branch);
+    }
+    let branch = branch.filter(|it| it != protected.as_str());
+    let branch = branch.as_deref().unwrap_or("refs/heads/proposed-change");
+    // Hooks also look at the name of the local ref. A squash has none.
+    let source = match repo.read(branch)? {
+        Some(tip) if tip == commit => branch.to_owned(),
+        _ => commit.to_string(),
+    };
+    Ok(repo.refusal_of_push(&remote, &format!("{source}:{branch}"))?)
 }
 
 /// Lets her `commit-msg` hooks edit or refuse the message of a squash.
