@@ -22,7 +22,8 @@ fn old_team() -> (Seat, Value) {
         world,
     };
     app.works(&format!(
-        "sed -i 's|/usr/local/bin/git-quorum|{}|' .git/hooks/* ../app.git/hooks/*",
+        "sed -i.old 's|/usr/local/bin/git-quorum|{}|' .git/hooks/* ../app.git/hooks/* && \
+         rm .git/hooks/*.old ../app.git/hooks/*.old",
         testutils::program()
     ));
     let recorded = fs::read_to_string(released(RELEASE, "upkeep.json")).unwrap();
