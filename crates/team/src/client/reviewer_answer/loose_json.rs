@@ -1,6 +1,6 @@
 //! JSON as models write it.
 //!
-//! A JSON5 parser cannot replace [`repaired`]. JSON5 refuses `#` comments, stray quotation marks and
+//! A JSON5 parser cannot replace `repaired`. JSON5 refuses `#` comments, stray quotation marks and
 //! `C:\users`, and it reads the pattern `\s+` as `s+`.
 
 use serde::{Deserialize, Deserializer};

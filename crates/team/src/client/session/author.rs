@@ -99,7 +99,7 @@ impl Writer {
     }
 }
 
-/// Fetches, and runs an action that proposes. An [`Author`] rehearses it first.
+/// Fetches, and runs an action that proposes. An `Author` rehearses it first.
 pub fn with_proposer<T>(
     mut session: Session,
     context: &Context,

@@ -85,7 +85,7 @@ pub(crate) fn requested_runs(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
         .collect()
 }
 
-/// Returns one of the [`requested_runs`] for each check that nobody has repeated.
+/// Returns one of the `requested_runs` for each check that nobody has repeated.
 pub fn due_retries(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
     let Some(request) = request(tally, change) else {
         return Vec::new();

@@ -24,7 +24,7 @@ pub(crate) fn is_removed(tally: &Tally, member: &MemberName) -> bool {
     present_name(tally, member).is_none()
 }
 
-/// The same as [`is_closed`] for the state that the proposal has in the ledger.
+/// The same as `is_closed` for the state that the proposal has in the ledger.
 pub fn is_closed_now(tally: &Tally, id: EntryId) -> bool {
     tally
         .state(id)
