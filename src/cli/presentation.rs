@@ -88,11 +88,11 @@ pub trait Presentation {
     }
 }
 
-pub fn of(repo: &Repo) -> &'static dyn Presentation {
-    match repo.kind().keeper {
+pub fn of(repo: &Repo) -> Result<&'static dyn Presentation> {
+    Ok(match repo.kind()?.keeper {
         Keeper::Team => &Team,
         Keeper::Panel { .. } => &OwnPanel,
-    }
+    })
 }
 
 struct Team;

@@ -40,7 +40,8 @@ pub fn with_advice(failure: Failure) -> Failure {
         if has_code(&Code::AccessDenied)
             && failure.is_http_forbidden
             && let Ok(repo) = shell::open_repo()
-            && let Some(address) = presentation::of(&repo).local_server(&repo)
+            && let Ok(presentation) = presentation::of(&repo)
+            && let Some(address) = presentation.local_server(&repo)
         {
             return failure.blocked(format!(
                 "Claude Code's sandbox does not allow the service: add \"{address}\" to \
@@ -78,7 +79,9 @@ fn written_directories() -> Vec<PathBuf> {
     directories.retain(|state| !state.starts_with(repo.git_dir()));
     directories.push(repo.git_dir().to_owned());
     directories.push(repo.worktree_git_dir().to_owned());
-    directories.extend(presentation::of(&repo).directory_of_checks(&repo));
+    if let Ok(presentation) = presentation::of(&repo) {
+        directories.extend(presentation.directory_of_checks(&repo));
+    }
     directories.dedup();
     directories
 }

@@ -183,5 +183,5 @@ fn through_proxy(repo: Repo) -> Result<Repo, Failure> {
         return Ok(repo);
     };
     let git = Environment::of_process();
-    Ok(backend::of(&repo).with_proxy(repo, Path::new("."), &proxy, git)?)
+    Ok(backend::of(&repo)?.with_proxy(repo, Path::new("."), &proxy, git)?)
 }

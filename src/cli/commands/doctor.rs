@@ -72,7 +72,7 @@ pub fn run(args: DoctorArgs) -> CommandResult {
     if diagnosis.kind == RepositoryKind::Clone {
         diagnosis.findings.push(confining::finding(&repo)?);
     }
-    if let Some(panel) = presentation::of(&repo).vital_panel(panel.as_deref()) {
+    if let Some(panel) = presentation::of(&repo)?.vital_panel(panel.as_deref()) {
         notes.extend(panel.note_on_mirror(&repo)?);
     }
     let mut roster = None;

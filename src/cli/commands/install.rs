@@ -96,7 +96,7 @@ pub fn run(args: InstallArgs) -> CommandResult {
     if args.server {
         return warn_of_debug_build(reply(answer, render, never));
     }
-    let line = presentation::of(&repo).instruct_agents(AGENTS_LINE);
+    let line = presentation::of(&repo)?.instruct_agents(AGENTS_LINE);
     reply(answer, |it| render(it) + &line, never)
 }
 

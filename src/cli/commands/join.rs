@@ -133,7 +133,7 @@ pub fn run(args: JoinArgs) -> CommandResult {
     let (next, advice) = match &answer.view.member {
         Some(member) => (
             "git quorum next",
-            presentation::of(&repo).advice_for_member(repo, member)?,
+            presentation::of(&repo)?.advice_for_member(repo, member)?,
         ),
         None => ("git quorum status", None),
     };

@@ -257,7 +257,7 @@ fn run_and_wait(
     writing: (&Context, &WriteOptions),
     owner: Option<OwnersOverride>,
 ) -> CommandResult {
-    let presentation = presentation::of(repo);
+    let presentation = presentation::of(repo)?;
     let mut must_explain = !shell::is_json();
     let mut must_explain_landing = must_explain;
     let mut must_tell_rejection = !shell::is_json();

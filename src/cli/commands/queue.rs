@@ -37,7 +37,7 @@ pub const DATA: Data = Data::of::<Queue>();
 pub fn run(args: QueueArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
     let panel = panel::of_clone(&session.repo);
-    presentation::of(&session.repo).catch_up(&mut session, panel.as_deref(), None)?;
+    presentation::of(&session.repo)?.catch_up(&mut session, panel.as_deref(), None)?;
     let limit = if args.all { usize::MAX } else { SHOWN };
     reply(queue(&session, limit)?, text, never)
 }

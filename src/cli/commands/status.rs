@@ -105,7 +105,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
     let panel = panel::of_clone(&session.repo);
     panel_health::catch_up_from_forge(&mut session, panel.as_deref())?;
-    let presentation = presentation::of(&session.repo);
+    let presentation = presentation::of(&session.repo)?;
     presentation.catch_up(&mut session, panel.as_deref(), args.id.as_deref())?;
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;

@@ -105,7 +105,7 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     let context = shell::context();
     let repo = shell::open_repo()?;
     let asked = request.genesis.as_deref();
-    let backend = backend::of(&repo);
+    let backend = backend::of(&repo)?;
     let fetched = match args.wait {
         Some(_) => backend.fetch_before_waiting(&repo, asked)?,
         None => backend.fetch_for_audit(&repo, asked)?,

@@ -96,7 +96,7 @@ impl PanelHealth {
             return Ok(None);
         };
         // `stop --remove` leaves the directory, but takes the marker and the clone's setting.
-        let is_connected = matches!(repo.kind().keeper, Keeper::Panel { .. });
+        let is_connected = matches!(repo.kind()?.keeper, Keeper::Panel { .. });
         let is_removed = panel.service().is_some() && !panel.is_in_use() && !is_connected;
         // The service reports a record of a move that cannot be read.
         if let Ok(Some(record)) = Move::read(&panel)

@@ -121,7 +121,7 @@ fn remove_directory(path: &Path) -> Result<()> {
 
 /// Fails if the name of our remote is taken.
 pub(super) fn check_remote_is_free(repo: &Repo) -> Result<()> {
-    if repo.remote_exists(REMOTE)? && matches!(repo.kind().keeper, Keeper::Team) {
+    if repo.remote_exists(REMOTE)? && matches!(repo.kind()?.keeper, Keeper::Team) {
         let next = "rename it: git remote rename quorum other";
         return Err(usage("This clone has a remote quorum already.", next));
     }

@@ -71,7 +71,7 @@ pub(super) enum Tie {
 
 impl Tie {
     pub fn of(repo: &Repo) -> Result<Self> {
-        Ok(match repo.kind().keeper {
+        Ok(match repo.kind()?.keeper {
             Keeper::Panel { .. } => Self::Connection,
             Keeper::Team if configured_member(repo)?.is_some() => Self::Member,
             Keeper::Team => Self::Nothing,

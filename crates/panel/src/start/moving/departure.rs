@@ -52,7 +52,7 @@ pub(crate) fn move_of_clone(site: &Site<'_>) -> Result<Option<(EntryId, Move)>> 
 
 /// Lets a clone of an exported panel go on as a member's clone of the forge.
 pub(crate) fn leave_for_forge(site: &Site<'_>, ledger: EntryId) -> Result<()> {
-    if let Keeper::Team = site.repo.kind().keeper {
+    if let Keeper::Team = site.repo.kind()?.keeper {
         return Ok(());
     }
     let mut session = Session::open(site.repo.clone(), site.context)?;

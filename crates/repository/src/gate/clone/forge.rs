@@ -23,7 +23,7 @@ pub const POLL_HEADER: &str = "quorum-poll-forge";
 
 /// Returns whether a ref is to get the value that the forge was seen to hold.
 pub(super) fn is_pulled(repo: &Repo, update: &Update) -> Result<bool, Refusal> {
-    let Some(name) = keeper::rules(repo)
+    let Some(name) = keeper::rules(repo)?
         .forge(repo)?
         .and_then(|forge| tracking(&forge, &update.name))
     else {

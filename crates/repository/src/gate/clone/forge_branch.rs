@@ -15,7 +15,7 @@ use crate::repo::Repo;
 /// Returns the remote that is the forge of a branch. Without a panel, that is the remote which the
 /// branch tracks, or `origin`. Returns `None` if the clone has no such remote.
 pub(super) fn forge_of(repo: &Repo, name: &str) -> Result<Option<String>, Refusal> {
-    if let Some(remote) = keeper::rules(repo).forge(repo)? {
+    if let Some(remote) = keeper::rules(repo)?.forge(repo)? {
         return Ok(Some(remote));
     }
     let key = format!("branch.{}.remote", short_name(name));

@@ -190,8 +190,9 @@ fn judge_update(
         if state.is_forge_branch(name) {
             return forge_branch::judge_move(repo, scene, &moved, &seen, stopped);
         }
+        let rules = keeper::rules(repo)?;
         judge_move(repo, scene, &moved, &seen, stopped)
-            .map_err(|refusal| keeper::rules(repo).explain(repo, refusal, &moved))
+            .map_err(|refusal| rules.explain(repo, refusal, &moved))
     })
 }
 
@@ -318,7 +319,7 @@ pub fn judge_merge_of(repo: &Repo, merged: &[Oid]) -> Result<(), Refusal> {
 /// every other push.
 pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<(), Refusal> {
     if !goes_to(repo, target, &ledger_remote(repo)?)? {
-        for remote in keeper::rules(repo).guarded_remotes(repo, pushed)? {
+        for remote in keeper::rules(repo)?.guarded_remotes(repo, pushed)? {
             if goes_to(repo, target, &remote)? {
                 return forge::judge_push(repo, pushed);
             }

@@ -28,11 +28,11 @@ pub(super) trait Rules {
     }
 }
 
-pub(super) fn rules(repo: &Repo) -> &'static dyn Rules {
-    match repo.kind().keeper {
+pub(super) fn rules(repo: &Repo) -> Result<&'static dyn Rules, Refusal> {
+    Ok(match repo.kind().map_err(unreadable)?.keeper {
         Keeper::Team => &Team,
         Keeper::Panel { .. } => &Panel,
-    }
+    })
 }
 
 struct Team;

@@ -92,7 +92,11 @@ impl Merge {
         match state {
             State::Decided => self.explain_decision(scene, id, &mut recognized)?,
             State::Open | State::Approved if tally.objections(id).is_empty() => {
-                let lander = keeper::rules(self.objects.repo()).lander();
+                // The merge is refused even if the settings cannot say who lands.
+                let Ok(rules) = keeper::rules(self.objects.repo()) else {
+                    return Some(recognized);
+                };
+                let lander = rules.lander();
                 let (purpose, command) = match state {
                     State::Approved => ("wait for that", format!("git quorum wait {}", id.short())),
                     _ => ("see how far it is", status_command(id)),

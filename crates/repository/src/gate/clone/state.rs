@@ -15,7 +15,7 @@ use crate::gate::refusal::{Refusal, RefusalCode};
 use crate::gate::scene::Scene;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::{EntryId, Oid};
-use crate::repo::{CheckedOut, REMOTE_KEY, Repo, RepoError};
+use crate::repo::{CheckedOut, Repo, RepoError};
 use crate::store::{LoadError, Loaded, load_with_incoming};
 
 /// The ledger as the clone knows it.
@@ -135,11 +135,7 @@ pub(super) fn is_from_remote(name: &str) -> bool {
 
 /// Returns the remote that the ledger is synced with.
 pub(super) fn ledger_remote(repo: &Repo) -> Result<String, Refusal> {
-    let configured = repo.config(REMOTE_KEY).map_err(unreadable)?;
-    let remote = match configured {
-        Some(remote) => Some(remote),
-        None => repo.default_remote().map_err(unreadable)?,
-    };
+    let remote = repo.ledger_remote().map_err(unreadable)?;
     Ok(remote.unwrap_or_else(|| "origin".to_owned()))
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use git_quorum_forge_types::GitAddress;
 
-use crate::repo::{Repo, RepoError};
+use crate::repo::{REMOTE_KEY, Repo, RepoError};
 
 /// The directory of Git's remote-tracking refs.
 const TRACKING: &str = "refs/remotes/";
@@ -56,6 +56,16 @@ impl Repo {
         } else {
             None
         })
+    }
+
+    /// Returns the remote that the ledger is synced with: the value of `quorum.remote`, even if no
+    /// such remote exists, or else [`Repo::default_remote`].
+    #[doc(hidden)]
+    pub fn ledger_remote(&self) -> Result<Option<String>, RepoError> {
+        match self.config(REMOTE_KEY)? {
+            Some(remote) => Ok(Some(remote)),
+            None => self.default_remote(),
+        }
     }
 
     /// Returns the user's usual remote, which is not `besides`: `origin`, the only one, or the one

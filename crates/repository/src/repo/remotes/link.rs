@@ -21,7 +21,7 @@ pub(super) struct Link<'a> {
 
 impl Repo {
     pub(super) fn link(&self, remote: &str) -> Result<Link<'_>, RepoError> {
-        if !self.try_kind()?.marked_remotes.contains(remote) {
+        if !self.kind()?.marked_remotes.contains(remote) {
             return Ok(Link {
                 polls: self.polls.as_ref(),
                 ..Link::default()

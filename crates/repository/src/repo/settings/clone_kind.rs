@@ -76,21 +76,33 @@ mod tests {
         let sandbox = Sandbox::new();
         let repo = sandbox.with_worktree("here");
         let copy = repo.clone();
-        assert!(matches!(repo.kind().keeper, Keeper::Team));
-        assert!(Arc::ptr_eq(&repo.kind(), &copy.kind()));
+        assert!(matches!(repo.kind().unwrap().keeper, Keeper::Team));
+        assert!(Arc::ptr_eq(&repo.kind().unwrap(), &copy.kind().unwrap()));
 
         repo.set_config(PANEL_KEY, "any").unwrap();
-        assert!(matches!(copy.kind().keeper, Keeper::Panel { remote: None }));
+        assert!(matches!(
+            copy.kind().unwrap().keeper,
+            Keeper::Panel { remote: None }
+        ));
 
         repo.set_config(&service_key("Own.one"), "true").unwrap();
-        assert!(copy.kind().marked_remotes.is_empty());
+        assert!(copy.kind().unwrap().marked_remotes.is_empty());
         repo.set_config("remote.Own.one.url", "../there").unwrap();
         repo.unset_config(PANEL_KEY).unwrap();
-        assert!(matches!(copy.kind().keeper, Keeper::Team));
-        assert!(copy.kind().marked_remotes.contains("Own.one"));
+        assert!(matches!(copy.kind().unwrap().keeper, Keeper::Team));
+        assert!(copy.kind().unwrap().marked_remotes.contains("Own.one"));
 
         repo.add_config(&service_key("Own.one"), "Off").unwrap();
-        assert!(copy.kind().marked_remotes.is_empty());
+        assert!(copy.kind().unwrap().marked_remotes.is_empty());
+    }
+
+    #[test]
+    fn settings_that_cannot_be_read_are_not_taken_for_those_of_a_team() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("here");
+        repo.edit_config(|text| [text, b"[unfinished\n"].concat())
+            .unwrap();
+        assert!(repo.kind().is_err());
     }
 
     #[test]

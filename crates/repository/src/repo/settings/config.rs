@@ -136,15 +136,9 @@ impl Repo {
         Ok(self.promisor_file()?.map(|file| LeftoverPromisor { file }))
     }
 
-    /// Returns the kind of this clone. If the settings cannot be read, that is a team's: every
-    /// command and hook reads other settings too, and fails there.
+    /// Returns the kind of this clone. Fails if the settings cannot be read.
     #[doc(hidden)]
-    pub fn kind(&self) -> Arc<CloneKind> {
-        self.try_kind().unwrap_or_default()
-    }
-
-    /// Like [`Repo::kind`], for a guard that must not be skipped because one read has failed.
-    pub(in crate::repo) fn try_kind(&self) -> Result<Arc<CloneKind>, RepoError> {
+    pub fn kind(&self) -> Result<Arc<CloneKind>, RepoError> {
         Ok(self.cached_settings()?.1)
     }
 

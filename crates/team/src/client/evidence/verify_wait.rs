@@ -74,7 +74,7 @@ fn fetch(session: &mut Session, remote: Option<&str>) -> Result<Fetched> {
     }
     let ledger = session.repo.list(&[session.loaded.refs.prefix()])?;
     let notes = session.fetch_from_forge()?;
-    let source = session.backend().source_of_branches(remote);
+    let source = session.backend()?.source_of_branches(remote);
     let mut branches = Vec::new();
     for period in session.loaded.tally.periods() {
         let branch = session.fetch_forge_branch(&period.name, source)?;

@@ -498,7 +498,7 @@ impl<'a> CloneNode<'a> {
         if self.session.has_notes_on_fetch() && self.repo.remove_stale_locks() {
             return Ok(Poll::SyncIsDue);
         }
-        let repo = backend::of(&self.repo).with_limits_for(&self.repo, remote);
+        let repo = backend::of(&self.repo)?.with_limits_for(&self.repo, remote);
         let mut is_own = false;
         let listing = self.plan.polls.get_or_list(&repo, remote, || {
             is_own = true;

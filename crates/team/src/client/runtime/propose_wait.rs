@@ -285,7 +285,7 @@ fn follow(
     report: &mut impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
 ) -> Result<Followed> {
     let mut member = CloneNode::open(repo, context, write, plan)?;
-    if let Keeper::Team = repo.kind().keeper {
+    if let Keeper::Team = repo.kind()?.keeper {
         member.plan.lander = Some(Lander::of_member());
     }
     let report_interval = report_interval(&member.session);

@@ -29,8 +29,10 @@ impl Author {
         if session.charter()?.1.member(&name).is_none_or(|it| it.vote) {
             return Ok(None);
         }
-        let remote = choose_remote(repo, options.remote.as_deref())?;
-        Ok(remote.and_then(|remote| session.peer(&remote).author(name, remote)))
+        let Some(remote) = choose_remote(repo, options.remote.as_deref())? else {
+            return Ok(None);
+        };
+        Ok(session.peer(&remote)?.author(name, remote))
     }
 
     /// Returns whether the service may lack entries of her lane, as after a crash.
@@ -85,7 +87,7 @@ impl Writer {
             return Ok(false);
         };
         let session = self.session();
-        let peer = session.peer(remote);
+        let peer = session.peer(remote)?;
         if session.charter()?.1.votes(self.member()) {
             return Ok(false);
         }

@@ -118,34 +118,29 @@ pub trait Backend {
     }
 }
 
-pub fn of(repo: &Repo) -> Box<dyn Backend> {
-    match &repo.kind().keeper {
+pub fn of(repo: &Repo) -> Result<Box<dyn Backend>> {
+    Ok(match &repo.kind()?.keeper {
         Keeper::Team => Box::new(Team),
         Keeper::Panel { remote } => Box::new(Panel {
             remote: remote.clone(),
         }),
-    }
+    })
 }
 
 impl Session {
-    pub(crate) fn backend(&self) -> Box<dyn Backend> {
+    pub(crate) fn backend(&self) -> Result<Box<dyn Backend>> {
         of(&self.repo)
-    }
-
-    /// See [`Backend::no_ledger`].
-    pub(super) fn no_ledger(repo: &Repo, trust: Trust) -> Error {
-        of(repo).no_ledger(repo, trust)
     }
 
     /// See [`Backend::forge`].
     pub(crate) fn forge_remote(&self) -> Result<Option<String>> {
-        self.backend().forge(&self.repo)
+        self.backend()?.forge(&self.repo)
     }
 
     /// See [`Backend::follow_landings`].
     #[doc(hidden)]
     pub fn follow_landings(&self) -> Result<Vec<Note>> {
-        self.backend().follow_landings(self)
+        self.backend()?.follow_landings(self)
     }
 }
 
@@ -266,7 +261,7 @@ impl Backend for Panel {
     fn ask(&self, repo: &Repo, header: &str) -> Option<BTreeMap<String, Oid>> {
         let remote = self.remote.as_deref()?;
         // Callers also sync, which reports a service that is away.
-        self.with_limits_for(repo, remote)
+        repo.expecting_quick_listing()
             .ask_service(remote, header)
             .ok()
     }
@@ -278,5 +273,5 @@ impl Backend for Panel {
 
 /// Fetches the ledger that an auditor names. A clone of `start` always fetches its panel's ledger.
 pub fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
-    of(repo).fetch_for_audit(repo, asked)
+    of(repo)?.fetch_for_audit(repo, asked)
 }

@@ -54,13 +54,11 @@ impl Identity {
             Some(name) => Some(name.clone()),
             None => configured_member(repo)?,
         };
-        let name = configured.ok_or_else(|| {
-            Error::new(
-                Code::NoMember,
-                "This clone does not say which member writes here.",
-            )
-            .next(backend::of(repo).step_to_a_member(repo))
-        })?;
+        let Some(name) = configured else {
+            let message = "This clone does not say which member writes here.";
+            let next = backend::of(repo)?.step_to_a_member(repo);
+            return Err(Error::new(Code::NoMember, message).next(next));
+        };
         let member = parse_name(&name)?;
         if configured_owner(repo)?.as_ref() == Some(&member) {
             return Self::of_owner(repo, member, options);

@@ -46,7 +46,7 @@ use crate::id::{EntryId, IdError, Oid};
 use crate::ledger::LaneRef;
 use crate::ledger::{Succession, parse_again};
 use crate::quote;
-use crate::repo::{ObjectKind, REMOTE_KEY, Repo};
+use crate::repo::{ObjectKind, Repo};
 use crate::store::{
     KeptRemotes, LoadError, Loaded, Trust, charter_in_force, find_ledgers, load, resettle,
 };
@@ -249,11 +249,7 @@ impl Session {
     /// A repository without remotes is its own home. Where several remotes exist and none is
     /// chosen, the remote that the caller names is taken.
     pub(crate) fn reaches_home(&self, remote: Option<&str>) -> Result<bool> {
-        let chosen = match self.repo.config(REMOTE_KEY)? {
-            Some(name) => Some(name),
-            None => self.repo.default_remote()?,
-        };
-        match (chosen, remote) {
+        match (self.repo.ledger_remote()?, remote) {
             (Some(home), remote) => Ok(remote == Some(home.as_str())),
             (None, Some(_)) => Ok(true),
             (None, None) => Ok(!self.repo.has_remotes()?),
@@ -626,7 +622,7 @@ fn not_here(pin: EntryId) -> Error {
 fn only_ledger(repo: &Repo, asked: Option<&str>, trust: Trust) -> Result<EntryId> {
     let here = find_ledgers(repo)?;
     match (here.as_slice(), asked) {
-        ([], _) => Err(Session::no_ledger(repo, trust)),
+        ([], _) => Err(backend::of(repo)?.no_ledger(repo, trust)),
         ([one], _) => Ok(*one),
         (several, Some(asked)) => find_id(asked, "ledger", several.iter().copied()),
         (several, None) => Err(LoadError::Several(several.to_vec()).into()),

@@ -16,14 +16,19 @@ impl Session {
     /// decided. No ledger shows whether its panel still exists.
     #[doc(hidden)]
     pub fn has_panel_elsewhere(&self) -> bool {
-        self.backend().lacks_panel(self) && !is_detached(&self.repo)
+        // If the settings cannot be read, the clone is not known to be connected.
+        let lacks_panel = match self.backend() {
+            Ok(backend) => backend.lacks_panel(self),
+            Err(_) => self.needs_panel(),
+        };
+        lacks_panel && !is_detached(&self.repo)
     }
 
     /// Says what this clone cannot know about its panel. `None` if it is connected to the panel, or
     /// if the ledger is a team's own.
     #[doc(hidden)]
     pub fn note_on_panel_elsewhere(&self) -> Result<Option<Note>> {
-        if !self.backend().lacks_panel(self) {
+        if !self.backend()?.lacks_panel(self) {
             return Ok(None);
         }
         if is_detached(&self.repo) {

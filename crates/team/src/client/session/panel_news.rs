@@ -17,7 +17,7 @@ impl Session {
             return Ok(false);
         };
         // A branch that is older than the ledger would look rewritten.
-        let fetched = self.peer(&panel).fetch(self, &panel);
+        let fetched = self.peer(&panel)?.fetch(self, &panel);
         let of_forge = self.fetch_from_forge()?;
         self.notes.extend(of_forge);
         if let Err(error) = &fetched {

@@ -34,11 +34,11 @@ pub(crate) trait Peer {
 }
 
 impl Session {
-    pub(crate) fn peer(&self, remote: &str) -> &'static dyn Peer {
-        if self.repo.kind().marked_remotes.contains(remote) {
-            &Service
+    pub(crate) fn peer(&self, remote: &str) -> Result<&'static dyn Peer> {
+        if self.repo.kind()?.marked_remotes.contains(remote) {
+            Ok(&Service)
         } else {
-            &Ordinary
+            Ok(&Ordinary)
         }
     }
 }

@@ -93,7 +93,7 @@ impl GitRemote {
 
     /// Fetches into a session that has no member.
     pub(crate) fn fetch_into(&mut self, session: &mut Session) -> Result<()> {
-        self.refs = session.peer(&self.name).fetch(session, &self.name)?;
+        self.refs = session.peer(&self.name)?.fetch(session, &self.name)?;
         self.has_pushed = false;
         Ok(())
     }

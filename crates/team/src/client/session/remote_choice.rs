@@ -40,10 +40,9 @@ pub fn choose_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>>
 /// The remote that this clone syncs with, as far as its settings say. `None` if they
 /// name no remote that exists, or if there are several and none is chosen.
 pub fn usual_remote(repo: &Repo) -> Result<Option<String>> {
-    match repo.config(REMOTE_KEY)? {
+    match repo.ledger_remote()? {
         Some(name) if repo.remote_exists(&name)? || is_address(&name) => Ok(Some(name)),
-        Some(_) => Ok(None),
-        None => Ok(repo.default_remote()?),
+        _ => Ok(None),
     }
 }
 

@@ -21,7 +21,8 @@ fn path_in(repo: &Repo) -> PathBuf {
 /// Until the first answer the queue counts as empty, so that no command advises a merge out of
 /// turn.
 pub(crate) fn known_queue(repo: &Repo) -> Option<ConflictQueue> {
-    match backend::of(repo).saved_answer(&path_in(repo))? {
+    // The queue only orders advice, so unreadable settings need not fail a status.
+    match backend::of(repo).ok()?.saved_answer(&path_in(repo))? {
         Ok(text) => ConflictQueue::from_names(text.lines()),
         Err(_) => Some(ConflictQueue::default()),
     }
@@ -36,7 +37,7 @@ pub(crate) fn known_queue(repo: &Repo) -> Option<ConflictQueue> {
 pub(crate) fn ask_for_queue(repo: &Repo, change: Option<EntryId>) -> Result<Option<ConflictQueue>> {
     let value = change.map_or("none".to_owned(), |id| id.to_string());
     let header = format!("{QUEUE_HEADER}: {value}");
-    let Some(refs) = backend::of(repo).ask(repo, &header) else {
+    let Some(refs) = backend::of(repo)?.ask(repo, &header) else {
         // The old answer stays.
         return Ok(None);
     };

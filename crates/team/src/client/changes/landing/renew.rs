@@ -393,9 +393,12 @@ pub fn renew_for_check(writer: &mut Writer, id: EntryId) -> Result<()> {
 
 impl Merges for MemberClone {
     fn has_panel(&self) -> bool {
+        // In doubt the author renews, as in a team. That is never wrong, only more work.
+        let Ok(kind) = self.session.repo.kind() else {
+            return false;
+        };
         // Before format 3, a gate drops the commit of a version that has lost its slot.
-        matches!(self.session.repo.kind().keeper, Keeper::Panel { .. })
-            && holds_first_versions(self.tally())
+        matches!(kind.keeper, Keeper::Panel { .. }) && holds_first_versions(self.tally())
     }
 
     fn can_renew(&self, change: EntryId, slot: &Slot) -> Result<bool> {

@@ -37,11 +37,11 @@ pub(super) trait Manners {
 }
 
 impl Session {
-    pub(super) fn manners(&self) -> &'static dyn Manners {
-        match self.repo.kind().keeper {
+    pub(super) fn manners(&self) -> Result<&'static dyn Manners> {
+        Ok(match self.repo.kind()?.keeper {
             Keeper::Team => &Lenient,
             Keeper::Panel { .. } => &Strict,
-        }
+        })
     }
 }
 

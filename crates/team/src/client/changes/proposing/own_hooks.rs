@@ -49,7 +49,7 @@ fn try_push(
     let Some(remote) = repo.config(REMOTE_KEY)? else {
         return Ok(None);
     };
-    if session.peer(&remote).runs_hooks() || repo.is_on(SKIP_KEY)? {
+    if session.peer(&remote)?.runs_hooks() || repo.is_on(SKIP_KEY)? {
         return Ok(None);
     }
     // Many hooks look at the remote's name. With a `pushurl`, Git would also ask that address.

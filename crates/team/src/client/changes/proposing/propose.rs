@@ -269,7 +269,7 @@ pub fn submit(
         check_differs(replaced, &ready.wanted)?;
     }
     if !options.asks_owner && !options.overrides {
-        session.manners().check_guards(session, &prepared)?;
+        session.manners()?.check_guards(session, &prepared)?;
     }
     let (id, existing, notes) = carry_out(writer, &order, prepared)?;
     if let Some(old) = unstacked.as_ref().filter(|old| old.id() != id) {

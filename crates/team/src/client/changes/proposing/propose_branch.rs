@@ -224,7 +224,7 @@ impl Search<'_> {
             && !is_outdated(view)
             && !self
                 .session
-                .manners()
+                .manners()?
                 .needs_rebase(self.session, view, self.head.tip)?)
     }
 

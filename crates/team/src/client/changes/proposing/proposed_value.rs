@@ -318,7 +318,7 @@ impl Order<'_> {
     ) -> Result<()> {
         let wanted = &mut ready.wanted;
         let description = self.intent.description.as_deref();
-        session.manners().fit_title(squash, &mut wanted.title);
+        session.manners()?.fit_title(squash, &mut wanted.title);
         wanted.text = squash.text(&wanted.title, description);
         if let (Some(end), None) = (wanted.title.find('\n'), description) {
             wanted.title.truncate(end);
@@ -413,7 +413,7 @@ fn squash_into(
             None => contained(name, tip),
         });
     }
-    let manners = session.manners();
+    let manners = session.manners()?;
     let keeps_subject = manners.keeps_subject(squash, &ready.wanted.title);
     if keeps_subject && squash.is_needless()? {
         return Ok(());

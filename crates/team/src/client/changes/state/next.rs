@@ -131,10 +131,12 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
 
 /// The member of this clone.
 pub(crate) fn own_name(session: &Session) -> Result<MemberName> {
-    session.member()?.ok_or_else(|| {
-        let message = "This clone is not set up for a member, and none was named.";
-        Error::new(Code::NoMember, message).next(session.backend().step_to_a_member(&session.repo))
-    })
+    if let Some(member) = session.member()? {
+        return Ok(member);
+    }
+    let message = "This clone is not set up for a member, and none was named.";
+    let next = session.backend()?.step_to_a_member(&session.repo);
+    Err(Error::new(Code::NoMember, message).next(next))
 }
 
 impl Session {

@@ -19,7 +19,7 @@ use crate::wording::with_and;
 /// # Errors
 /// If no ledger id is pinned or given, because a member must confirm it.
 pub fn enrol(repo: &Repo, context: &Context, request: &Join, program: &Path) -> Result<Vec<Note>> {
-    backend::of(repo).check_needs_watcher()?;
+    backend::of(repo)?.check_needs_watcher()?;
     if request.genesis.is_none() && pinned_ledger(repo)?.is_none() {
         return Err(no_team(repo)?);
     }
