@@ -18,8 +18,8 @@ use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, confining, texts};
 use crate::client::changes::checks::by_hand::{is_waiver, mark_if_by_hand};
 use crate::client::changes::checks::check::{
-    check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
-    prepare_check,
+    check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway,
+    check_name_is_known, check_whole, prepare_check,
 };
 use crate::client::changes::checks::no_result::announce_no_result;
 use crate::client::changes::landing::renew::renew_for_check;
@@ -155,6 +155,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
         proposal: asked,
         text,
     };
+    check_name_is_known(writer.session(), &report.name)?;
     let is_by_hand = args.pass || args.fail;
     let (_, charter) = writer.session().charter()?;
     if is_by_hand {

@@ -249,6 +249,20 @@ fn a_check_waits_for_the_steps_before_it() {
 }
 
 #[test]
+fn a_mistyped_check_is_refused_with_the_known_ones_and_no_hint_repeats_it() {
+    let team = team(1, "true");
+    let alice = &team.seats[0];
+    let proposal = alice.propose("a");
+    for result in [&["--pass"][..], &["--fail"], &["--", "true"], &[]] {
+        let args = [&["check", &proposal, "tets"], result].concat();
+        let refused = alice.no(6, "WOULD_NOT_COUNT", &args);
+        let message = refused["message"].as_str().unwrap();
+        assert!(message.ends_with("It has tests."), "{message}");
+        assert_eq!(refused["next"], "git quorum charter show");
+    }
+}
+
+#[test]
 fn a_trial_has_the_merged_files_and_keeps_only_ignored_ones() {
     let team = Team::new(&FOUR[..2]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

@@ -22,6 +22,7 @@ use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{CheckReport, Statement};
 use crate::quote;
 use crate::repo::{Ending, IsolatedCommand, Lacking, Prepared, Ran, Repo, RepoError, StartError};
+use crate::wording::with_and;
 
 /// How a command ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -102,6 +103,22 @@ fn waivers_of_other_versions(writer: &Writer, waiver: &CheckReport) -> Vec<State
         }
     }
     statements
+}
+
+/// Fails if the charter in force has no such check, so that no later hint repeats a mistyped name.
+#[doc(hidden)]
+pub fn check_name_is_known(session: &Session, name: &MemberName) -> Result<()> {
+    let checks = &session.charter()?.1.rules().checks;
+    if checks.iter().any(|check| check.name == *name) {
+        return Ok(());
+    }
+    let mut message = format!("The charter has no check {name}, so nothing was signed.");
+    if !checks.is_empty() {
+        let known = with_and(checks.iter().map(|check| &check.name));
+        message.push_str(&format!(" It has {known}."));
+    }
+    let hint = Hint::after("see which checks it asks for", "git quorum charter show");
+    Err(Error::new(Code::WouldNotCount, message).hint(hint))
 }
 
 /// Fails if a report is about another version than the one that was `tested`.
