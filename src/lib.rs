@@ -83,8 +83,8 @@
 //! - New JSON fields are no break. Give each pattern of a view a `..`.
 //!
 //! The promise covers what these pages show. It also covers the hidden items that releases up to
-//! 0.8.0 had, which `tests/released/api.rs` lists. Any other hidden item, and the crates from which
-//! this one re-exports, serve only the program.
+//! commit 241385de had, which `tests/released/api.rs` lists. Any other hidden item, and the crates
+//! from which this one re-exports, serve only the program.
 
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod cli;

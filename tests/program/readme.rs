@@ -77,6 +77,12 @@ fn the_story_and_the_agent_of_0_8_0_work_unchanged() {
     run_released_story("0.8.0-241385de");
 }
 
+#[test]
+#[ignore = "takes long"]
+fn the_story_of_97135239_works_unchanged() {
+    run_released_story("0.8.0-97135239");
+}
+
 fn run_released_story(release: &str) {
     let readme = fs::read_to_string(released(release, "readme.txt")).unwrap();
     let programs = released(release, "programs.tgz");

@@ -7588,6 +7588,7 @@ const _: () = { fn f(a0: &str, a1: &str, a2: std::option::Option<&q::setup::RefP
 const _: () = { fn f(a0: &str, a1: &str, a2: std::vec::Vec<q::audit::dsse::EnvelopeSignature>) -> q::audit::dsse::Envelope { q::audit::dsse::Envelope::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &str, a1: forge::Kind) -> forge::Result<forge::Address> { forge::Address::parse(a0, a1) } };
 const _: () = { fn f(a0: &str, a1: std::option::Option<q::audit::dsse::EnvelopeSignature>) -> q::audit::dsse::Envelope { q::audit::checkpoint::Checkpoint::seal(a0, a1) } };
+const _: () = { fn f(a0: &str, a1: u64, a2: &str) -> q::records::Finding { q::records::Finding::blocking(a0, a1, a2) } };
 const _: () = { fn f(a0: &str, a1: usize) -> o::Place { o::Place::line(a0, a1) } };
 const _: () = { fn f(a0: &str, a1: usize) -> q::client::Place { q::client::Place::line(a0, a1) } };
 const _: () = { fn f(a0: &str, a1: usize) -> std::string::String { forge::ci::error_excerpt(a0, a1) } };
@@ -10348,6 +10349,7 @@ const _: () = { fn f(x: &q::records::CheckOutcome) { if let q::records::CheckOut
 const _: () = { fn f(x: &q::records::CheckOutcome) { if let q::records::CheckOutcome::Passed {  } = x { } } };
 const _: () = { fn f(x: &q::records::CheckOutcome) { if let q::records::CheckOutcome::Waived { by: a0, reason: a1, failure: a2, .. } = x { let _: &std::vec::Vec<std::string::String> = a0; let _: &std::string::String = a1; let _: &std::option::Option<std::string::String> = a2; } } };
 const _: () = { fn f(x: &q::records::CheckRecord) { if let q::records::CheckRecord { name: a0, outcome: a1, failures: a2, passed_runs: a3, skipped_runs: a4, .. } = x { let _: &q::setup::MemberName = a0; let _: &q::records::CheckOutcome = a1; let _: &usize = a2; let _: &std::option::Option<std::string::String> = a3; let _: &std::option::Option<std::string::String> = a4; } } };
+const _: () = { fn f(x: &q::records::CheckRecord) { if let q::records::CheckRecord { name: a0, outcome: a1, failures: a2, passed_runs: a3, skipped_runs: a4, former_command: a5, .. } = x { let _: &q::setup::MemberName = a0; let _: &q::records::CheckOutcome = a1; let _: &usize = a2; let _: &std::option::Option<std::string::String> = a3; let _: &std::option::Option<std::string::String> = a4; let _: &std::option::Option<std::string::String> = a5; } } };
 const _: () = { fn f(x: &q::records::CheckRecord) { if let q::records::CheckRecord { name: a0, outcome: a1, passed_runs: a2, skipped_runs: a3, .. } = x { let _: &q::setup::MemberName = a0; let _: &q::records::CheckOutcome = a1; let _: &std::option::Option<std::string::String> = a2; let _: &std::option::Option<std::string::String> = a3; } } };
 const _: () = { fn f(x: &q::records::ExceptionKind) { if let q::records::ExceptionKind::AbsentReviewer {  } = x { } } };
 const _: () = { fn f(x: &q::records::ExceptionKind) { if let q::records::ExceptionKind::Accepted {  } = x { } } };

@@ -156,8 +156,10 @@ fn the_teams_of_0_7_0_go_on() {
 
 #[test]
 fn the_teams_of_0_8_0_go_on() {
-    run_check_and_land(&unpack("0.8.0-241385de", "team"), "later");
-    decide_open_proposal(&unpack("0.8.0-241385de", "sha256"));
+    for release in ["0.8.0-241385de", "0.8.0-97135239"] {
+        run_check_and_land(&unpack(release, "team"), "later");
+        decide_open_proposal(&unpack(release, "sha256"));
+    }
 }
 
 #[test]

@@ -190,6 +190,12 @@ fn a_panel_of_0_8_0_goes_on_in_direct_mode() {
     in_namespaces(|| go_on_in_direct_mode("0.8.0-241385de"));
 }
 
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn a_panel_of_97135239_goes_on_in_direct_mode() {
+    in_namespaces(|| go_on_in_direct_mode("0.8.0-97135239"));
+}
+
 fn go_on_in_direct_mode(release: &str) {
     let solo = unpack(release, "panel.tgz");
     start_and_land(&solo, release);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use testutils::fixtures::released::ledgers::{seat, unpack_worktrees};
 use testutils::fixtures::released::released;
 use testutils::fixtures::team::{app, watch_until};
@@ -36,10 +36,26 @@ fn an_old_team_lands_its_open_and_stacked_changes_and_revises_the_rejected_one()
     land_and_revise("0.8.0-241385de");
 }
 
+#[test]
+fn an_old_team_with_an_approver_lands_its_private_stacked_change_and_asks_for_her_approval() {
+    land_and_revise("0.8.0-97135239");
+}
+
+/// Lets the team's approver, if it has one, give the last approval that a change needs.
+fn approve_as_person(approvers: &[Seat], proposal: &str) {
+    for approver in approvers {
+        approver.sync();
+        let status = approver.ok(&["status", proposal]);
+        let missing = status["proposal"]["missing"].as_array().unwrap();
+        assert!(missing.contains(&json!("erin")), "{status}");
+        approver.approve(proposal);
+    }
+}
+
 fn land_and_revise(release: &str) {
     let (team, app, changes) = old_team(release);
-    let [alice, bob, carol, dave] = &team.seats[..] else {
-        panic!("the team has four members");
+    let [alice, bob, carol, dave, approvers @ ..] = &team.seats[..] else {
+        panic!("the team has four voters");
     };
     for (name, change) in changes.as_object().unwrap() {
         assert_eq!(change["state"], alice.state(&id(change)), "{name}");
@@ -51,6 +67,7 @@ fn land_and_revise(release: &str) {
     let stacked = id(&bob.ok(&["status", &id(&changes["stacked"])])["proposal"]);
     alice.approve(&stacked);
     carol.approve(&stacked);
+    approve_as_person(approvers, &stacked);
     watch_until(&app, || main_has(&team, "stacked"));
     assert!(!main_has(&team, "rejected"));
 
@@ -59,6 +76,7 @@ fn land_and_revise(release: &str) {
     let revised = id(&dave.ok(&["propose", "--replaces", &rejected]));
     alice.approve(&revised);
     bob.approve(&revised);
+    approve_as_person(approvers, &revised);
     watch_until(&app, || main_has(&team, "rejected"));
 
     // The bypass was undone, so it fails nothing, but it stays on record.

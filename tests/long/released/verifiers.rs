@@ -21,4 +21,5 @@ fn both_verifiers_find_the_decisions_and_the_merge_of_0_6_0() {
 fn both_verifiers_find_the_decisions_of_0_7_0_and_0_8_0() {
     assert_recorded_decisions("0.7.0-c6f0bcb9");
     assert_recorded_decisions("0.8.0-241385de");
+    assert_recorded_decisions("0.8.0-97135239");
 }

@@ -45,6 +45,12 @@ class Item:
     def others(self, numbers):
         return [Item(self.crate, n) for n in numbers if str(n) in self.crate["index"]]
 
+    def documented(self, numbers: list[int]) -> list["Item"]:
+        return [other for other in self.others(numbers) if not other.is_hidden()]
+
+    def is_hidden(self) -> bool:
+        return {"other": "#[doc(hidden)]"} in self.data["attrs"]
+
     def is_exhaustive(self):
         return "non_exhaustive" not in self.data["attrs"]
 
@@ -68,31 +74,41 @@ def resolve(crate, number):
     return summary and DEFINED.get((tuple(summary["path"]), summary["kind"]))
 
 
-def walk(module, path):
+def walk(module, path, with_hidden):
     """Yields each public path below a module with its item. The item of another crate is None."""
-    for child in module.others(module.inner["items"]):
+    children = module.others if with_hidden else module.documented
+    for child in children(module.inner["items"]):
         name, item = child.name, child
         if child.kind == "use":
             name, item = child.inner["name"], resolve(child.crate, child.inner["id"])
             if child.inner["is_glob"]:
-                yield from walk(item, path)
+                yield from walk(item, path, with_hidden)
                 continue
         # No promise covers the helpers of the feature `testing`.
         if child.data["visibility"] == "public" and name != "testing":
             yield f"{path}::{name}", item
             if item and item.kind == "module":
-                yield from walk(item, f"{path}::{name}")
+                yield from walk(item, f"{path}::{name}", with_hidden)
 
 
-PATHS = sorted(
-    (
-        pair
-        for name, alias in ROOTS.items()
-        for pair in walk(Item(CRATES[name], CRATES[name]["root"]), alias)
-    ),
-    key=lambda pair: pair[0],
-)
-NAMES = {item.key: path for path, item in sorted(PATHS, key=lambda pair: -len(pair[0])) if item}
+def paths(with_hidden: bool) -> list[tuple[str, Item | None]]:
+    found = []
+    for name, alias in ROOTS.items():
+        found += walk(Item(CRATES[name], CRATES[name]["root"]), alias, with_hidden)
+    return sorted(found, key=lambda pair: pair[0])
+
+
+PATHS = paths(with_hidden=False)
+# A documented signature can have a hidden type. Its path may be used if a release has promised it.
+API = pathlib.Path(__file__).parents[1] / "api.rs"
+PROMISED = set(re.findall(r"^use (\S+) as _;$", API.read_text(), re.MULTILINE))
+PROMISED.update(path for path, _ in PATHS)
+# The shortest promised path of each item.
+NAMES = {
+    item.key: path
+    for path, item in sorted(paths(with_hidden=True), key=lambda pair: -len(pair[0]))
+    if item and path in PROMISED
+}
 
 
 class Unnameable(Exception):
@@ -237,9 +253,10 @@ def fields_of(item):
     if isinstance(item.inner["kind"], str):
         return [], True
     ((form, inner),) = item.inner["kind"].items()
-    if form == "tuple":
-        return item.others(inner), None not in inner
-    return item.others(inner["fields"]), not inner["has_stripped_fields"]
+    numbers = inner if form == "tuple" else inner["fields"]
+    fields = item.documented(numbers)
+    has_private = form != "tuple" and inner["has_stripped_fields"]
+    return fields, len(fields) == len(numbers) and not has_private
 
 
 def destructure(path, item, own, generics):
@@ -298,7 +315,7 @@ def implementation(item, block, printer):
 
 def members(path, item):
     """Yields the uses of the methods, constants and traits of a type."""
-    for block in item.others(item.inner["impls"]):
+    for block in item.documented(item.inner["impls"]):
         if block.inner["blanket_impl"] or block.inner["is_negative"]:
             continue
         trait, generics = block.inner["trait"], block.inner["generics"]
@@ -309,7 +326,7 @@ def members(path, item):
                 yield implementation(item, block, printer)
         except Unnameable:
             continue
-        for member in [] if trait else block.others(block.inner["items"]):
+        for member in [] if trait else block.documented(block.inner["items"]):
             if member.kind == "function":
                 yield call(member, f"{path}::{member.name}", printer, generics)
             else:
@@ -358,10 +375,8 @@ def alias(path, item, printer):
     return scoped(f"fn f{printer.generics(generics)[0]}(x: *mut {own}) -> *mut {meant} {{ x }}")
 
 
-def uses(path, item):
-    yield f"use {path} as _;"
-    if not item or NAMES[item.key] != path:
-        return
+def uses(item):
+    path = NAMES[item.key]
     printer = Printer(item.crate)
     if item.kind == "function":
         yield call(item, path, printer)
@@ -377,7 +392,7 @@ def uses(path, item):
         if item.kind == "struct":
             yield destructure(path, item, own, generics)
         else:
-            for variant in item.others(item.inner["variants"]):
+            for variant in item.documented(item.inner["variants"]):
                 yield destructure(f"{path}::{variant.name}", variant, own, generics)
             if item.is_exhaustive():
                 yield exhaustive_match(path, item, own)
@@ -388,5 +403,7 @@ print("// Written by tests/released/record/api.py.")
 for crate_name, crate_alias in ROOTS.items():
     print(f"use {crate_name} as {crate_alias};")
 for public_path, public_item in PATHS:
-    for line in uses(public_path, public_item):
+    print(f"use {public_path} as _;")
+for public_item in {item.key: item for _, item in PATHS if item}.values():
+    for line in uses(public_item):
         print(line)

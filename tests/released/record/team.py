@@ -69,16 +69,16 @@ def record_team():
     directory = ROOT / "worktrees"
     app = create_project(directory)
     server = directory / "server.git"
-    quorum(app, "team", "new", *MEMBERS, "--check", "test -f list")
+    quorum(app, "team", "new", *MEMBERS, "--approver", "erin", "--check", "test -f list")
     quorum(server, "install", "--server")
-    alice, bob, carol, dave = [directory / f"app-{member}" for member in MEMBERS]
+    alice, bob, carol, dave, erin = [directory / f"app-{member}" for member in [*MEMBERS, "erin"]]
 
     def watch():
         for _ in range(4):
             git(app, "quorum", "team", "watch", "--once")
 
     changes = {"landed": propose(alice, "landed")}
-    for reviewer in (bob, carol):
+    for reviewer in (bob, carol, erin):
         quorum(reviewer, "approve", changes["landed"])
     watch()
 
@@ -97,7 +97,8 @@ def record_team():
     for reviewer in (alice, bob):
         quorum(reviewer, "reject", changes["rejected"], "-m", "It is wrong.")
     changes["open"] = propose(bob, "open")
-    quorum(carol, "approve", changes["open"])
+    for reviewer in (carol, erin):
+        quorum(reviewer, "approve", changes["open"])
     changes["stacked"] = propose(bob, "stacked")
     watch()
 
@@ -108,6 +109,7 @@ def record_team():
         for name, each in changes.items()
     }
     assert recorded["landed"]["state"] == "landed"
+    assert recorded["stacked"]["state"] == "stacked"
     (OUTPUT / "team.json").write_text(json.dumps(recorded, indent=1) + "\n")
     archive = ["tar", "-czf", OUTPUT / "team.tgz", "--exclude=*.sample", "worktrees", "state"]
     subprocess.run(archive, cwd=ROOT, check=True)
