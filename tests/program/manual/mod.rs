@@ -1,5 +1,6 @@
 //! Checks the manual as a whole: its links, its commands, and the pages that come from the program.
 
+mod demo_page;
 mod generated;
 mod links;
 mod lists;
