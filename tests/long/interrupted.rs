@@ -130,7 +130,8 @@ fn a_signal_ends_a_command_that_waits_for_another_one_of_its_member() {
     alice.sync();
 }
 
-/// A script starts `git quorum watch &` with SIGINT ignored, and must be able to end it.
+/// A script starts `git quorum watch &` with SIGINT ignored, and must be able to end it. The
+/// interval is longer than a test may take, so the signal itself has to end the sleep.
 #[test]
 fn every_signal_ends_a_watch_in_the_background_of_a_script() {
     let (_team, alice) = alice();
@@ -139,13 +140,12 @@ fn every_signal_ends_a_watch_in_the_background_of_a_script() {
         let mut shell = alice.world.command("sh", &alice.dir);
         shell
             .env("GIT_QUORUM_STATE", &alice.state)
-            .args(["-c", "trap '' INT TERM; exec \"$0\" watch", program])
+            .args(["-c", "trap '' INT TERM; exec \"$0\" \"$@\"", program])
+            .args(["watch", "--interval", "3600"])
             .stdout(Stdio::null());
         let mut child = shell.spawn().unwrap();
         wait_until("the command waits", || is_idle(&child));
-        let asked = Instant::now();
         signal(name, child.id());
         assert!(child.wait().unwrap().success(), "{name}");
-        assert!(asked.elapsed() < LIMIT, "{name}: {:?}", asked.elapsed());
     }
 }

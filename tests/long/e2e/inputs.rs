@@ -3,9 +3,8 @@
 use std::fs;
 use std::fs::File;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
 
-use serde_json::json;
+use serde_json::{Value, json};
 use testutils::world::{Seat, Team};
 
 /// Writes a text as PowerShell's `>` does: UTF-16 with a mark, and line ends of Windows.
@@ -35,11 +34,10 @@ fn files_of_other_systems_work_and_too_large_ones_are_refused_at_once() {
 
     let proposal = alice.propose("one");
     bob.sync();
-    // A gigabyte that takes no room on the disk.
+    // A terabyte that takes no room on the disk. No command could read it before the test ends.
     let large = bob.dir.join("large");
-    File::create(&large).unwrap().set_len(1 << 30).unwrap();
+    File::create(&large).unwrap().set_len(1 << 40).unwrap();
     let large = large.to_str().unwrap();
-    let start = Instant::now();
     let refused = bob.no(2, "BAD_INPUT", &["approve", &proposal, "-F", large]);
     assert!(refused["message"].as_str().unwrap().contains("16384 bytes"));
     let propose = ["charter", "propose", "--file", large, "-m", "x"];
@@ -50,7 +48,6 @@ fn files_of_other_systems_work_and_too_large_ones_are_refused_at_once() {
             .unwrap()
             .contains("1048576 bytes")
     );
-    assert!(start.elapsed() < Duration::from_secs(5));
 
     let output = "\u{1b}[32mok\u{1b}[0m\t12\nZoë\n";
     let reasons = save_as_powershell(bob, "reasons", output);
@@ -79,9 +76,12 @@ fn a_large_ruleset_is_refused_with_the_limit_and_a_draft_that_lacks_something_is
     };
     let import = ["charter", "import", "--ruleset", "rules.json"];
     ruleset(20_000, 20_000);
-    let start = Instant::now();
-    let refused = alice.no(2, "BAD_OWNERS", &import);
-    assert!(start.elapsed() < Duration::from_secs(5));
+    // A list of all refs for each check would not fit into these 512 MB.
+    let line = format!("ulimit -d 524288; git quorum {} --json", import.join(" "));
+    let run = alice.sh(&line);
+    assert_eq!(run.code, 2, "{run:?}");
+    let refused: Value = serde_json::from_str(&run.out).unwrap();
+    assert_eq!(refused["code"], "BAD_OWNERS");
     let message = refused["message"].as_str().unwrap();
     assert!(
         message.contains("20000 refs") && message.contains("at most 64"),

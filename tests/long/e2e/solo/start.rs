@@ -1,10 +1,12 @@
 //! The long stories that go with `tests/program/e2e/solo/start.rs`.
 
 use std::fs;
+use std::time::Duration;
 
 use serde_json::json;
 use testutils::fixtures::solo::{PANEL, REVIEWER, Solo};
 use testutils::world::Team;
+use walkdir::WalkDir;
 
 #[test]
 fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
@@ -46,12 +48,28 @@ fn reviewers_come_go_and_return_even_if_the_program_of_one_is_gone() {
     solo.assert_sound();
 }
 
+/// Counts the files of the clone and the panel. They show how far `start` is on any machine.
+fn files_of(solo: &Solo) -> usize {
+    // A file that goes away during the walk does not count.
+    let files = WalkDir::new(solo.world.path("")).into_iter().flatten();
+    files.count()
+}
+
 #[test]
 fn a_run_that_is_killed_at_any_moment_can_be_repeated() {
-    for milliseconds in [50, 150, 300, 450, 600, 800, 1100, 1500] {
+    let whole = Solo::unstarted();
+    let before = files_of(&whole);
+    whole.start(&PANEL);
+    let created = files_of(&whole) - before;
+    drop(whole);
+
+    for eighths in 0..8 {
         let solo = Solo::unstarted();
+        let moment = files_of(&solo) + created * eighths / 8;
         let mut first = solo.spawn(&solo.start_args(&PANEL));
-        std::thread::sleep(std::time::Duration::from_millis(milliseconds));
+        while files_of(&solo) <= moment && first.try_wait().unwrap().is_none() {
+            std::thread::sleep(Duration::from_millis(10));
+        }
         first.kill().unwrap();
         first.wait().unwrap();
         // Its last git process may still hold a lock.
