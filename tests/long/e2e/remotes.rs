@@ -315,3 +315,39 @@ fn a_ref_that_one_remote_set_back_does_not_disturb_another_remote() {
     alice.ok(&["sync", "--remote", "mirror"]);
     assert!(is_set_back("origin") && !is_set_back("mirror"));
 }
+
+#[test]
+fn a_decision_between_the_listing_and_the_fetch_arrives_with_its_commit() {
+    let team = Team::new(&FOUR);
+    let [alice, bob, carol, dave] = team.seats.as_slice() else {
+        panic!("the team has four members");
+    };
+    let decide = |title| {
+        let proposal = alice.propose(title);
+        bob.approve(&proposal);
+        carol.approve(&proposal);
+        while alice.state(&proposal) != "decided" {
+            for voter in [bob, carol, alice] {
+                voter.sync();
+            }
+        }
+        proposal
+    };
+    let first = decide("first");
+    alice.ok(&["land", &first]);
+    let earlier = copy(&team, &team.server, "earlier.git");
+    decide("second");
+    let decided = alice.git(&["rev-parse", "HEAD"]);
+
+    // Dave's listing shows the server before the second proposal, and his fetch gets its votes.
+    let script = format!(
+        r#"mkdir "$HOME/listed" 2>/dev/null && set -- '{}'
+exec git upload-pack "$@""#,
+        earlier.display()
+    );
+    team.world.script("uploadpack", &script);
+    let uploadpack = team.world.path("uploadpack").display().to_string();
+    dave.git(&["config", "remote.origin.uploadpack", &uploadpack]);
+    dave.sync();
+    assert_eq!(dave.git(&["cat-file", "-t", &decided]), "commit");
+}

@@ -85,7 +85,7 @@ pub fn is_genesis_name(name: &str) -> bool {
 /// Fetches lanes that are new on the remote, checks them, and adopts well-formed entries.
 pub fn exchange(repo: &Repo, loaded: &mut Loaded, remote: &str) -> Result<Exchange, ExchangeError> {
     let start = Instant::now();
-    let result = fetch_all_protected(repo, loaded, remote);
+    let result = fetch_consistently(repo, loaded, remote);
     let ms = start.elapsed().as_millis();
     match &result {
         Ok(found) => info!(
@@ -99,22 +99,47 @@ pub fn exchange(repo: &Repo, loaded: &mut Loaded, remote: &str) -> Result<Exchan
     result
 }
 
-/// Fetches a second time if the first fetch brings a charter that protects further refs. Otherwise
-/// the remote would seem to lack those refs.
-fn fetch_all_protected(
+/// Fetches a second time if the fetched lanes name something that the listing of refs could not
+/// have: a charter that protects further refs, or a decision that was made after the listing.
+/// Otherwise the remote would seem to lack those refs, or the decided commit.
+fn fetch_consistently(
     repo: &Repo,
     loaded: &mut Loaded,
     remote: &str,
 ) -> Result<Exchange, ExchangeError> {
     let listed = protected_patterns(loaded).to_vec();
     let found = fetch_and_adopt(repo, loaded, remote)?;
-    if protected_patterns(loaded)
+    let protects_more = protected_patterns(loaded)
         .iter()
-        .all(|it| listed.contains(it))
-    {
+        .any(|it| !listed.contains(it));
+    let has_missed_a_commit =
+        has_newer_lane(loaded, remote, &found) && lacks_decided_commit(loaded)?;
+    if !protects_more && !has_missed_a_commit {
         return Ok(found);
     }
     Ok(found.followed_by(fetch_and_adopt(repo, loaded, remote)?))
+}
+
+/// Returns whether a lane has moved between the listing and the fetch.
+fn has_newer_lane(loaded: &Loaded, remote: &str, found: &Exchange) -> bool {
+    found.remote_refs.iter().any(|(name, listed)| {
+        let fetched = loaded.tips.get(&loaded.refs.incoming(remote, name));
+        matches!(loaded.refs.read(name), Some(LaneRef::Lane(_)))
+            && fetched.is_some_and(|it| it != listed)
+    })
+}
+
+/// Returns whether this repository lacks the commit of a ref's latest decision.
+fn lacks_decided_commit(loaded: &Loaded) -> Result<bool, RepoError> {
+    let tally = &loaded.tally;
+    for slot in tally.next_ref_slots() {
+        if let Some(commit) = tally.ref_change(slot.base).and_then(|change| change.to)
+            && !loaded.objects().contains(commit)?
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 fn fetch_and_adopt(
