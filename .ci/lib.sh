@@ -3,6 +3,8 @@
 # Holds the programs that CI installs, and the builds that use other toolchains.
 cache=${QUORUM_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/git-quorum-ci}
 mkdir -p "$cache"
+# The stories whose last run failed.
+failed_stories=$cache/failed-stories
 
 export CARGO_TERM_COLOR=never CARGO_INCREMENTAL=0
 export GIT_QUORUM_NEWER_GIT=$cache/git/bin
@@ -17,9 +19,9 @@ everything=(--locked --workspace "${features[@]}")
 # The program for servers and auditors.
 small=(--locked -p git-quorum --no-default-features)
 
-# The slowest stories, which .ci/run leaves to .ci/full. The simulators and the main
-# stories of `cargo test` cover their subjects in every run.
-slowest_stories=(e2e::{panel,solo}:: growth::{daily::other_charters,refill}:: released::{export,machines,panel}:: requests::)
+# The stories that need other projects' build tools, or take minutes. They are in no share, and have
+# checks of their own in .ci/full.
+own_checks=(ecosystems::real_tools:: requests::{endurance,team,machines}::)
 
 # install_packages PACKAGE...: installs those of Debian's packages that are missing.
 install_packages() {
@@ -49,6 +51,29 @@ run_tests() {
     local skipped=(on_demand::)
     mapfile -t -O 1 skipped < <(tests_for_newer_kernel)
     cargo test "${everything[@]}" --no-fail-fast "$@" --include-ignored "${skipped[@]/#/--skip=}"
+}
+
+# Prints the names in the output of `cargo test -- --list`.
+test_names() {
+    sed -n 's/: test$//p'
+}
+
+# run_stories ARGUMENT...: runs the long stories that .ci/stories chooses with these arguments, and
+# keeps the names of the failed ones in $failed_stories. Callers may have turned `set -e` off.
+run_stories() {
+    local status=0 stories
+    touch "$failed_stories"
+    cargo test "${everything[@]}" --test long -- --list | test_names >"$logs/stories" || return
+    .ci/stories "$@" <"$logs/stories" >"$logs/chosen" || return
+    run_tests --test long -- --list "${own_checks[@]/#/--skip=}" | test_names >"$logs/possible" || return
+    mapfile -t stories < <(grep -Fxf "$logs/chosen" "$logs/possible")
+    # Without a name, every story would run.
+    [ "${#stories[@]}" -gt 0 ] || return 0
+
+    run_tests --test long -- --exact "${stories[@]}" | tee "$logs/results" || status=$?
+    sed -n 's/^test \(.*\) \.\.\. FAILED$/\1/p' "$logs/results" | sort -u - "$failed_stories" >"$logs/failed"
+    sed -n 's/^test \(.*\) \.\.\. ok$/\1/p' "$logs/results" | sort | comm -23 "$logs/failed" - >"$failed_stories"
+    return "$status"
 }
 
 # with_git_3 COMMAND...: runs a command whose git has the defaults of Git 3.0.

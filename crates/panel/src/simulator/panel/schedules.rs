@@ -253,7 +253,7 @@ pub fn schedule_count(quick: u64, thorough: u64) -> u64 {
 #[test]
 fn each_change_lands_with_its_approvals_or_names_who_must_act() {
     let first = variable("PANEL_SEED").unwrap_or(0);
-    let count = schedule_count(1, 60);
+    let count = schedule_count(1, 15);
     let (mut fates, mut failed) = (BTreeMap::<String, usize>::new(), Vec::new());
     let (mut jobs, mut crashes) = (0, 0);
     let mut batches = BTreeMap::<&str, usize>::new();

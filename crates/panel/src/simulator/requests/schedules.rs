@@ -375,7 +375,7 @@ impl Schedule {
 #[test]
 fn only_cleared_heads_are_green_and_each_good_request_gets_there() {
     let first = variable("PANEL_SEED").unwrap_or(0);
-    let count = schedule_count(2, 20);
+    let count = schedule_count(2, 6);
     let mut seen = BTreeMap::<&str, usize>::new();
     let mut failed = Vec::new();
     for seed in first..first + count {

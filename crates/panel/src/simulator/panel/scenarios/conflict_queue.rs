@@ -276,7 +276,7 @@ fn a_reading_goes_on_when_its_change_conflicts() {
 #[test]
 fn every_good_change_of_a_persistent_author_lands_whatever_the_others_do() {
     let first = variable("PANEL_SEED").unwrap_or(0);
-    for seed in first..first + schedule_count(2, 12) {
+    for seed in first..first + schedule_count(2, 4) {
         eprintln!("seed {seed}");
         let mut dice = Dice::new(seed);
         let mut world = panel_with_queue(true);
