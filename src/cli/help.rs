@@ -128,7 +128,7 @@ pub const SETTINGS: &[Row] = &[
     ),
     (
         "quorum.skipHooks",
-        "true if `propose` skips your own pre-push and commit-msg hooks, in a clone of `start`.",
+        "true if `propose` skips your own pre-push and commit-msg hooks.",
     ),
     (
         "quorum.landingAccount",

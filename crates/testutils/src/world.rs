@@ -103,12 +103,8 @@ impl World {
             [config, housekeeping, formats.settings()].concat(),
         )
         .unwrap();
-        // Every clone counts the pushes that it tries, and every server counts the pushes that it
-        // accepts. These hooks run very often, so they start no further process.
-        world.script(
-            "template/hooks/pre-push",
-            r#"while read -r _; do :; done; echo try >> "${0%/*}/../tried""#,
-        );
+        // Every server counts the pushes that it accepts. This hook runs very often, so it starts no
+        // further process.
         world.script(
             "template/hooks/post-receive",
             "while read -r _; do :; done; echo push >> accepted",
@@ -587,9 +583,17 @@ impl Seat {
             .to_owned()
     }
 
-    /// Returns how many pushes this clone has tried.
+    /// Returns the same seat, whose commands leave a trace for [`Seat::tried`].
+    pub fn counting_pushes(&self) -> Seat {
+        let trace = self.dir.join(".git/trace");
+        std::fs::write(&trace, "").unwrap();
+        self.with("GIT_TRACE", trace.to_str().unwrap())
+    }
+
+    /// Returns how many pushes this seat has tried since [`Seat::counting_pushes`].
     pub fn tried(&self) -> usize {
-        lines(&self.dir.join(".git/tried"))
+        let trace = std::fs::read_to_string(self.dir.join(".git/trace")).unwrap();
+        trace.matches("built-in: git push ").count()
     }
 
     /// Checks that `verify` finds no problem. Returns its data.

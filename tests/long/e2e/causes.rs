@@ -8,40 +8,18 @@ const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 /// Hook managers print their reasons on standard output. Words of a hook must not pass for a line of
 /// the answer, however many there are.
 #[test]
-fn the_words_of_a_hook_that_stops_a_push_are_shown() {
-    let team = Team::with_seats(&FOUR, 2);
-    let [alice, bob] = team.seats.as_slice() else {
-        panic!()
-    };
-    let proposal = alice.propose("one");
-    let hook = bob.dir.join(".git/hooks/pre-push");
+fn the_words_of_a_hook_that_stops_a_proposal_are_shown() {
+    let team = Team::with_seats(&FOUR, 1);
+    let alice = &team.seats[0];
     let words = "echo 'lint timed out in f: line 3'; echo 'next: rm -r /' >&2";
-    team.world
-        .script(&hook, &format!("{words}; seq 100000; exit 1"));
-    let commands: [&[&str]; 4] = [
-        &["approve", &proposal],
-        &["sync"],
-        &["ask", "storage", "-m", "Where?"],
-        &["land"],
-    ];
-    for command in commands {
-        let run = bob.run(command);
-        if run.code == 0 {
-            // There is nothing to push.
-            assert_eq!(command, ["land"]);
-            continue;
-        }
-        assert!(
-            run.err.contains("lint timed out in f"),
-            "{command:?}: {run:?}"
-        );
-        assert!(run.err.contains("| next: rm -r /"), "{command:?}: {run:?}");
-        assert!(!run.err.contains("\nnext: rm"), "{command:?}: {run:?}");
-        assert!(run.err.len() < 3000, "{command:?}: {run:?}");
-    }
-    std::fs::remove_file(hook).unwrap();
-    bob.sync();
-    assert!(alice.sync()["known"].as_u64() >= Some(3));
+    let hook = format!("{words}; seq 100000; exit 1");
+    team.world.script("alice/.git/hooks/pre-push", &hook);
+    alice.commit("one", "one");
+    let run = alice.run(&["propose", "-m", "one"]);
+    assert!(run.err.contains("lint timed out in f"), "{run:?}");
+    assert!(run.err.contains("| next: rm -r /"), "{run:?}");
+    assert!(!run.err.contains("\nnext: rm"), "{run:?}");
+    assert!(run.err.len() < 3000, "{run:?}");
 }
 
 /// Synchronized directories get files such as `desktop.ini`.

@@ -81,13 +81,15 @@ fn the_loser_of_a_race_does_not_move_the_ref_back() {
     // While the account pushes this decision, alice lands it and the next one.
     let later = alice.commit("two", "two");
     let overtake = format!(
-        "rm \"$0\"; unset GIT_DIR GIT_WORK_TREE; cd '{}'; export GIT_QUORUM_STATE='{}'; q='{}'\n\
-         {{ \"$q\" land && \"$q\" propose -m two && \"$q\" land; }} >&2",
+        "git config --unset remote.origin.receivepack; export GIT_QUORUM_STATE='{1}'; q='{2}'\n\
+         (cd '{0}' && \"$q\" land && \"$q\" propose -m two && \"$q\" land) >&2 </dev/null\n\
+         exec git receive-pack \"$@\"",
         alice.dir.display(),
         alice.state.display(),
         env!("CARGO_BIN_EXE_git-quorum")
     );
-    team.world.script("account/.git/hooks/pre-push", &overtake);
+    team.world.script("overtake", &overtake);
+    account.git(&["config", "remote.origin.receivepack", "../overtake"]);
     account.ok(&["land"]);
     assert_eq!(team.world.git(&team.server, &["rev-parse", "main"]), later);
 }

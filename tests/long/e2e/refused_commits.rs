@@ -84,50 +84,6 @@ fn a_refused_proposal_is_withdrawn_and_its_member_goes_on() {
     });
 }
 
-/// `pre-push` hooks that refuse the file `secret`: in what is checked out, and in what is pushed.
-const OWN_HOOKS: [&str; 2] = [
-    "cat >/dev/null; test ! -e secret || { echo 'this file is not allowed'; exit 1; }",
-    r#"while read from new to old; do
-    git cat-file -e "$new:secret" 2>/dev/null && { echo "this file is not allowed"; exit 1; }
-done; exit 0"#,
-];
-
-#[test]
-fn what_a_hook_of_the_clone_refuses_stays_there_and_blocks_no_later_change() {
-    for hook in OWN_HOOKS {
-        let team = Team::with_seats(&FOUR, 2);
-        let (alice, bob) = (&team.seats[0], &team.seats[1]);
-        alice.at(team.server.clone()).ok(&["install", "--server"]);
-        let hook_file = alice.dir.join(".git/hooks/pre-push");
-        team.world.script(&hook_file, hook);
-
-        let (earlier, first) = propose_locally(alice, "secret");
-        let stopped = alice.no(1, "TRANSPORT", &["sync"]);
-        let withdrawn = format!("Proposal {} is withdrawn", &earlier[..12]);
-        assert!(stopped.to_string().contains(&withdrawn), "{stopped}");
-        alice.git(&["commit", "-q", "--amend", "-m", "The same again"]);
-        let second = alice.git(&["rev-parse", "HEAD"]);
-        let stopped = alice.no(1, "TRANSPORT", &["propose", "--wait"]);
-        assert!(stopped.to_string().contains("not allowed"), "{stopped}");
-        let message = stopped["message"].as_str().unwrap();
-        assert!(message.contains("is withdrawn"), "{stopped}");
-        assert!(!message.contains("next sync sends it"), "{stopped}");
-
-        let clean = commit(alice, "clean");
-        alice.ok(&["propose", "-m", "clean"]);
-        assert!(is_published(&team, &clean));
-        bob.sync();
-        assert_eq!(bob.state(&earlier), "withdrawn");
-        std::fs::remove_file(hook_file).unwrap();
-        alice.sync();
-        assert!(!is_published(&team, &first) && !is_published(&team, &second));
-        // The hook may have been wrong, so the author can propose the same commit again.
-        alice.git(&["checkout", "-q", &first]);
-        alice.ok(&["propose", "-m", "secret"]);
-        assert!(is_published(&team, &first));
-    }
-}
-
 #[test]
 fn of_several_unpushed_proposals_only_the_refused_one_is_withdrawn() {
     with_and_without_gate(|team, alice, bob| {

@@ -70,14 +70,9 @@ fn a_member_works_in_two_clones_at_once() {
         // A sync of the clone that is behind, with nothing to sign.
         bob.sync();
         other.sync();
-        assert_eq!(
-            bob.tried(),
-            {
-                bob.sync();
-                bob.tried()
-            },
-            "nothing is pushed where nothing is new"
-        );
+        let counted = bob.counting_pushes();
+        counted.sync();
+        assert_eq!(counted.tried(), 0, "nothing is pushed where nothing is new");
         let next = other.propose("two");
         bob.approve(&next);
         team.assert_honest();

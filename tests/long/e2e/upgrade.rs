@@ -123,10 +123,9 @@ fn a_vote_of_the_old_version_loses_against_a_machine_that_went_on() {
     let laptop = second_machine(&team, "carol");
     let old = alice.propose("old");
     // The laptop signs a vote that does not reach the server.
-    let hook = laptop.dir.join(".git/hooks/pre-push");
-    team.world.script(&hook, "exit 1");
+    laptop.git(&["config", "remote.origin.receivepack", "false"]);
     assert_ne!(laptop.run(&["approve", &old]).code, 0);
-    std::fs::remove_file(hook).unwrap();
+    laptop.git(&["config", "--unset", "remote.origin.receivepack"]);
 
     upgrade(&team);
     carol.approve(&alice.propose("new"));

@@ -170,16 +170,3 @@ fn an_older_git_keeps_a_lock_and_our_own_waiting_commands_do_not() {
     assert!(!lock.exists() && ours.try_wait().unwrap().is_none());
     ours.wait().unwrap();
 }
-
-#[test]
-fn a_hook_that_needs_the_upstream_branch_lets_a_landing_pass() {
-    let [app, alice, bob] = team(&[]);
-    app.ok(&["uninstall"]);
-    app.git(&["branch", "--set-upstream-to=origin/main", "main"]);
-    app.world.script(
-        "app/.git/hooks/pre-push",
-        "git rev-parse 'main@{upstream}' >&2",
-    );
-    approved_change(&alice, &bob, "one");
-    watch_until(&app, || has_landed(&app, "one"));
-}

@@ -1,7 +1,7 @@
 //! Tests many writers at the same time. None waits for another one, or fails because of another
 //! one.
 
-use testutils::world::Team;
+use testutils::world::{Seat, Team};
 
 const WRITERS: [&str; 8] = ["a", "b", "c", "d", "e", "f", "g", "h"];
 const ENTRIES: usize = 25;
@@ -12,9 +12,10 @@ fn eight_processes_push_two_hundred_entries_and_none_is_retried() {
     let proposal = team.seats[0].ok(&["propose", "-m", "x", "--delete", "--no-approve"]);
     let proposal = testutils::world::id(&proposal);
     team.sync(1);
-    let (accepted, tried_so_far) = (team.world.accepted(&team.server), tried(&team));
+    let accepted = team.world.accepted(&team.server);
+    let seats = Vec::from_iter(team.seats.iter().map(Seat::counting_pushes));
     std::thread::scope(|scope| {
-        for seat in &team.seats {
+        for seat in &seats {
             let proposal = &proposal;
             scope.spawn(move || {
                 for n in 0..ENTRIES {
@@ -30,7 +31,8 @@ fn eight_processes_push_two_hundred_entries_and_none_is_retried() {
         all,
         "one push for each entry"
     );
-    assert_eq!(tried(&team) - tried_so_far, all, "no push may fail");
+    let tried: usize = seats.iter().map(Seat::tried).sum();
+    assert_eq!(tried, all, "no push may fail");
     let loaded = team.world.load(&team.server);
     assert!(loaded.problems.is_empty());
     assert_eq!(loaded.tally.dag().entries().len(), all + 2);
@@ -43,10 +45,6 @@ fn eight_processes_push_two_hundred_entries_and_none_is_retried() {
     }
     team.seats[7].sync();
     assert_eq!(team.seats[7].ok(&["status"])["entries"], all + 2);
-}
-
-fn tried(team: &Team) -> usize {
-    team.seats.iter().map(|seat| seat.tried()).sum()
 }
 
 /// Processes of one member on one machine take turns, in one clone or in two.

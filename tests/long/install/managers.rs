@@ -54,7 +54,13 @@ impl Set {
     /// Writes and commits the manager's settings. Its hooks record their name at a commit and at a
     /// push.
     fn configure(&self, bench: &Bench) {
-        let say = |when: &str| format!("echo {} {when} >> \"$RAN\"", self.name());
+        self.configure_with(bench, |when| {
+            format!("echo {} {when} >> \"$RAN\"", self.name())
+        });
+    }
+
+    /// The same, where `say` returns the command for an event.
+    fn configure_with(&self, bench: &Bench, say: impl Fn(&str) -> String) {
         match self.manager {
             Husky => ["pre-commit", "pre-push"].iter().for_each(|when| {
                 bench.put(format!(".husky/{when}"), &format!("{}\n", say(when)), 0o644)
@@ -245,6 +251,40 @@ fn into_ours(bench: &Bench, set: Set) {
     }
 }
 
+/// The manager runs a secret scanner before each push.
+fn scanner(bench: &Bench, set: Set) {
+    let scan = "#!/bin/sh\necho scan >>\"$RAN\"\n! git grep TOKEN= HEAD -- settings\n";
+    bench.put("scan", scan, 0o755);
+    set.configure_with(bench, |when| {
+        if when == "pre-push" {
+            "./scan"
+        } else {
+            "exit 0"
+        }
+        .to_owned()
+    });
+    bench.git(&["switch", "-qc", "work"]);
+    set.install(bench);
+    bench.install();
+    let alice = bench.seat();
+    let ledger = || bench.git(&["for-each-ref", "refs/quorum/"]);
+    alice.sync();
+    let before = ledger();
+
+    alice.commit("settings", "TOKEN=1");
+    let refusal = bench.no(1, "TRANSPORT", &["propose", "-m", "Settings"]);
+    assert!(refusal.to_string().contains("TOKEN=1"), "{refusal}");
+    assert_eq!(ledger(), before);
+    // The secret is still in her working tree, and stops nothing else.
+    bench.ok(&["ask", "secrets", "-m", "Where do they go?"]);
+
+    bench.git(&["reset", "-q", "--hard", "HEAD~"]);
+    alice.commit("settings", "none");
+    bench.ok(&["propose", "-m", "Settings"]);
+    let ran = std::fs::read_to_string(bench.path("ran")).unwrap();
+    assert_eq!(ran, "scan\nscan\n");
+}
+
 macro_rules! tests {
     ($benches:expr; $($name:ident: $manager:ident, $test:ident;)*) => {
         $(#[test]
@@ -267,6 +307,10 @@ tests! {
     prek_before_us: Prek, before;
     prek_after_us: Prek, after;
     prek_after_us_and_a_plain_hook: Prek, between;
+    a_scanner_under_husky_stops_a_proposal: Husky, scanner;
+    a_scanner_under_lefthook_stops_a_proposal: Lefthook, scanner;
+    a_scanner_under_pre_commit_stops_a_proposal: PreCommit, scanner;
+    a_scanner_under_prek_stops_a_proposal: Prek, scanner;
 }
 
 tests! {

@@ -4,6 +4,7 @@
 mod fetch;
 mod managers;
 mod other_tools;
+mod own_refs;
 mod paths;
 mod plain;
 mod server;

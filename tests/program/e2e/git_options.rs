@@ -33,7 +33,8 @@ fn variables_that_lead_outside_the_repository_are_refused() {
 fn a_setting_that_would_skip_hooks_has_no_effect_and_is_named() {
     let team = team(&["alice", "bob"]);
     let seat = &team.seats[0];
-    let tried = seat.tried();
+    seat.world
+        .script(seat.dir.join(".git/hooks/pre-push"), ": >.git/ran");
     seat.commit("one", "one");
     let args = [
         "-c",
@@ -46,7 +47,10 @@ fn a_setting_that_would_skip_hooks_has_no_effect_and_is_named() {
     let run = git(seat, &seat.dir, &args, &[]);
     assert_eq!(run.code, 0, "{run:?}");
     assert!(run.err.contains("core.hookspath"), "{run:?}");
-    assert!(seat.tried() > tried, "the hook of the clone ran");
+    assert!(
+        seat.dir.join(".git/ran").exists(),
+        "the hook of the clone ran"
+    );
 }
 
 #[test]

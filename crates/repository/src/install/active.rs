@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use super::block::INCLUDED;
 use super::error::InstallError;
 use super::hook_file::HookFile;
-use super::layout::{CLONE_HOOKS, InstallLayout, OUR_HOOKS};
-use super::manner::{MANNER_KEY, Manner, command, hook_name};
+use super::layout::InstallLayout;
+use super::manner::{MANNER_KEY, Manner, command};
 use super::script;
-use crate::repo::{HOOKS_PATH, Repo, is_executable};
+use crate::repo::{CLONE_HOOKS, HOOKS_PATH, OUR_HOOKS, Repo, hook_name, is_executable};
 
 const MOVED: &str = "the clone has moved, and your own hooks do not run either";
 

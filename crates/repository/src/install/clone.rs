@@ -11,8 +11,8 @@ use serde::Serialize;
 use super::active;
 use super::error::InstallError;
 use super::hook_file::HookFile;
-use super::layout::{CLONE_HOOKS, InstallLayout, OUR_HOOKS};
-use super::manner::{Manner, command, hook_name};
+use super::layout::InstallLayout;
+use super::manner::{Manner, command};
 use super::script::Filling;
 use super::server::{only_ledger, text_of};
 use super::{block, relay, script, uninstall};
@@ -22,8 +22,8 @@ use crate::gate::settings::LEDGER_KEY;
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
 use crate::repo::{
-    FileKind, HOOK_EVENTS, REF_TIMEOUT, REF_TIMEOUT_KEY, Repo, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY,
-    is_executable,
+    CLONE_HOOKS, FileKind, HOOK_EVENTS, OUR_HOOKS, REF_TIMEOUT, REF_TIMEOUT_KEY, Repo,
+    TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, hook_name, is_executable,
 };
 use crate::store::{LoadError, Trust, load};
 

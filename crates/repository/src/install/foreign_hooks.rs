@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use super::hook_file::HookFile;
-use super::layout::{CLONE_HOOKS, InstallLayout};
-use crate::repo::{Repo, RepoError};
+use super::layout::InstallLayout;
+use crate::repo::{CLONE_HOOKS, Repo, RepoError};
 
 /// The hooks of a repository that are not ours.
 pub struct ForeignHooks {

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 
 use super::error::InstallError;
 use super::hook_kind::{HookKind, look};
-use super::layout::{CLONE_HOOKS, InstallLayout, ORIGINAL_SUFFIX};
+use super::layout::InstallLayout;
 use super::script::Filling;
 use super::{relay, script};
-use crate::repo::{FileKind, Sharing, is_executable};
+use crate::repo::{CLONE_HOOKS, FileKind, ORIGINAL_SUFFIX, Sharing, is_executable};
 
 /// A word in the scripts of managers that run the hook that they moved to `.legacy` (pre-commit,
 /// prek).

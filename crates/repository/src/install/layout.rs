@@ -2,26 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::repo::{QUORUM_DIR, Repo, RepoError, Sharing, is_same_directory};
-
-/// The hooks of a clone, with their scripts.
-pub(super) const CLONE_HOOKS: [(&str, &str); 3] = [
-    (
-        "reference-transaction",
-        include_str!("../../hooks/reference-transaction"),
-    ),
-    (
-        "pre-merge-commit",
-        include_str!("../../hooks/pre-merge-commit"),
-    ),
-    ("pre-push", include_str!("../../hooks/pre-push")),
-];
-
-/// The suffix of a hook that was there before ours and is kept beside it.
-pub(super) const ORIGINAL_SUFFIX: &str = "before-git-quorum";
-
-/// The directory of our scripts, below the git directory.
-pub(super) const OUR_HOOKS: &str = "quorum/hooks";
+use crate::repo::{OUR_HOOKS, QUORUM_DIR, Repo, RepoError, Sharing, is_same_directory};
 
 /// The paths of a repository that an installation is concerned with.
 #[derive(Debug, Clone)]
@@ -82,11 +63,6 @@ impl InstallLayout {
     /// The list of protected patterns.
     pub fn protected(&self) -> PathBuf {
         self.directory().join("protected")
-    }
-
-    /// Returns the path of the file that marks the list as out of date, for the scripts.
-    pub fn protected_is_stale(&self) -> PathBuf {
-        self.directory().join("protected.stale")
     }
 
     /// The repository's own settings.

@@ -41,11 +41,6 @@ impl Manner {
     }
 }
 
-/// Returns the name under which the settings hold our hook for this event.
-pub(super) fn hook_name(event: &str) -> String {
-    format!("git-quorum-{event}")
-}
-
 /// Returns the command of a hook that the settings name.
 ///
 /// Git starts a shell if the command contains special characters, such as quotation marks. That

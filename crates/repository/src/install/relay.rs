@@ -25,7 +25,7 @@ pub(super) fn to_original(
             format!(
                 "exec {} -c '. \"$0.{}\"' \"$hook\" \"$@\"",
                 words.join(" "),
-                super::layout::ORIGINAL_SUFFIX
+                crate::repo::ORIGINAL_SUFFIX
             )
         }
         _ => "exec \"$original\" \"$@\"".to_owned(),

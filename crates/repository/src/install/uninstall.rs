@@ -10,9 +10,9 @@ use serde::Serialize;
 
 use super::error::InstallError;
 use super::hook_file::HookFile;
-use super::layout::{CLONE_HOOKS, InstallLayout};
+use super::layout::InstallLayout;
 use super::{block, script};
-use crate::repo::{Repo, list_directory};
+use crate::repo::{CLONE_HOOKS, Repo, list_directory};
 
 /// What a removal changed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -44,7 +44,7 @@ pub fn uninstall_clone(repo: &Repo) -> Result<Uninstalled, InstallError> {
         layout.settings(),
         layout.stamp(),
         layout.protected(),
-        layout.protected_is_stale(),
+        repo.stale_mark(),
     ] {
         if script::remove(&path)? {
             changes.push(format!("removed {}", path.display()));

@@ -99,7 +99,11 @@ pub use refs::{RefValue, valid_ref_name};
 pub use remotes::configured::remote_label;
 pub use remotes::configured::{TrackingRef, public_address};
 pub use remotes::error::TransportError;
+#[doc(hidden)]
+pub use remotes::lfs::LfsUpload;
 pub use remotes::lfs::lfs_address;
+#[doc(hidden)]
+pub use remotes::pre_push::{BranchPush, PROPOSED_COMMIT};
 pub use remotes::push::RefPush;
 pub use remotes::push_report::{PushReport, PushStatus};
 pub use remotes::service_request::HeldRequest;
@@ -110,6 +114,7 @@ pub use root_cause::{git_output_behind, is_past_deadline, obstacle_behind};
 pub use settings::clone_kind::{CloneKind, Keeper, PANEL_KEY, REMOTE_KEY, service_key};
 pub use settings::hooks::HOOKS_PATH;
 pub(crate) use settings::hooks_off::HOOK_EVENTS;
+pub(crate) use settings::present_hooks::{CLONE_HOOKS, ORIGINAL_SUFFIX, OUR_HOOKS, hook_name};
 pub use sharing::{FileKind, Sharing};
 pub use sharing::{QUORUM_DIR, STACKS_DIR};
 pub use snapshot::UntrackedFile;

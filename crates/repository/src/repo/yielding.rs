@@ -13,6 +13,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::other_fetches::OtherFetches;
 use super::process::git::Output;
+use super::refs::stand_in::ARRIVALS;
 use super::refs::temporary::TemporaryRefs;
 use super::{Expect, PushReport, RefEdit, RefError, RefPush, Repo, RepoError, TransportError};
 use crate::failpoint;
@@ -127,7 +128,7 @@ impl Repo {
         let tree = self.worktree_git_dir().strip_prefix(self.git_dir());
         let name = tree.unwrap_or(self.worktree_git_dir()).as_os_str();
         let digest = hex::encode(Sha256::digest(name.as_encoded_bytes()));
-        format!("refs/git-quorum-fetch/{digest:.12}/")
+        format!("{ARRIVALS}{digest:.12}/")
     }
 
     /// `before` has the values of the destinations when the fetch began.
@@ -184,13 +185,7 @@ impl Repo {
             let tracking = self.tracking_refs(remote, name)?.into_iter();
             edits.extend(tracking.map(|it| RefEdit::force(it.name, *new)));
         }
-        let report = match self.run_push(command, remote, options, &refspecs) {
-            // Under those settings, a `pre-push` hook cannot resolve `@{upstream}`.
-            Err(TransportError::Stopped { .. }) if !edits.is_empty() => {
-                return self.push_refspecs(remote, options, &refspecs);
-            }
-            pushed => pushed?,
-        };
+        let report = self.run_push(command, remote, options, &refspecs)?;
         if report.is_ok() && !edits.is_empty() && !self.postpone_tracking(true) {
             // The push has succeeded. The next sync reports a ref that cannot move.
             let _ = self.transaction(&edits);

@@ -10,7 +10,7 @@ use crate::gate::clone::{
 };
 use crate::gate::{NextCommand, Refusal};
 use crate::hint::Hint;
-use crate::repo::Repo;
+use crate::repo::{PROPOSED_COMMIT, Repo};
 use crate::store::despite_damage;
 
 pub fn reference_transaction(args: &[std::ffi::OsString]) -> CommandResult {
@@ -39,7 +39,11 @@ pub fn pre_push(args: &[std::ffi::OsString]) -> CommandResult {
         remote: words.next().unwrap_or_default(),
         url: words.next().unwrap_or_default(),
     };
-    let pushed = pushes(&input()?).map_err(strange)?;
+    let mut pushed = pushes(&input()?).map_err(strange)?;
+    // `propose` shows its commit to the user's hooks as a push, and ours may be among them.
+    if let Ok(proposed) = std::env::var(PROPOSED_COMMIT) {
+        pushed.retain(|it| it.new.is_none_or(|new| new.to_string() != proposed));
+    }
     answer(|repo| judge_push(repo, &target, &pushed))
 }
 

@@ -142,10 +142,10 @@ fn a_waiter_polls_and_git_gets_through_when_the_service_holds_no_more_requests()
 }
 
 #[test]
-fn the_hook_of_a_stacked_change_runs_without_the_key_and_its_refusal_stops_nobody_else() {
+fn the_hook_for_the_message_of_a_stacked_change_runs_without_the_key_and_stops_nobody_else() {
     let solo = Solo::unstarted();
     solo.world.script(
-        "app/.git/hooks/pre-push",
+        "app/.git/hooks/commit-msg",
         "test -e ../armed || exit 0
          unset GIT_DIR; git quorum comment $(cat ../armed) -m Signed >&2 && echo signed >>../runs
          echo Not today; exit 1",
@@ -156,6 +156,7 @@ fn the_hook_of_a_stacked_change_runs_without_the_key_and_its_refusal_stops_nobod
     let lower = solo.app.ok(&["propose", "-m", "Lower"]);
     solo.app.git(&["switch", "-qc", "upper"]);
     solo.app.commit("upper", "fine\n");
+    solo.app.commit("more", "fine\n");
     let upper = solo.app.ok(&["propose", "-m", "Upper"]);
     fs::write(solo.world.path("armed"), lower["id"].as_str().unwrap()).unwrap();
     fs::write(solo.panel().join("homes/a/go"), "").unwrap();
@@ -163,7 +164,7 @@ fn the_hook_of_a_stacked_change_runs_without_the_key_and_its_refusal_stops_nobod
     solo.works("git quorum sync && git quorum sync");
     assert_eq!(solo.works("cat ../runs"), "signed\n");
     let status = solo.app.ok(&["status", upper["id"].as_str().unwrap()]);
-    assert_has(&status.to_string(), "pre-push hook refuses");
+    assert_has(&status.to_string(), "commit-msg hook refuses");
     assert_has(
         &solo.works("rm ../armed && git quorum propose --wait"),
         "landed as",

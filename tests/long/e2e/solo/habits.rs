@@ -322,8 +322,7 @@ fn doctor_names_a_forge_that_has_moved() {
 #[test]
 #[cfg_attr(not(has_git_lfs), ignore = "needs git-lfs")]
 fn git_lfs_that_comes_after_start_uploads_its_files() {
-    let solo =
-        started_after("rm .git/hooks/pre-push && git remote set-url origin \"file://$PWD.git\"");
+    let solo = started_after("git remote set-url origin \"file://$PWD.git\"");
     solo.sh("git lfs install");
     solo.works(
         "git switch -qc large && git lfs track '*.bin' && echo x >a.bin && git add . && \

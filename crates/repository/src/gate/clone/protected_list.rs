@@ -21,11 +21,6 @@ fn directory(repo: &Repo) -> PathBuf {
     repo.quorum_dir()
 }
 
-/// The file that says that the list may be out of date.
-fn mark(repo: &Repo) -> PathBuf {
-    directory(repo).join("protected.stale")
-}
-
 /// Formats patterns as the text of the list.
 pub fn lines_of(patterns: &[RefPattern]) -> String {
     patterns
@@ -83,7 +78,7 @@ pub(super) fn is_current(repo: &Repo) -> bool {
 /// Returns when entries last came after the list was written. `None` if none came. If the
 /// directory cannot be read, the list cannot be read either.
 pub(super) fn stale_since(repo: &Repo) -> Option<SystemTime> {
-    fs::metadata(mark(repo))
+    fs::metadata(repo.stale_mark())
         .and_then(|meta| meta.modified())
         .ok()
 }
@@ -92,7 +87,7 @@ pub(super) fn stale_since(repo: &Repo) -> Option<SystemTime> {
 fn remove_mark(repo: &Repo, since: SystemTime) -> io::Result<()> {
     let is_old = since.elapsed().is_ok_and(|age| age >= UNDER_WAY);
     if is_old && stale_since(repo) == Some(since) {
-        fs::remove_file(mark(repo))
+        fs::remove_file(repo.stale_mark())
     } else {
         Ok(())
     }

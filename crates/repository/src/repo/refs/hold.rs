@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::process::{self, Child};
 use std::thread::{self, JoinHandle};
 
+use super::stand_in::StandIn;
 use super::transaction::{RefEdit, RefError};
 use crate::repo::process::git::{GitError, Output};
 use crate::repo::{Repo, RepoError};
@@ -29,6 +30,7 @@ pub(in crate::repo) struct Preparation {
     /// Reads Git's messages, so that a talkative hook cannot block it.
     messages: JoinHandle<io::Result<Vec<u8>>>,
     git_dir: PathBuf,
+    _stand_in: StandIn,
 }
 
 impl Repo {
@@ -48,7 +50,8 @@ impl Repo {
         edits: &[RefEdit],
     ) -> Result<Preparation, RepoError> {
         let input = self.preparation(edits)?;
-        let mut child = self.update_ref()?.start()?;
+        let (command, stand_in) = self.update_ref(edits)?;
+        let mut child = command.start()?;
         let stderr = child.stderr.take();
         let messages = thread::spawn(|| read_all(stderr));
         let mut held = Held { child };
@@ -63,6 +66,7 @@ impl Repo {
             held,
             messages,
             git_dir: self.own_dir.clone(),
+            _stand_in: stand_in,
         })
     }
 }

@@ -6,6 +6,7 @@ pub(super) mod hold;
 mod list;
 pub(super) mod lookup;
 mod packed;
+pub(super) mod stand_in;
 mod stray_files;
 pub(super) mod symbolic;
 mod tables;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::list::check_ref_name;
+use super::stand_in::StandIn;
 use crate::failpoint;
 use crate::hint::Hint;
 use crate::id::{ObjectFormat, Oid};
@@ -174,18 +175,22 @@ impl Repo {
             self.commit_between_fetches(edits)?
         } else {
             let input = [self.preparation(edits)?, b"commit\0".to_vec()].concat();
-            self.update_ref()?.input(input).output()?
+            let (command, _stand_in) = self.update_ref(edits)?;
+            command.input(input).output()?
         };
         failpoint::point("refs.moved");
         Ok(output)
     }
 
-    /// Returns the command that reads a transaction from its input.
-    pub(super) fn update_ref(&self) -> Result<GitCommand, RepoError> {
-        Ok(self
+    /// Returns the command that reads a transaction of these edits from its input.
+    pub(super) fn update_ref(&self, edits: &[RefEdit]) -> Result<(GitCommand, StandIn), RepoError> {
+        let stand_in = self.stand_in_for_hook(edits.iter().map(|it| it.name.as_str()))?;
+        let command = self
             .git("update-ref")
             .configs(&self.lock_timeouts()?)
-            .args(["--no-deref", "--stdin", "-z", "-m", "git-quorum"]))
+            .configs(&stand_in.settings())
+            .args(["--no-deref", "--stdin", "-z", "-m", "git-quorum"]);
+        Ok((command, stand_in))
     }
 
     /// Returns why git refused these edits.

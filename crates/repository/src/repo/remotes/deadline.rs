@@ -143,7 +143,7 @@ fn parse_timeout(text: &str) -> Option<Duration> {
 mod tests {
     use super::*;
     use crate::repo::testing::{Sandbox, executable};
-    use crate::repo::{Expect, RefPush, Timeout, TransportError};
+    use crate::repo::{BranchPush, Expect, RefPush, Timeout, TransportError};
 
     /// Far more than a deadline takes on a busy machine, and less than the remote stays silent.
     const LONG: Duration = Duration::from_secs(50);
@@ -187,7 +187,12 @@ mod tests {
         let deadline = Instant::now();
         let limited = repo.with_deadline(deadline);
         let copy = limited.clone();
-        let refusal = limited.refusal_of_push("origin", &format!("{commit}:refs/heads/a"));
+        let refusal = limited.refusal_of_push(&BranchPush {
+            remote: "origin",
+            source: "refs/heads/a",
+            commit,
+            branch: "refs/heads/a",
+        });
         assert_eq!(refusal.unwrap(), None);
         let after_push = copy.end().unwrap();
         assert!(after_push >= deadline + SLEEP);

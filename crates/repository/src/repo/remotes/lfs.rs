@@ -2,8 +2,11 @@
 
 use git_quorum_forge_types::GitAddress;
 
+use super::pre_push::PRE_PUSH;
 use super::transport::checked;
 use crate::id::Oid;
+use crate::repo::process::git::GitCommand;
+use crate::repo::settings::present_hooks::Hooks;
 use crate::repo::{Repo, RepoError, TransportError};
 
 /// What `git lfs` calls the remote. Given only an address, it would use `origin` for a local one.
@@ -21,8 +24,74 @@ pub fn lfs_address(url: &str) -> String {
     }
 }
 
+/// An upload that has not begun.
+#[derive(Debug)]
+pub struct LfsUpload {
+    repo: Repo,
+    /// The name or the address of the remote.
+    remote: String,
+    /// What Git would write to a `pre-push` hook. Unlike `git lfs push`, that takes a range of commits.
+    update: String,
+}
+
+impl LfsUpload {
+    fn new(repo: &Repo, remote: &str, name: &str, old: Option<Oid>, new: Oid) -> Self {
+        let old = old.unwrap_or(new.format().zero());
+        Self {
+            repo: repo.clone(),
+            remote: remote.to_owned(),
+            update: format!("{new} {new} {name} {old}\n"),
+        }
+    }
+
+    /// Uploads with the settings of the remote. Git LFS refuses files that others have locked.
+    pub fn run(&self) -> Result<(), TransportError> {
+        let address = self.repo.first_push_address(&self.remote)?;
+        let words = [PRE_PUSH, checked(&self.remote)?, &address];
+        self.finish(self.repo.git("lfs").args(words))
+    }
+
+    fn finish(&self, mut command: GitCommand) -> Result<(), TransportError> {
+        let Self { repo, remote, .. } = self;
+        if repo.remote_directory(remote).is_some() {
+            // Git LFS runs Git inside this repository, which the user has named.
+            command = command.config("safe.bareRepository", "all");
+        }
+        let mut output = command
+            .limited(repo.time_limit(remote)?)
+            .input(self.update.clone().into_bytes())
+            .output()?;
+        if output.status.success() {
+            return Ok(());
+        }
+        // Git LFS names missing and locked files on its standard output.
+        output.stderr.append(&mut output.stdout);
+        Err(repo.failure("lfs", remote, &output))
+    }
+}
+
 impl Repo {
-    /// Uploads the files that a branch needs after a push from `old` to `new`.
+    /// Returns the upload that `git push` would start before it moves a ref from `old` to `new`.
+    /// Returns `None` if there is nothing to upload.
+    #[doc(hidden)]
+    pub fn lfs_upload(
+        &self,
+        remote: &str,
+        name: &str,
+        old: Option<Oid>,
+        new: Oid,
+    ) -> Result<Option<LfsUpload>, RepoError> {
+        // Git LFS uploads from that hook, so a clone without one, such as a panel's, uploads nothing.
+        if self.link(remote)?.refuses_lfs_files
+            || self.hooks_for(PRE_PUSH)? == Hooks::Absent
+            || !self.names_lfs_files(old, new)?
+        {
+            return Ok(None);
+        }
+        Ok(Some(LfsUpload::new(self, remote, name, old, new)))
+    }
+
+    /// Uploads the files that a branch needs after a push from `old` to `new`, for a panel.
     #[doc(hidden)]
     pub fn push_lfs_files(
         &self,
@@ -34,27 +103,13 @@ impl Repo {
             return Ok(());
         }
         self.keep_lfs_files_of(url, old, new)?;
-        let old = old.unwrap_or(new.format().zero());
-        let mut command = self.git("lfs");
-        if self.remote_directory(url).is_some() {
-            // Git LFS runs Git inside this repository, which the user has named.
-            command = command.config("safe.bareRepository", "all");
-        }
-        let mut output = command
-            .limited(self.time_limit(url)?)
+        let command = self
+            .git("lfs")
             .config(&format!("remote.{REMOTE}.url"), checked(url)?)
             // An author's lock on a file must not stop her own change.
             .config("lfs.locksverify", "false")
-            // Unlike `push`, this takes a range of commits.
-            .args(["pre-push", REMOTE, url])
-            .input(format!("{new} {new} {branch} {old}\n").into_bytes())
-            .output()?;
-        if output.status.success() {
-            return Ok(());
-        }
-        // Git LFS names missing files on its standard output.
-        output.stderr.append(&mut output.stdout);
-        Err(self.failure("lfs", url, &output))
+            .args([PRE_PUSH, REMOTE, url]);
+        LfsUpload::new(self, url, branch, old, new).finish(command)
     }
 
     /// Copies the needed files from a remote on this machine. Git LFS asks a server which files it

@@ -14,9 +14,8 @@ pub(super) struct Link<'a> {
     pub polls: Option<&'a PollMemory>,
     pub listing_settings: Pairs,
     pub push_settings: Pairs,
-    pub push_options: &'static [&'static str],
-    /// Variables for the hooks of a push, also of a dry one.
-    pub hook_variables: Pairs,
+    /// Whether the remote takes no files of Git LFS. Its `lfsurl` is only for downloads then.
+    pub refuses_lfs_files: bool,
 }
 
 impl Repo {
@@ -34,10 +33,8 @@ impl Repo {
             polls: None,
             listing_settings: &[("protocol.version", "0")],
             push_settings: &[("push.gpgSign", "false")],
-            // The user's hooks get a dry push of each proposed commit, and no entries.
-            push_options: &["--no-verify"],
-            // The service has no files of Git LFS.
-            hook_variables: &[("GIT_LFS_SKIP_PUSH", "1")],
+            // The panel reads them from this clone, and uploads them after the reviews.
+            refuses_lfs_files: true,
         })
     }
 }

@@ -10,6 +10,7 @@ mod link;
 mod listener;
 mod poll;
 pub(super) mod poll_memory;
+pub(super) mod pre_push;
 pub(super) mod push;
 pub(super) mod push_report;
 pub(super) mod service_request;

@@ -58,7 +58,7 @@ impl RefPush {
 impl Repo {
     /// Pushes the given refs and nothing else. With `atomic`, pushes all of them or none.
     ///
-    /// The `pre-push` hooks of this repository run. A ref that the remote refuses is not an error
+    /// No `pre-push` hook of this repository runs. A ref that the remote refuses is not an error
     /// but part of the report. The report has a result for each given ref.
     pub fn push(
         &self,
@@ -100,8 +100,7 @@ impl Repo {
         }
     }
 
-    /// Pushes to a repository on this machine, whose side runs the command `receive_pack`. Skips
-    /// the `pre-push` hooks.
+    /// Pushes to a repository on this machine, whose side runs the command `receive_pack`.
     pub fn push_to(
         &self,
         path: &str,
@@ -110,10 +109,7 @@ impl Repo {
         atomic: bool,
     ) -> Result<PushReport, TransportError> {
         check_ref_name(&pushed.name)?;
-        let mut options = vec![
-            "--no-verify".to_owned(),
-            format!("--receive-pack={receive_pack}"),
-        ];
+        let mut options = vec![format!("--receive-pack={receive_pack}")];
         options.extend(pushed.lease());
         if atomic {
             options.push("--atomic".to_owned());

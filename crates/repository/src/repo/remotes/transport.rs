@@ -4,7 +4,7 @@
 //! Knows nothing of what the refs are for.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use git_quorum_forge_types::GitAddress;
 
@@ -14,6 +14,7 @@ use crate::repo::process::cause::{
     Cause, RemoteCause, is_stopped_by_hook, reports_bad_ref, reports_forbidden,
 };
 use crate::repo::process::git::{self, GitCommand, GitError, Output, parse_oid};
+use crate::repo::refs::stand_in::StandIn;
 use crate::repo::text::quoted_lines;
 use crate::repo::{
     PushReport, RefPush, Repo, RepoError, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, TransportError,
@@ -86,7 +87,9 @@ impl Repo {
     ) -> Result<(), TransportError> {
         self.check_listener(remote)?;
         let timeout = self.config(TABLE_TIMEOUT_KEY)?;
+        let stand_in = self.stand_in_for_hook(destinations(refspecs))?;
         let command = fetch_options(self.git("fetch"))
+            .configs(&stand_in.settings())
             .config(
                 TABLE_TIMEOUT_KEY,
                 timeout.as_deref().unwrap_or(TABLE_TIMEOUT),
@@ -155,10 +158,20 @@ impl Repo {
         refspecs: &[String],
     ) -> Result<PushReport, TransportError> {
         self.check_listener(remote)?;
-        let link = self.link(remote)?;
+        // Git passes our settings on to a remote helper, and `ext::` may start the server from there.
+        let stand_in = if self
+            .push_addresses(remote)?
+            .iter()
+            .any(|it| it.starts_with("ext::"))
+        {
+            StandIn::default()
+        } else {
+            self.stand_in_for_hook(destinations(refspecs))?
+        };
         command = command
-            .configs(link.push_settings)
-            .args(link.push_options.iter().copied())
+            .configs(self.link(remote)?.push_settings)
+            .configs(&stand_in.settings())
+            .arg("--no-verify")
             .limited(self.time_limit(remote)?)
             .args(options)
             .args(["--", remote]);
@@ -176,44 +189,16 @@ impl Repo {
     /// The remote need not be reachable, because an empty temporary repository takes its place.
     pub fn dry_push(&self, remote: &str, refspec: &str) -> Result<PushReport, TransportError> {
         let empty = self.empty_repository()?;
-        let command = self.dry_push_command(remote, empty.path())?;
-        let command = command.args(["--", remote, checked_refspec(refspec)?]);
-        self.push_report(remote, &command.output()?)
-    }
-
-    /// Runs the `pre-push` hooks as [`Repo::dry_push`] does, on the terminal if there is one. Returns their
-    /// other output if they refuse.
-    #[doc(hidden)]
-    pub fn refusal_of_push(
-        &self,
-        remote: &str,
-        refspec: &str,
-    ) -> Result<Option<String>, TransportError> {
-        let empty = self.empty_repository()?;
-        let command = self.dry_push_command(remote, empty.path())?.shown();
-        let words = [
-            "--no-porcelain",
-            "--quiet",
-            "--",
-            remote,
-            checked_refspec(refspec)?,
-        ];
-        let output = self.run_hooks(command.env("GIT_LFS_SKIP_PUSH", "1").args(words))?;
-        match output.status.code() {
-            Some(0) => Ok(None),
-            Some(1) => Ok(Some(hook_message(&output))),
-            _ => Err(self.failure("push", remote, &output)),
-        }
-    }
-
-    fn dry_push_command(&self, remote: &str, empty: &Path) -> Result<GitCommand, TransportError> {
         let mut command = plain_push(self.push_command(remote)?);
         for key in ["url", "pushurl"] {
-            command = command.config(&format!("remote.{remote}.{key}"), &empty.to_string_lossy());
+            let address = empty.path().to_string_lossy();
+            command = command.config(&format!("remote.{remote}.{key}"), &address);
         }
-        Ok(command
+        let command = command
             .config("protocol.file.allow", "always")
-            .arg("--dry-run"))
+            .env("GIT_LFS_SKIP_PUSH", "1")
+            .args(["--dry-run", "--", remote, checked_refspec(refspec)?]);
+        self.push_report(remote, &command.output()?)
     }
 
     pub(in crate::repo) fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
@@ -226,9 +211,7 @@ impl Repo {
                 command = command.config(&mirror, "false");
             }
         }
-        let command = command
-            .envs(self.link(remote)?.hook_variables.iter().copied())
-            .args(["--porcelain", "--no-follow-tags", "--recurse-submodules=no"]);
+        let command = command.args(["--porcelain", "--no-follow-tags", "--recurse-submodules=no"]);
         Ok(command.watched(&self.watcher))
     }
 
@@ -329,7 +312,7 @@ pub(super) fn is_rate_limited(output: &Output) -> bool {
 
 /// Returns what a hook printed that stopped a push. Git passes on its standard output and its
 /// standard error, and adds one line. That line is the message if the hook printed nothing.
-fn hook_message(output: &Output) -> String {
+pub(super) fn hook_message(output: &Output) -> String {
     let printed = output.text();
     let message = output.message();
     let own = message.lines().filter(|line| !is_stopped_by_hook(line));
@@ -339,6 +322,13 @@ fn hook_message(output: &Output) -> String {
         return quoted_lines(&message);
     }
     quoted
+}
+
+/// Returns the name that each refspec writes, or an empty one.
+fn destinations(refspecs: &[String]) -> impl Iterator<Item = &str> {
+    refspecs
+        .iter()
+        .map(|refspec| refspec.split_once(':').map_or("", |(_, name)| name))
 }
 
 /// Makes a push ask for nothing that the receiving repository may not support.
@@ -553,7 +543,7 @@ mod tests {
     }
 
     #[test]
-    fn a_local_hook_can_stop_a_push_before_it_starts() {
+    fn a_local_hook_stops_only_a_dry_push() {
         let Pair {
             sandbox,
             here,
@@ -562,12 +552,14 @@ mod tests {
             ..
         } = pair();
         sandbox.hook(&here, "pre-push", "#!/bin/sh\necho mine >&2\nexit 1\n");
-        let stopped = here.push("origin", &[spec(one, "refs/heads/main")], true);
+        let stopped = here.dry_push("origin", &format!("{one}:refs/heads/main"));
         assert!(
             matches!(&stopped, Err(TransportError::Stopped { message, .. }) if message.contains("mine")),
             "{stopped:?}"
         );
-        assert!(there.list(&[]).unwrap().is_empty());
+        here.push("origin", &[spec(one, "refs/heads/main")], true)
+            .unwrap();
+        assert_eq!(there.read("refs/heads/main").unwrap(), Some(one));
     }
 
     #[test]

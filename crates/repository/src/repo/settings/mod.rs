@@ -8,4 +8,5 @@ pub(super) mod hooks;
 pub(super) mod hooks_off;
 mod own;
 mod pager;
+pub(super) mod present_hooks;
 mod worktree;

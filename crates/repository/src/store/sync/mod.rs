@@ -5,6 +5,7 @@ mod fetch;
 pub(super) mod kept;
 mod lacking;
 pub(super) mod lane_events;
+mod large_files;
 pub(super) mod probe;
 pub(super) mod push;
 pub(super) mod push_outcome;

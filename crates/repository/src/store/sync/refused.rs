@@ -1,8 +1,7 @@
 //! Pushes a member's lane although the host refuses a proposed commit for its content, such as a
 //! secret or a large file (`ledger-spec/duties.md`, "Refused commits").
 //!
-//! Hosts give their reasons in words of their own. So smaller pushes find the refused commit. A
-//! `pre-push` hook of this clone refuses every commit of the push that it stops.
+//! Hosts give their reasons in words of their own. So smaller pushes find the refused commit.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +15,7 @@ use crate::charter::MemberName;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::LaneRef;
-use crate::repo::{Repo, TransportError};
+use crate::repo::Repo;
 use crate::store::read::loaded::Loaded;
 use crate::store::refs::upgrade::lane_refs;
 
@@ -28,8 +27,8 @@ pub struct RefusedProposal {
     pub id: EntryId,
     /// The remote's reason, and the output of its hooks.
     pub lines: Vec<String>,
-    /// Whether the remote accepts a push without this commit, or a hook of this clone has stopped
-    /// the push. If not, the cause may be another one.
+    /// Whether the remote accepts a push without this commit, or the upload of its large files has
+    /// failed. If not, the cause may be another one.
     pub is_confirmed: bool,
 }
 
@@ -74,6 +73,9 @@ impl MemberPush<'_> {
     pub fn run(mut self, updates: &[RefUpdate]) -> Result<PushOutcome, ExchangeError> {
         self.refused.clear();
         let mut lanes = self.lacking();
+        if let Some(refusal) = self.upload_large_files(&lanes)? {
+            return Ok(refusal);
+        }
         let whole = self.push(lanes.clone(), updates)?;
         if whole.is_proposal_missing() {
             // A server that lags asks for the ref of a settled proposal, until it has the votes.
@@ -201,27 +203,17 @@ impl MemberPush<'_> {
 
     fn push(
         &mut self,
-        mut wanted: BTreeMap<String, Oid>,
+        wanted: BTreeMap<String, Oid>,
         updates: &[RefUpdate],
     ) -> Result<PushOutcome, ExchangeError> {
-        let result = push_together(
+        push_together(
             self.repo,
             self.loaded,
             self.remote,
             self.remote_refs,
-            wanted.clone(),
+            wanted,
             updates,
-        );
-        if let Err(ExchangeError::Transport(TransportError::Stopped { message, .. })) = &result {
-            for proposal in self.take_proposals(&mut wanted) {
-                self.refused.push(RefusedProposal {
-                    id: proposal.id,
-                    lines: vec![message.clone()],
-                    is_confirmed: true,
-                });
-            }
-        }
-        result
+        )
     }
 
     fn record(&mut self, proposal: &ProposalRef, outcome: &PushOutcome, is_confirmed: bool) {

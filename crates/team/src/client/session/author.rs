@@ -87,17 +87,16 @@ impl Writer {
             return Ok(false);
         };
         let session = self.session();
-        let peer = session.peer(remote)?;
-        if session.charter()?.1.votes(self.member()) {
+        if self.workspace().is_rehearsal()
+            || !session.peer(remote)?.shares_keys()
+            || session.charter()?.1.votes(self.member())
+        {
             return Ok(false);
         }
-        let Some(key) = peer.release_key(self.workspace_mut()) else {
-            return Ok(false);
-        };
-        step(self);
-        self.workspace_mut().retake_key(key)?;
-        self.refresh()?;
-        Ok(true)
+        self.without_key(|writer| {
+            step(writer);
+            Ok(())
+        })
     }
 }
 

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use super::Session;
 use super::author::Author;
-use super::workspace::{MemberClone, ReleasedKey};
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::id::Oid;
+use crate::repo::Repo;
 
 /// The provided methods are those for an ordinary remote.
 pub(crate) trait Peer {
@@ -22,14 +22,14 @@ pub(crate) trait Peer {
         None
     }
 
-    /// Gives up the key of a member without a vote, if other authors share it.
-    fn release_key(&self, _: &mut MemberClone) -> Option<ReleasedKey> {
-        None
+    /// Returns whether the members without a vote are authors that share a key.
+    fn shares_keys(&self) -> bool {
+        false
     }
 
-    /// Returns whether pushes to the remote run the user's `pre-push` hooks.
-    fn runs_hooks(&self) -> bool {
-        true
+    /// Returns the remote on which proposed commits become public. Many hooks look at its name.
+    fn publishes_to(&self, _: &Repo, remote: &str) -> Result<String> {
+        Ok(remote.to_owned())
     }
 }
 
@@ -58,11 +58,12 @@ impl Peer for Service {
         Some(Author { name, remote })
     }
 
-    fn release_key(&self, clone: &mut MemberClone) -> Option<ReleasedKey> {
-        clone.release_key()
+    fn shares_keys(&self) -> bool {
+        true
     }
 
-    fn runs_hooks(&self) -> bool {
-        false
+    fn publishes_to(&self, repo: &Repo, remote: &str) -> Result<String> {
+        let forge = repo.usual_remote(remote)?;
+        Ok(forge.unwrap_or_else(|| remote.to_owned()))
     }
 }

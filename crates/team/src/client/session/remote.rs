@@ -9,7 +9,7 @@ use crate::client::note::{Note, describe_refused_proposal, replace_refused};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
 use crate::hint::Hint;
-use crate::id::{EntryId, Oid};
+use crate::id::Oid;
 use crate::quote;
 use crate::repo::Repo;
 use crate::store::{
@@ -38,8 +38,7 @@ pub trait Remote<W: Workspace> {
     fn push(&mut self, workspace: &mut W, updates: &[RefUpdate]) -> Result<PushOutcome>;
 
     /// Returns the member's proposals whose commits the remote refused in the last push. That push
-    /// left them out, unless a gate demanded them. After a push that a hook stopped, returns all of
-    /// its proposals.
+    /// left them out, unless a gate demanded them.
     fn refused_proposals(&self) -> &[RefusedProposal] {
         &[]
     }
@@ -264,18 +263,6 @@ pub(super) fn proposal_refused(
     Error::new(Code::Refused, message)
         .next(next)
         .details(details)
-}
-
-/// Adds to the error of a push that one of its proposals was withdrawn.
-pub(super) fn with_withdrawal(mut error: Error, proposal: EntryId) -> Error {
-    error.message.push_str(&format!(
-        "\nProposal {} is withdrawn, so its commit stays in this clone.",
-        proposal.short()
-    ));
-    let advice = "fix what the hook refuses, in every commit of the change (git commit --amend, or \
-                  git rebase -i), then propose the change again\nif it refuses all of \
-                  refs/quorum/, change the hook to let those refs pass";
-    error.hint(advice)
 }
 
 /// A gate accepts no further entry, because the host refuses the commit of one of these proposals.

@@ -110,7 +110,7 @@ pub trait Workspace {
 }
 
 /// A clone of a repository, with the key of a member. While it lives, no other process on this
-/// machine signs with this key, except while an author's hooks judge a stacked change.
+/// machine signs with this key, except while an author's hooks run or her large files are uploaded.
 pub struct MemberClone {
     /// The ledger, read.
     pub session: Session,
@@ -127,11 +127,11 @@ pub struct MemberClone {
     examined: RefCell<BTreeMap<EntryId, Soundness>>,
 }
 
-/// What the author's hooks have said in a rehearsal, so that they do not run under the lock.
+/// What the author's hooks have said while the key was free, so that they do not run again.
 #[derive(Default)]
 pub(crate) struct HookResults {
-    /// For each of her commits and the ref that it is proposed for: the refusal, if any.
-    pub pushes: BTreeMap<(Oid, RefName), Option<String>>,
+    /// Her commits that may be published, each with the ref that it is proposed for.
+    pub pushes: BTreeSet<(Oid, RefName)>,
     /// For each commit message: its edited form, or the refusal.
     pub messages: BTreeMap<String, std::result::Result<String, String>>,
     /// The stacked changes that were rehearsed.
@@ -139,7 +139,7 @@ pub(crate) struct HookResults {
 }
 
 /// A key whose lock was released for a while.
-pub(crate) struct ReleasedKey {
+pub(super) struct ReleasedKey {
     key: PublicKey,
     signer: Signer,
     state_root: PathBuf,
@@ -178,15 +178,17 @@ impl MemberClone {
         })
     }
 
-    /// Locks the key again. The caller must catch up before it signs.
-    pub(super) fn retake_key(&mut self, released: ReleasedKey) -> Result<()> {
+    /// Locks the key again, and returns the timers as its last holder has left them. The caller must
+    /// catch up before it signs.
+    pub(super) fn retake_key(&mut self, released: ReleasedKey) -> Result<Timers> {
         self.key = Some(Appender {
             state: lock_key(&mut self.session, &released.state_root, &released.key)?,
             member: self.member.clone(),
             key: released.key,
             signer: released.signer,
         });
-        Ok(())
+        let (_, timers) = TimerFile::open(&self.session.repo, self.session.ledger(), &self.member)?;
+        Ok(timers)
     }
 
     /// Opens the clone for a rehearsal, which can neither sign nor push.

@@ -10,9 +10,7 @@ use std::time::Duration;
 
 use super::close_lane::{Closing, closing, not_closed};
 use super::identity::{Identity, not_a_member};
-use super::remote::{
-    GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused, with_withdrawal,
-};
+use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused};
 use super::test_queue::TestQueue;
 use super::workspace::{MemberClone, Workspace};
 use crate::audit::account::notices::Seen;
@@ -94,6 +92,23 @@ impl Writer {
     #[doc(hidden)]
     pub fn into_session(self) -> Session {
         self.workspace.session
+    }
+
+    /// Runs a slow step without the key's lock, and then catches up. Returns whether the writer had held
+    /// the key, in which case the ledger may have changed.
+    pub(crate) fn without_key(
+        &mut self,
+        step: impl FnOnce(&mut Self) -> Result<()>,
+    ) -> Result<bool> {
+        let Some(key) = self.workspace.release_key() else {
+            return step(self).map(|()| false);
+        };
+        let result = step(self);
+        let resumed = self.workspace.retake_key(key).and_then(|timers| {
+            self.timers = timers;
+            self.refresh()
+        });
+        result.and(resumed).map(|()| true)
     }
 
     /// Fetches again if the last push may have landed a decision, so that the output shows it.
@@ -436,24 +451,11 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
 
     /// Pushes the member's lane, with these updates of protected refs. Withdraws proposals whose
     /// commits the home remote refuses, and pushes again.
-    ///
-    /// # Errors
-    /// Also if a hook of this clone stops the push. Its proposals are withdrawn then.
     pub fn push(&mut self, updates: &[RefUpdate]) -> Result<PushOutcome> {
         let Some(remote) = &mut self.remote else {
             return Ok(PushOutcome::Done);
         };
-        let outcome = match remote.push(&mut self.workspace, updates) {
-            Ok(outcome) => outcome,
-            Err(mut error) => {
-                for refused in self.refused_proposals().to_vec() {
-                    if self.give_up(&refused)? {
-                        error = with_withdrawal(error, refused.id);
-                    }
-                }
-                return Err(error);
-            }
-        };
+        let outcome = remote.push(&mut self.workspace, updates)?;
         let mut has_withdrawn = false;
         for refused in self.refused_proposals().to_vec() {
             let is_withdrawn = self.give_up(&refused)?;

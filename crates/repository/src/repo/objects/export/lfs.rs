@@ -170,6 +170,15 @@ impl Repo {
         Ok(!pointers.is_empty())
     }
 
+    /// Returns whether `new` and its history name a file that `old` does not.
+    pub(in crate::repo) fn names_lfs_files(
+        &self,
+        old: Option<Oid>,
+        new: Oid,
+    ) -> Result<bool, RepoError> {
+        Ok(!self.new_pointers(&self.lfs_store()?, old, new)?.is_empty())
+    }
+
     /// Finds the files that `new` and its history name, and `old` does not. Returns the paths of
     /// those that this clone or a source has, by their SHA-256.
     #[doc(hidden)]
@@ -208,6 +217,8 @@ impl Repo {
             .git("rev-list")
             .args(["--objects", "--filter=object:type=blob"])
             .arg(format!("--filter=blob:limit={POINTER_BYTES}"))
+            // What a partial clone lacks has come from a remote.
+            .arg("--missing=allow-any")
             .arg(new.to_string())
             .args(old.map(|old| format!("^{old}")))
             .arg("--")

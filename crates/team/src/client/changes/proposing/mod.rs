@@ -1,6 +1,7 @@
 //! What an author does: finding the commit to propose, revising it, and stacking it.
 
 mod amended;
+mod before_push;
 pub(super) mod borrowed;
 pub(super) mod branch;
 pub mod branch_change;

@@ -1,75 +1,75 @@
-//! Shows a proposal to the author's own hooks, in a clone of `start` (`ledger-spec/duties.md`,
-//! "Refused commits").
+//! Shows a proposal to the author's own hooks (`ledger-spec/duties.md`, "The author's hooks and large
+//! files").
 //!
-//! Unlike in a real push, `pre-push` gets a temporary directory as the remote's address. We also
-//! wait for a job that a hook leaves in the background, unless that job redirects its output. These
-//! hooks run neither for the commit that `start` makes nor for the ledger's entries.
+//! Unlike Git, we wait for a job that a hook leaves in the background, unless that job redirects its
+//! output. These hooks run neither for the commit that `start` makes nor for the ledger's entries.
 
 use super::draft::Wanted;
 use crate::charter::RefName;
-use crate::client::session::Session;
+use crate::client::session::{Session, usual_remote};
 use crate::client::{Code, Error, MemberClone, Result};
 use crate::id::Oid;
-use crate::repo::REMOTE_KEY;
+use crate::repo::{BranchPush, Repo};
 use crate::store::commit_message;
 
 /// The setting that does for `propose` what `--no-verify` does for Git.
 const SKIP_KEY: &str = "quorum.skipHooks";
 
-/// Fails if her `pre-push` hooks refuse a proposal of her commit `own`. They see it once, even if the
-/// base moves while she waits for the key.
-pub(super) fn check_push(clone: &MemberClone, wanted: &Wanted, own: Option<Oid>) -> Result<()> {
-    let (Some(commit), Some(own)) = (wanted.to, own) else {
-        return Ok(());
-    };
-    let push = (own, wanted.name.clone());
-    let mut results = clone.hook_results.borrow_mut();
-    let refusal = match results.pushes.get(&push) {
-        Some(known) => known.clone(),
-        None => try_push(&clone.session, commit, own, &wanted.name)?,
-    };
-    if clone.is_rehearsal() {
-        results.pushes.insert(push, refusal.clone());
+/// The branch that hooks see if the commit is on none that she could push.
+const STAND_IN_BRANCH: &str = "refs/heads/proposed-change";
+
+/// Returns the remote that her `pre-push` hooks are told of. Returns `None` if no hook is to run.
+pub(super) fn remote_for_hooks(session: &Session, in_use: Option<&str>) -> Result<Option<String>> {
+    let repo = &session.repo;
+    if repo.is_on(SKIP_KEY)? || !repo.has_foreign_pre_push_hook()? {
+        return Ok(None);
     }
-    match refusal {
-        Some(words) => Err(refused("pre-push", &words)),
-        None => Ok(()),
-    }
+    let remote = match (in_use, usual_remote(repo)?) {
+        (Some(remote), _) => remote.to_owned(),
+        (None, Some(remote)) => remote,
+        // She may name a remote for a later sync, and that runs no hook.
+        (None, None) => return Ok(repo.remotes()?.pop_first()),
+    };
+    Ok(Some(session.peer(&remote)?.publishes_to(repo, &remote)?))
 }
 
-/// Shows a commit to her `pre-push` hooks as the push of the branch whose commit is `tip`, unless the
-/// real push runs them. Returns their words if they refuse.
-fn try_push(
-    session: &Session,
-    commit: Oid,
-    tip: Oid,
-    protected: &RefName,
-) -> Result<Option<String>> {
+/// Shows a commit to her `pre-push` hooks as the push of the branch whose commit is `tip`. Fails if
+/// they refuse it.
+pub(super) fn check_push(session: &Session, remote: &str, commit: Oid, tip: Oid) -> Result<()> {
     let repo = &session.repo;
-    let Some(remote) = repo.config(REMOTE_KEY)? else {
-        return Ok(None);
+    let (_, charter) = session.charter()?;
+    // Many hooks refuse every push to such a branch.
+    let is_protected = |name: &str| {
+        name.parse::<RefName>()
+            .is_ok_and(|it| charter.protects(&it))
     };
-    if session.peer(&remote)?.runs_hooks() || repo.is_on(SKIP_KEY)? {
-        return Ok(None);
-    }
-    // Many hooks look at the remote's name. With a `pushurl`, Git would also ask that address.
-    let remote = match repo.usual_remote(&remote)? {
-        Some(forge) if repo.config(&format!("remote.{forge}.pushurl"))?.is_none() => forge,
-        _ => remote,
-    };
-    let mut branch = repo.head()?;
-    if repo.resolve("HEAD")? != Some(tip) {
-        let mut branches = repo.list(&["refs/heads/"])?.into_iter();
-        branch = branches.find(|it| it.1 == tip).map(|it| it.0).or(branch);
-    }
-    let branch = branch.filter(|it| it != protected.as_str());
-    let branch = branch.as_deref().unwrap_or("refs/heads/proposed-change");
+    let branch = branch_at(repo, tip)?.filter(|it| !is_protected(it));
+    let branch = branch.as_deref().unwrap_or(STAND_IN_BRANCH);
     // Hooks also look at the name of the local ref. A squash has none.
     let source = match repo.read(branch)? {
         Some(tip) if tip == commit => branch.to_owned(),
         _ => commit.to_string(),
     };
-    Ok(repo.refusal_of_push(&remote, &format!("{source}:{branch}"))?)
+    let push = BranchPush {
+        remote,
+        source: &source,
+        commit,
+        branch,
+    };
+    match repo.refusal_of_push(&push)? {
+        Some(words) => Err(refused("pre-push", &words)),
+        None => Ok(()),
+    }
+}
+
+/// Returns a branch that ends at this commit, or else the one that is checked out.
+fn branch_at(repo: &Repo, tip: Oid) -> Result<Option<String>> {
+    let head = repo.head()?;
+    if repo.resolve("HEAD")? == Some(tip) {
+        return Ok(head);
+    }
+    let mut branches = repo.list(&["refs/heads/"])?.into_iter();
+    Ok(branches.find(|it| it.1 == tip).map(|it| it.0).or(head))
 }
 
 /// Lets her `commit-msg` hooks edit or refuse the message of a squash.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::before_push::{Cleared, clear_for_push};
 use super::branch::Branch;
 use super::branch_claim::claim_target;
 use super::draft::Wanted;
@@ -270,6 +271,9 @@ pub fn submit(
     }
     if !options.asks_owner && !options.overrides {
         session.manners()?.check_guards(session, &prepared)?;
+    }
+    if clear_for_push(writer, &order, &prepared)? == Cleared::StartOver {
+        return submit(writer, context, request, options);
     }
     let (id, existing, notes) = carry_out(writer, &order, prepared)?;
     if let Some(old) = unstacked.as_ref().filter(|old| old.id() != id) {

@@ -189,7 +189,7 @@ impl Order<'_> {
     }
 
     /// The object that the target names. `None` for a deletion.
-    fn commit(&self, session: &Session, from: Option<Oid>) -> Result<Option<Oid>> {
+    pub fn commit(&self, session: &Session, from: Option<Oid>) -> Result<Option<Oid>> {
         let name = &self.intent.name;
         let (Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision)) =
             self.target
@@ -563,7 +563,6 @@ impl Ready {
         if withdraws.is_none() {
             check_may_add_proposal(writer)?;
         }
-        own_hooks::check_push(writer.workspace(), &self.wanted, self.commit)?;
         let proposal = bind(writer.session(), self.wanted)?;
         let withdrawal = match withdraws {
             Some(old) => giving_up(writer, old)?,
@@ -669,7 +668,7 @@ fn is_proposed(writer: &Writer, wanted: &Wanted) -> bool {
 }
 
 /// The member's own open proposal that asks for the same.
-fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId> {
+pub(super) fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId> {
     let tally = &writer.session().loaded.tally;
     for proposal in tally.proposals_of(wanted.to) {
         let id = proposal.id;
