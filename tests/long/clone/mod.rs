@@ -7,5 +7,6 @@ mod closed;
 mod doctor;
 mod list;
 mod merges;
+mod packing;
 mod refused;
 mod way_back;

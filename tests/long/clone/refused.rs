@@ -288,12 +288,11 @@ fn the_hook_tells_a_deletion_from_packing(git: &Git) {
     desk.git(&["pack-refs", "--all"]);
     assert_eq!(desk.value(MAIN), value);
     // When Git packs refs, it deletes the file of a ref. It names the packed value as the old
-    // value, and no longer holds the lock of the packed refs. The hook must refuse every other
-    // deletion.
-    let (zeros, lock) = ("0".repeat(40), desk.dir.join(".git/packed-refs.lock"));
+    // value, and has prepared no list without the ref. The hook must refuse every other deletion.
+    let zeros = "0".repeat(40);
     assert!(desk.asked(&format!("{value} {zeros} {MAIN}\n")).ok);
     assert!(!desk.asked(&format!("{zeros} {zeros} {MAIN}\n")).ok);
-    std::fs::write(&lock, "").unwrap();
+    std::fs::write(desk.dir.join(".git/packed-refs.new"), "").unwrap();
     assert!(!desk.asked(&format!("{value} {zeros} {MAIN}\n")).ok);
 }
 

@@ -150,7 +150,10 @@ pub(in crate::gate) fn leaves_as_is(
     current: Option<Oid>,
 ) -> Result<bool, Refusal> {
     match (update.new, current) {
-        (NewValue::Object(new), current) => Ok(current == Some(new)),
+        (NewValue::Object(new), current) if current == Some(new) => Ok(true),
+        (NewValue::Object(new), _) => repo
+            .packs_former_value(&update.name, new)
+            .map_err(unreadable),
         (NewValue::Symbolic, _) => Ok(false),
         (NewValue::Nothing, None) => Ok(true),
         // Git shows a deletion when it packs refs: it writes the value to `packed-refs`, and then
