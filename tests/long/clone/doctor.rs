@@ -4,6 +4,7 @@ use std::path::Path;
 
 use serde_json::Value;
 use testutils::fixtures::clone::desk::{Git, executable};
+use testutils::fixtures::team::{NEW, app, seats};
 use testutils::world::{Seat, Team};
 
 testutils::with_each_git! {
@@ -119,4 +120,24 @@ fn the_doctor_says_that_it_did_not_test_the_server(git: &Git) {
         "{run:?}"
     );
     assert!(run.out.ends_with(" quorum install --server\n"), "{run:?}");
+}
+
+#[test]
+fn a_clone_with_core_bare_is_no_server_unless_it_has_the_gate() {
+    let app = app();
+    let [alice, _] = seats(&app, &app.ok(&NEW));
+    for seat in [&app, &alice] {
+        app.git(&["config", "core.bare", "true"]);
+        let failure = seat.no(7, "NOT_SOUND", &["doctor"]);
+        assert_eq!(missing(seat).1, ["core-bare"]);
+        assert!(!failure.to_string().contains("--server"), "{failure}");
+        seat.works(failure["data"]["findings"][0]["mend"].as_str().unwrap());
+        seat.ok(&["doctor"]);
+    }
+    app.git(&["config", "core.bare", "true"]);
+    app.git(&["config", "receive.procReceiveRefs", "refs/quorum"]);
+    assert_eq!(
+        app.no(7, "NOT_SOUND", &["doctor"])["data"]["role"],
+        "server"
+    );
 }

@@ -4,6 +4,7 @@
 //! as plain data. Knows nothing of how findings are printed.
 
 mod attempt;
+mod bare_clone;
 mod clone;
 mod findings;
 mod leftovers;
@@ -14,6 +15,8 @@ mod sharing;
 mod single_hook;
 mod targets;
 
+#[doc(hidden)]
+pub use bare_clone::examine_bare_clone;
 pub use clone::examine_clone;
 pub use findings::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 pub use server::examine_server;

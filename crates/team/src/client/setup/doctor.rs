@@ -4,7 +4,7 @@ use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::session::usual_remote;
 use crate::client::{Code, NextStep};
-use crate::doctor::{Diagnosis, examine_clone, examine_server};
+use crate::doctor::{Diagnosis, examine_bare_clone, examine_clone, examine_server};
 use crate::repo::Repo;
 
 /// Examines a server or a clone. The result is negative if a protection that is needed is missing,
@@ -13,7 +13,9 @@ pub fn doctor(repo: &Repo) -> Result<Answer<Diagnosis>> {
     let remote = usual_remote(repo);
     // A protection must hold without the settings that were made for this command.
     let repo = &repo.with_lasting_settings();
-    let diagnosis = if repo.is_bare() {
+    let diagnosis = if let Some(diagnosis) = examine_bare_clone(repo)? {
+        diagnosis
+    } else if repo.is_bare() {
         examine_server(repo)?
     } else {
         examine_clone(repo, remote?.as_deref())?
