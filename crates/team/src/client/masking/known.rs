@@ -92,6 +92,13 @@ mod tests {
             ("amqp://a:se/sa#me@h/v", "amqp://a:***@h/v"),
             ("smtp://a@b.org:se@same@h", "smtp://a@b.org:***@h"),
             ("(https://ann:sesame@h/x)", "(https://***@h/x)"),
+            ("https://sesame:x-oauth-basic@h", "https://***@h"),
+            ("https://sesame:@h", "https://***@h"),
+            ("mysql://a:$esame1@h", "mysql://a:***@h"),
+            (
+                "docker://a:sesame@h/i@sha256:c5",
+                "docker://a:***@h/i@sha256:c5",
+            ),
             ("git+HTTPS://sesame@h é", "git+HTTPS://***@h é"),
         ] {
             assert_eq!(mask_known(text), masked);
@@ -134,6 +141,10 @@ mod tests {
             "ASIA_PACIFIC_SOUTHEAST1, npm_config_cache_directory, glpat-rotation-for-all-groups",
             "ssh://alice@host/r, http://localhost:3000/@scope/a, http://[::1]/@a, http://h?to=a@b",
             "postgres://app:$PASSWORD@db, https://user:<token>@host:port/a@b, mysql://a:${PW}@h",
+            "https://oauth2:$TOKEN@h, https://gitlab-ci-token:${CI_JOB_TOKEN}@h, https://$token@h",
+            "https://$GH_TOKEN:x-oauth-basic@h, s3://app:$S3_KEY@h",
+            "docker://alpine:3.19@sha256:c5b1261d6d3e, oci://h:5000/a/b:v1@sha256:c5b1261d6d3e",
+            "See the FAQ.Then xai-grok-4-fast-reasoning, glc_context_create and gsk_render_node_ref",
         ] {
             assert_eq!(mask_known(text), text);
         }

@@ -2,7 +2,7 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use Alphabet::{Base62, Base64, Capitals, Dotted, Hex, UrlSafe};
+use Alphabet::{Base62, Base64, Capitals, Dotted, Hex, Padded, UrlSafe};
 
 /// The end of a length that the vendor leaves open.
 const ANY: usize = usize::MAX;
@@ -17,10 +17,13 @@ const FORMATS: &[Format] = &[
     Format(&["ghp_", "gho_", "ghr_", "ghs_", "ghu_"], Base62, 36..=ANY),
     Format(&["github_pat_"], UrlSafe, 82..=ANY),
     Format(&["glpat-", "gldt-", "glrt-", "glcbt-", "glptt-", "gloas-", "glagent-"], Dotted, 20..=ANY),
+    Format(&["glft-"], Dotted, 20..=ANY),
     Format(&["ATATT3", "ATCTT3"], UrlSafe, 150..=ANY), // Atlassian
     // Clouds
     Format(&["AKIA", "ASIA"], Capitals, 16..=16), // AWS
+    Format(&["ABSK"], Padded, 109..=ANY), // Bedrock
     Format(&["AIza"], UrlSafe, 35..=35), // Google
+    Format(&["AQ."], UrlSafe, 50..=ANY),
     Format(&["GOCSPX-"], UrlSafe, 28..=28),
     Format(&["ya29."], Dotted, 50..=ANY),
     Format(&["AccountKey="], Base64, 86..=86), // Azure
@@ -28,18 +31,22 @@ const FORMATS: &[Format] = &[
     Format(&["hvs.", "hvb."], UrlSafe, 24..=ANY), // Vault
     Format(&["dapi"], Hex, 32..=32), // Databricks
     Format(&["glsa_"], UrlSafe, 41..=41), // Grafana
+    Format(&["glc_"], Padded, 32..=ANY),
     Format(&["sntryu_"], Hex, 64..=64), // Sentry
+    Format(&["sntrys_"], Padded, 60..=ANY),
     // Registries
     Format(&["npm_"], Base62, 36..=36),
     Format(&["pypi-AgE"], UrlSafe, 50..=ANY),
     Format(&["rubygems_"], Hex, 48..=48),
-    Format(&["dckr_pat_"], UrlSafe, 27..=ANY),
+    Format(&["dckr_pat_", "dckr_oat_"], UrlSafe, 27..=ANY),
     Format(&["hf_"], Base62, 34..=40), // Hugging Face
     // Models
     Format(&["sk-ant-"], UrlSafe, 80..=ANY),
     Format(&["sk-proj-", "sk-svcacct-", "sk-admin-"], UrlSafe, 48..=ANY), // OpenAI
     Format(&["sk-"], Base62, 32..=48),
     Format(&["sk-or-v1-"], Hex, 64..=64), // OpenRouter
+    Format(&["gsk_"], Base62, 52..=52), // Groq
+    Format(&["xai-"], UrlSafe, 70..=120),
     // Messages
     Format(&["xoxb-", "xoxp-", "xoxe-", "xapp-"], UrlSafe, 27..=ANY), // Slack
     Format(&["hooks.slack.com/services/", "hooks.slack.com/workflows/"], Base64, 43..=ANY),
@@ -51,8 +58,12 @@ const FORMATS: &[Format] = &[
     Format(&["shpat_", "shpca_", "shppa_", "shpss_"], Hex, 32..=32), // Shopify
     // Open formats
     Format(&["AGE-SECRET-KEY-1"], Capitals, 58..=58),
-    Format(&["eyJhbGci", "eyJ0eXAi"], Dotted, 60..=ANY), // JSON Web Tokens
+    Format(&["eyJhbGci", "eyJ0eXAi"], Dotted, 60..=ANY), // JSON Web Tokens, also cut off
 ];
+
+/// A JSON Web Token whose header begins with any member. It counts only with all three parts, because
+/// every JSON object begins so in Base64.
+const WEB_TOKEN: Format = Format(&["eyJ"], Dotted, 60..=ANY);
 
 /// The characters that follow a prefix.
 #[derive(Debug, Clone, Copy)]
@@ -63,6 +74,8 @@ pub(super) enum Alphabet {
     /// Letters and digits.
     Base62,
     Base64,
+    /// Parts in Base64 with their padding, and with `_` between them.
+    Padded,
     /// Base64 with `-` and `_`.
     UrlSafe,
     /// Several parts in [`UrlSafe`], with dots between them.
@@ -76,6 +89,7 @@ impl Alphabet {
             Capitals => letter.is_ascii_uppercase() || letter.is_ascii_digit(),
             Base62 => letter.is_ascii_alphanumeric(),
             Base64 => Base62.has(letter) || matches!(letter, '+' | '/'),
+            Padded => Base64.has(letter) || matches!(letter, '=' | '_'),
             UrlSafe => Base62.has(letter) || matches!(letter, '-' | '_'),
             Dotted => UrlSafe.has(letter) || letter == '.',
         }
@@ -109,11 +123,20 @@ pub(super) fn tokens_in(text: &str) -> Vec<Range<usize>> {
         if is_in_token || before.ends_with(|letter| Base62.has(letter)) {
             continue;
         }
-        if let Some(length) = FORMATS.iter().find_map(|it| it.length_at_start(rest)) {
+        if let Some(length) = length_of_token(rest) {
             found.push(start..start + length);
         }
     }
     found
+}
+
+/// Returns the length of the token with which a text begins, in whatever format.
+fn length_of_token(text: &str) -> Option<usize> {
+    if let Some(length) = FORMATS.iter().find_map(|it| it.length_at_start(text)) {
+        return Some(length);
+    }
+    let token = text.get(..WEB_TOKEN.length_at_start(text)?)?;
+    (token.split('.').count() >= 3).then_some(token.len())
 }
 
 /// Returns how tokens begin.
@@ -141,6 +164,25 @@ mod tests {
                 assert_eq!(tokens_in(&token(prefix, lengths.start() - 1)), []);
                 assert_eq!(tokens_in(&format!("x{whole}")), [], "{whole}");
             }
+        }
+    }
+
+    #[test]
+    fn a_token_is_found_whole_as_its_vendor_writes_it() {
+        for whole in [
+            token("AQ.Ab8RN6", 44),
+            token("gsk_", 52),
+            token("xai-", 80),
+            token("ABSK", 127) + "=",
+            token("glc_", 150) + "==",
+            token("sntrys_", 130) + &token("==_", 43),
+            token("dckr_oat_", 32),
+            token("glft-", 20),
+            token("eyJraWQi", 40) + &token(".eyJ", 40) + &token(".", 43),
+        ] {
+            let text = format!("KEY={whole}.");
+            let found = Vec::from_iter(tokens_in(&text).into_iter().map(|it| &text[it]));
+            assert_eq!(found, [whole]);
         }
     }
 
