@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::Signal;
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
-use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+use signal_hook::consts::{SIGALRM, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
 use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
 
@@ -68,19 +68,33 @@ pub fn leave_session() {
     let _ = rustix::process::setsid();
     // The usual one, which systemd sets too. The data directory is private all the same.
     rustix::process::umask(rustix::fs::Mode::WGRP | rustix::fs::Mode::WOTH);
-    catch_ignored_signals();
+    // `expect_end` gives SIGINT and SIGTERM their handlers.
+    catch_ignored_signals(&[SIGHUP, SIGQUIT]);
+    // Other systems do not say what is ignored, and the shell in an agent of launchd ignores this one.
+    if !cfg!(target_os = "linux") {
+        catch(SIGQUIT);
+    }
 }
 
-/// Gives ignored signals a handler that does nothing, because a new program keeps no handler.
-/// [`expect_end`] does the like for SIGINT and SIGTERM.
-fn catch_ignored_signals() {
+/// Lets the children that start from now on handle signals in the default way, even if `nohup` or a
+/// shell has told this process to ignore them. It still does.
+pub(crate) fn give_children_default_signals() {
+    catch_ignored_signals(&[SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGALRM, SIGUSR1, SIGUSR2]);
+}
+
+fn catch_ignored_signals(signals: &[i32]) {
     let ignored = ignored_signals();
-    for signal in [SIGHUP, SIGQUIT] {
+    for &signal in signals {
         if is_in_mask(signal, ignored) {
-            // If this fails, the signal stays ignored.
-            let _ = signal_hook::flag::register(signal, Arc::new(AtomicBool::new(false)));
+            catch(signal);
         }
     }
+}
+
+/// Gives a signal a handler that does nothing. A new program keeps an ignored signal, but no handler.
+fn catch(signal: i32) {
+    // If this fails, the signal stays as it is.
+    let _ = signal_hook::flag::register(signal, Arc::new(AtomicBool::new(false)));
 }
 
 /// Starts a thread that ends the process when one of these signals arrives.

@@ -57,6 +57,30 @@ fn a_confined_test_gets_those_variables_too() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_test_gets_the_signals_that_its_starter_ignores() {
+    const SIGNALS: &str = "HUP INT QUIT TERM ALRM USR1 USR2";
+    let test = format!(
+        r#"ulimit -c 0; for it in {SIGNALS}; do sh -c "kill -$it \$\$" && exit 1; done; exit 0"#
+    );
+    let [app, alice, bob] = team(&["--check", &test]);
+    let proposal = approved_change(&alice, &bob, "one");
+    let ignoring = |seat: &Seat, command: &str| {
+        let line = format!("trap '' {SIGNALS}; git-quorum {command}");
+        seat.with("TEST", &test).works(&line)
+    };
+    ignoring(&bob, &format!(r#"try {proposal} -- sh -c "$TEST""#));
+    ignoring(&bob, &format!("check {proposal} tests"));
+    approved_change(&alice, &bob, "two");
+    let has_passed = || {
+        let printed = ignoring(&app, "team watch --once");
+        assert!(!printed.contains("FAILED"), "{printed}");
+        printed.contains("tests passed")
+    };
+    soon(has_passed, String::new);
+}
+
+#[test]
 fn the_files_of_a_watcher_of_0_8_0_keep_working() {
     let [app, alice, bob] = team_with_tests();
     register(&app);

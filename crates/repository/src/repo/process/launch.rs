@@ -241,6 +241,8 @@ fn run_to_end(
         .stdin(streams.input.map_or_else(Stdio::null, Stdio::from))
         .stdout(writer.try_clone()?)
         .stderr(streams.errors.unwrap_or(writer));
+    // A test of Ctrl-C would fail with an ignored SIGINT, and its failure would be signed.
+    interrupt::give_children_default_signals();
     let start = Instant::now();
     let (mut child, mut tether) = Tether::spawn(&mut command)?;
     // The command holds the other end of the pipe. It must be the only one to do so.
