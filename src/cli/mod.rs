@@ -7,6 +7,7 @@ mod command_lines;
 mod commands;
 mod compat;
 mod confining;
+mod dashed_values;
 mod design_news;
 mod environment;
 mod help;
@@ -78,7 +79,7 @@ fn parse(args: &[OsString]) -> Result<Cli, clap::Error> {
         return Ok(cli);
     }
     let mut command = command_line();
-    let matches = command.try_get_matches_from_mut(args)?;
+    let matches = command.try_get_matches_from_mut(dashed_values::attach(args))?;
     Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
 }
 

@@ -59,7 +59,7 @@ pub struct DecideArgs {
         value_name = "DETAILS",
         requires = "chosen"
     )]
-    #[arg(allow_hyphen_values = true, value_parser = parse_text)]
+    #[arg(value_parser = parse_text)]
     details: Option<String>,
     /// List all design decisions in full, not only the latest.
     #[arg(long, conflicts_with = "topic")]
