@@ -59,7 +59,8 @@ fn with_account() -> (Team, Seat) {
 fn the_landing_account_outlasts_refusals_and_an_absent_host_and_reports_each_once() {
     let (team, account) = with_account();
     team.seats[0].propose("one");
-    let refuse_twice = "echo >>tries; test $(wc -l <tries) -gt 2";
+    // Each attempt repeats its push once.
+    let refuse_twice = "echo >>tries; test $(wc -l <tries) -gt 4";
     team.world
         .script("server.git/hooks/pre-receive", refuse_twice);
     let watching = Watching::start(&account);
@@ -132,12 +133,9 @@ fn a_refused_member_hears_of_the_landing_account_once_and_then_leaves_landing_to
     let account = account.with("IS_ACCOUNT", "yes");
     let watcher = Watcher::start(alice, &[]);
     for (title, recoveries) in [("one", 1), ("two", 2)] {
-        alice.works(": >~/refusals");
         alice.propose(title);
-        soon(
-            || !alice.works("cat ~/refusals").is_empty(),
-            || watcher.output(),
-        );
+        let has_failed = || watcher.output().matches("failed, and is").count() == recoveries;
+        soon(has_failed, || watcher.output());
         account.ok(&["land"]);
         let has_recovered = || watcher.output().matches("works again").count() == recoveries;
         soon(has_recovered, || watcher.output());

@@ -149,7 +149,7 @@ impl TransportError {
             Self::Ref(error) => error.hint(),
             Self::Lacks { feature, .. } => Some(feature.hint()),
             Self::RemoteFailed { remote, .. } => Some(Hint::words(format!(
-                "whoever runs {remote} must correct that"
+                "try again later; if it stays so, whoever runs {remote} must correct that"
             ))),
             Self::NoRepository { .. }
             | Self::NoRemote { .. }

@@ -2,6 +2,7 @@
 
 pub(super) mod exchange;
 mod fetch;
+mod host_refusal;
 pub(super) mod kept;
 mod lacking;
 pub(super) mod lane_events;

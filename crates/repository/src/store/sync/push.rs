@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use tracing::info;
 
 use super::exchange::ExchangeError;
+use super::host_refusal::confirming_refusal;
 use super::lacking::{fit_to_upgrades, others_refs_to_push, own_refs_to_push};
 use super::push_outcome::{Detour, PushOutcome};
 use super::ref_update::RefUpdate;
@@ -41,7 +42,9 @@ pub fn push_own(
     updates: &[RefUpdate],
 ) -> Result<PushOutcome, ExchangeError> {
     let wanted = own_refs(loaded, remote_refs, member);
-    push_together(repo, loaded, remote, remote_refs, wanted, updates)
+    confirming_refusal(repo, remote, || {
+        push_together(repo, loaded, remote, remote_refs, wanted.clone(), updates)
+    })
 }
 
 /// Returns the member's refs that the remote lacks, with the entries that it must get first.

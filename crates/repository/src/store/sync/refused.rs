@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::exchange::ExchangeError;
+use super::host_refusal::confirming_refusal;
 use super::lacking::{first_versions_to_push, others_refs_to_push};
 use super::probe::accepts_pushes;
 use super::push::{own_refs, push_together};
@@ -138,6 +139,9 @@ impl MemberPush<'_> {
         updates: &[RefUpdate],
         whole: PushOutcome,
     ) -> Result<PushOutcome, ExchangeError> {
+        // The gate may have refused the lane before the host could refuse it too. The probe comes
+        // before the refusal that it confirms, because an outage may end between the two.
+        let is_open = accepts_pushes(self.repo, &self.loaded.refs, self.remote)?;
         for (index, proposal) in proposals.iter().enumerate() {
             let mut wanted = match self.loaded.tally.dag().find(proposal.id) {
                 Some(entry) if index + 1 < proposals.len() => lane_refs(self.loaded, entry),
@@ -151,8 +155,7 @@ impl MemberPush<'_> {
             ));
             let outcome = self.push(wanted, &[])?;
             if outcome.is_refused_by_host() {
-                // The gate may have refused the lane before the host could refuse it too.
-                if accepts_pushes(self.repo, &self.loaded.refs, self.remote)? {
+                if is_open {
                     self.record(proposal, &outcome, true);
                 }
                 return Ok(outcome);
@@ -206,14 +209,16 @@ impl MemberPush<'_> {
         wanted: BTreeMap<String, Oid>,
         updates: &[RefUpdate],
     ) -> Result<PushOutcome, ExchangeError> {
-        push_together(
-            self.repo,
-            self.loaded,
-            self.remote,
-            self.remote_refs,
-            wanted,
-            updates,
-        )
+        confirming_refusal(self.repo, self.remote, || {
+            push_together(
+                self.repo,
+                self.loaded,
+                self.remote,
+                self.remote_refs,
+                wanted.clone(),
+                updates,
+            )
+        })
     }
 
     fn record(&mut self, proposal: &ProposalRef, outcome: &PushOutcome, is_confirmed: bool) {
