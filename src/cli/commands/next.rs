@@ -58,8 +58,8 @@ const NEW_TASKS_SHOWN: usize = 6;
 /// With --wait it syncs, votes, renews and lands, until something new needs your judgement, or your
 /// last open change ends. It names your changes that have landed since the last wait. If the remote
 /// is unreachable, it keeps trying. It holds back the review of a change that conflicts with an
-/// approved one, for at most ten round timeouts. While your watcher runs in the same clone, it
-/// leaves the syncing, voting and landing to that watcher.
+/// approved one, for at most ten round timeouts. While your watcher works in the same clone, it
+/// leaves the syncing and voting to that watcher, and also the landing if the watcher lands.
 ///
 /// In a clone with a panel of its own, the command fetches from the panel first. It also lists what
 /// needs the owner.

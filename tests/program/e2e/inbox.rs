@@ -20,7 +20,10 @@ fn a_wait_outlasts_the_remote_and_only_reads_beside_a_watch() {
     let mut watching = Watching(command.stdout(Stdio::piped()).spawn().unwrap());
     let mut events = BufReader::new(watching.0.stdout.take().unwrap()).lines();
     events.next().unwrap().unwrap();
-    std::fs::rename(&team.server, team.world.path("aside.git")).unwrap();
+    // From now on, only the watcher reaches the server.
+    let upload = r#"test -z "$CUT" && git upload-pack"#;
+    bob.git(&["config", "remote.origin.uploadpack", upload]);
+    let bob = &bob.with("CUT", "yes");
     let beside = look(bob);
     assert_eq!(
         (tasks(&beside, "kind"), &beside["outage"]),

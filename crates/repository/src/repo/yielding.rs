@@ -1,4 +1,4 @@
-//! Keeps a watcher out of the way of the user's `git fetch` and `git pull` (ADR 0045).
+//! Keeps watchers and waiting commands out of the way of the user's `git fetch` and `git pull` (ADR 0045).
 //!
 //! Git reads a ref when a fetch begins, and fails if the ref has another value when the fetch ends. So
 //! a repository that *yields* moves the refs that such a fetch writes only in a transaction, and
@@ -30,6 +30,9 @@ impl Repo {
     /// Returns the same repository, except that it yields to the user's fetches.
     #[doc(hidden)]
     pub fn yielding_to_fetches(&self) -> Repo {
+        if self.yields_to.is_some() {
+            return self.clone();
+        }
         Repo {
             yields_to: Some(Arc::new(OtherFetches::of(self.git_dir()))),
             ..self.clone()
@@ -74,7 +77,9 @@ impl Repo {
 
     /// Runs a transaction when the user fetches nothing, and returns the output of Git.
     pub(super) fn commit_between_fetches(&self, edits: &[RefEdit]) -> Result<Output, RepoError> {
-        let deadline = Instant::now() + failpoint::deadline(LONGEST_WAIT);
+        // A command with a timeout keeps half of its remaining time for the remote.
+        let longest = self.capped_wait(failpoint::deadline(LONGEST_WAIT) * 2) / 2;
+        let deadline = Instant::now() + longest;
         let fetches = self.yields_to.as_deref();
         loop {
             if let Some(fetches) = fetches {

@@ -25,7 +25,7 @@ pub fn follow(
         is_observer: true,
         ..LoopOptions::default()
     };
-    CloneNode::open(repo, context, &WriteOptions::default(), plan)?.run(|step| {
+    CloneNode::open_waiting(repo, context, &WriteOptions::default(), plan)?.run(|step| {
         step.member.plan.longest_pause = Some(ASK_EVERY);
         Ok(report(step.outage.map(|outage| outage.reason)))
     })

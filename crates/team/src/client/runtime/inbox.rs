@@ -12,6 +12,7 @@ use super::inbox_memory::InboxMemory;
 use super::landing::Lander;
 pub use super::member_loop::Outage;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
+use super::waiting::following_new_key;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
@@ -98,7 +99,7 @@ pub struct WaitResult {
 
 /// Waits until the member has a new task that needs judgement, until the last of her open changes
 /// ends, or until the time is over. All answers are yes.
-/// Only reads while a `watch` of the member runs in the same clone.
+/// Only reads while a `watch` of the member does the work in the same clone.
 ///
 /// # Errors
 /// When a retry cannot help, for example because the member was removed.
@@ -118,15 +119,25 @@ pub fn await_news(
     options: &WriteOptions,
     request: &AwaitTasks,
 ) -> Result<WaitResult> {
-    let plan = LoopOptions {
-        interval: INTERVAL,
-        timeout: Some(request.timeout),
-        ..LoopOptions::default()
-    };
-    let mut member = CloneNode::open(repo, context, options, plan)?;
-    let name = Identity::resolve(repo, options)?.member;
-    member.plan.lander = Some(Lander::of_member());
-    member.plan.yields_to_watch_of = Some(name.clone());
+    following_new_key(repo, context, options, |repo, spent| {
+        let plan = LoopOptions {
+            interval: INTERVAL,
+            timeout: Some(request.timeout.saturating_sub(spent)),
+            lander: Some(Lander::of_member()),
+            ..LoopOptions::default()
+        };
+        let member = CloneNode::open_waiting(repo, context, options, plan)?;
+        let name = Identity::resolve(repo, options)?.member;
+        until_news(member, name, context, request)
+    })
+}
+
+fn until_news(
+    member: CloneNode<'_>,
+    name: MemberName,
+    context: &Context,
+    request: &AwaitTasks,
+) -> Result<WaitResult> {
     let open_at_start = member.session.open_ids()?;
     let mut memory = InboxMemory::read(&member.session, &name);
     let mut had_own = memory.track(&member.session, &open_at_start);

@@ -13,6 +13,7 @@ use serde::Serialize;
 use super::events::Event;
 use super::jobs::{CheckNews, Checker};
 use super::landing::{Lander, needs_repair};
+use super::own_watcher::{OwnWatcher, Syncer};
 use super::shared_polls::SharedPolls;
 use super::subscription::Subscription;
 use super::tick::{Node, Tick, Ticker};
@@ -24,7 +25,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::author::Author;
 use crate::client::session::backend;
 use crate::client::session::participant::Participant;
-use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
+use crate::client::session::watch_mark::given_up_path;
 use crate::client::session::{Session, choose_remote, configured_member};
 use crate::client::{
     Code, Context, GitRemote, Identity, MemberClone, Note, Retry, WriteOptions, Writer,
@@ -87,8 +88,8 @@ pub struct LoopOptions {
     pub lander: Option<Lander>,
     /// Runs the checks that are due.
     pub checker: Option<Checker>,
-    /// The loop only reads while a `watch` of this member runs in the clone.
-    pub yields_to_watch_of: Option<MemberName>,
+    /// The loop only reads while this watcher does its work.
+    pub own_watcher: Option<OwnWatcher>,
     /// Whether the loop signs nothing, even in the clone of a member.
     pub is_observer: bool,
     /// Whether the command has just fetched and pushed, so that a subscriber's first tick need not.
@@ -476,8 +477,8 @@ impl<'a> CloneNode<'a> {
 
     /// Reads the times of the files that change when a lane on this machine moves.
     pub fn stamps(&self) -> LedgerStamps {
-        let member = self.plan.yields_to_watch_of.as_ref();
-        let given_up = member.map(|member| given_up_path(&self.repo, member));
+        let watcher = self.plan.own_watcher.as_ref();
+        let given_up = watcher.map(|it| given_up_path(&self.repo, &it.member));
         LedgerStamps::read(
             &self.repo,
             &self.session.loaded.refs,
@@ -585,8 +586,11 @@ impl Node for CloneNode<'_> {
             }
         }
         self.plan.has_synced = false;
-        let member = self.plan.yields_to_watch_of.as_ref();
-        if member.is_some_and(|member| is_watching(&self.repo, member, Mark::Exchanges)) {
+        let syncer = match &mut self.plan.own_watcher {
+            Some(watcher) => watcher.begin_tick(&self.session, self.plan.lander.is_some())?,
+            None => Syncer::Command,
+        };
+        if syncer == Syncer::Watcher {
             self.shown = None;
             return Ok(self.session.reload_if_moved()? || !may_skip);
         }

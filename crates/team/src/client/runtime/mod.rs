@@ -2,6 +2,7 @@
 //!
 //! [`tick`] is the one step, and has the policy for outages, landing and pauses. `member_loop` runs
 //! it in a clone. [`watch`], [`wait`], [`inbox`] and `propose_wait` differ only in when they stop.
+//! `waiting` has what the last three share.
 //! Behind a service, an author sleeps on a `subscription` in place of polls.
 
 pub mod after_review;
@@ -14,6 +15,7 @@ pub mod jobs;
 pub mod landing;
 mod lane_ends;
 pub mod member_loop;
+mod own_watcher;
 pub mod propose_wait;
 pub(crate) mod seen_tasks;
 pub mod shared_polls;
@@ -23,4 +25,5 @@ pub mod tick;
 mod upkeep;
 pub mod wait;
 pub mod wait_for_code;
+mod waiting;
 pub mod watch;

@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions, Outage, SHORTEST_DEADLINE};
 use super::wait::INTERVAL;
+use super::waiting::following_new_key;
 use crate::client::changes::checks::retry::ask_for_retry;
 use crate::client::changes::checks::test_result::KnownEntries;
 use crate::client::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
@@ -17,8 +18,8 @@ use crate::client::changes::proposing::propose::{Propose, ProposeOptions, submit
 use crate::client::changes::proposing::propose_branch::{NewCommits, propose_branch};
 use crate::client::changes::state::progress::{Progress, Stage};
 use crate::client::changes::state::status::{Blocker, open_changes};
-use crate::client::session::Session;
 use crate::client::session::author::{Author, with_proposer};
+use crate::client::session::{Session, backend};
 use crate::client::{
     Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN, WriteOptions,
 };
@@ -87,6 +88,7 @@ pub fn propose_and_wait(
     mut report: impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let started = Instant::now();
+    let repo = &backend::of(repo).for_waiting(repo);
     let pinned = pin_target(repo, &order.request.target)?;
     let head = Head::of_target(&pinned, &order.request.target)?;
     let is_checked_out = head.is_some() && head == Head::read(&pinned, "HEAD")?;
@@ -101,13 +103,16 @@ pub fn propose_and_wait(
         step,
     } = loop {
         let left = || order.timeout.saturating_sub(started.elapsed());
-        let limited = with_deadlines(&pinned, left());
+        let proposed = following_new_key(&pinned, context, write, |repo, _| {
+            let limited = with_deadlines(repo, left());
+            propose(&limited, (context, write), order, head.as_ref())
+        });
         let Proposal {
             id,
             known,
             has_synced,
             warnings,
-        } = match propose(&limited, (context, write), order, head.as_ref()) {
+        } = match proposed {
             // A plain `git fetch` takes none of our locks. The next attempt finds what this one signed.
             Err(error) if error.code == Code::RefMoved && repetitions < REPETITIONS => {
                 repetitions += 1;
@@ -127,13 +132,15 @@ pub fn propose_and_wait(
         if let Some(owner) = owner.take() {
             owner.sign(id, order.request.text.as_deref())?;
         }
-        let waiting = LoopOptions {
-            interval: INTERVAL,
-            timeout: Some(left()),
-            has_synced,
-            ..LoopOptions::default()
-        };
-        let mut followed = follow(repo, (context, write), (id, waiting), &mut report)?;
+        let mut followed = following_new_key(repo, context, write, |repo, _| {
+            let waiting = LoopOptions {
+                interval: INTERVAL,
+                timeout: Some(left()),
+                has_synced,
+                ..LoopOptions::default()
+            };
+            follow(repo, (context, write), (id, waiting), &mut report)
+        })?;
         known.mark(&mut followed.view.progress.results);
         let may_repeat = head.is_some() && order.request.replaces.is_none();
         if !followed.view.progress.is_repeatable
@@ -284,14 +291,14 @@ fn follow(
     (id, plan): (EntryId, LoopOptions),
     report: &mut impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
 ) -> Result<Followed> {
-    let mut member = CloneNode::open(repo, context, write, plan)?;
+    let mut member = CloneNode::open_waiting(repo, context, write, plan)?;
     if let Keeper::Team = repo.kind()?.keeper {
         member.plan.lander = Some(Lander::of_member());
     }
     let report_interval = report_interval(&member.session);
     let mut known = None;
     let mut was_ending = false;
-    member.run(|step| {
+    member.run_and_confirm(|step| {
         let session = &step.member.session;
         let progress = match known.take() {
             Some(known) if step.tick.is_skipped && step.member.is_subscribed() => known,

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::member_loop::{CloneNode, LoopOptions, Outage};
 use super::sync::WaitingView;
+use super::waiting::following_new_key;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::proposing::parallel_work::ParallelWork;
@@ -70,12 +71,24 @@ pub fn wait(
     request: &Wait,
     mut progress: impl FnMut(&Waited),
 ) -> Result<Answer<Waited>> {
-    let plan = LoopOptions {
-        interval: INTERVAL,
-        timeout: request.timeout,
-        ..LoopOptions::default()
-    };
-    CloneNode::open(repo, context, options, plan)?.run(|step| {
+    following_new_key(repo, context, options, |repo, spent| {
+        let plan = LoopOptions {
+            interval: INTERVAL,
+            timeout: request.timeout.map(|all| all.saturating_sub(spent)),
+            ..LoopOptions::default()
+        };
+        let node = CloneNode::open_waiting(repo, context, options, plan)?;
+        until_settled(node, repo, request, &mut progress)
+    })
+}
+
+fn until_settled(
+    node: CloneNode<'_>,
+    repo: &Repo,
+    request: &Wait,
+    progress: &mut impl FnMut(&Waited),
+) -> Result<Answer<Waited>> {
+    node.run_and_confirm(|step| {
         let (session, member) = (&step.member.session, step.member.name.as_ref());
         let origins = Origins::of(session)?;
         // An unknown id is reported below.

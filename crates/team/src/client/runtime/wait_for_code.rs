@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::member_loop::{CloneNode, LoopOptions};
 use super::wait::INTERVAL;
+use super::waiting::following_new_key;
 use crate::client::changes::proposing::parallel_work::ParallelWork;
 use crate::client::{Context, Result, WriteOptions};
 use crate::repo::Repo;
@@ -16,15 +17,17 @@ pub fn wait_for_code(
     options: &WriteOptions,
     timeout: Duration,
 ) -> Result<()> {
-    let plan = LoopOptions {
-        interval: INTERVAL,
-        timeout: Some(timeout),
-        ..LoopOptions::default()
-    };
-    CloneNode::open(repo, context, options, plan)?.run(|step| {
-        if step.is_last || ParallelWork::latest(&step.member.session)?.has_new_code() {
-            return Ok(ControlFlow::Break(()));
-        }
-        Ok(ControlFlow::Continue(()))
+    following_new_key(repo, context, options, |repo, spent| {
+        let plan = LoopOptions {
+            interval: INTERVAL,
+            timeout: Some(timeout.saturating_sub(spent)),
+            ..LoopOptions::default()
+        };
+        CloneNode::open_waiting(repo, context, options, plan)?.run_and_confirm(|step| {
+            if step.is_last || ParallelWork::latest(&step.member.session)?.has_new_code() {
+                return Ok(ControlFlow::Break(()));
+            }
+            Ok(ControlFlow::Continue(()))
+        })
     })
 }

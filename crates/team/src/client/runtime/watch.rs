@@ -144,6 +144,9 @@ pub fn watch_with_requests(
         // With `--local` or `--remote`, it might not sync with the default remote.
         if signer.is_some() && !options.local && options.remote.is_none() {
             marks.extend(mark(Mark::Exchanges));
+            if lander.is_some() {
+                marks.extend(mark(Mark::Lands));
+            }
             if checker.is_some() {
                 marks.extend(mark(Mark::Checks));
             }
@@ -294,6 +297,7 @@ fn report_of(step: &AfterTick<'_, '_>) -> WatchReport {
     WatchReport {
         failure,
         lacks_agent: matches!(code, Some(Code::Agent | Code::Passphrase)),
+        is_denied: code == Some(Code::AccessDenied),
         run: checker.and_then(Checker::running),
     }
 }

@@ -67,6 +67,11 @@ pub trait Backend {
         repo.clone()
     }
 
+    /// Returns the repository in which a command that waits works.
+    fn for_waiting(&self, repo: &Repo) -> Repo {
+        repo.yielding_to_fetches()
+    }
+
     /// Opens the repository at `start` again, if its remote needs the proxy that leads out of a
     /// sandbox.
     fn with_proxy(
@@ -248,6 +253,11 @@ impl Backend for Panel {
     /// The clone has both the forge's value and the panel's copy by then.
     fn source_of_branches<'a>(&self, _: Option<&'a str>) -> Option<&'a str> {
         None
+    }
+
+    /// Authors share their fetches under a lock, so one that waits for a `git pull` would hold up all.
+    fn for_waiting(&self, repo: &Repo) -> Repo {
+        repo.clone()
     }
 
     fn follow_landings(&self, session: &Session) -> Result<Vec<Note>> {

@@ -1,12 +1,12 @@
 //! Shows other processes of a clone that a member's `watch` runs. The mark is a lock on a file, so
-//! it ends with its process. Without the mark, `next --wait` repeats the sync that `watch` does.
+//! it ends with its process. Without the mark, a waiting command repeats the syncs of `watch`.
 
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 
 use crate::charter::MemberName;
 use crate::id::EntryId;
-use crate::repo::Repo;
+use crate::repo::{Repo, list_directory};
 
 /// What a `watch` does for its member.
 #[derive(Debug, Clone, Copy)]
@@ -14,6 +14,7 @@ pub enum Mark {
     /// It runs, with whatever options.
     Runs,
     Exchanges,
+    Lands,
     Checks,
 }
 
@@ -30,6 +31,7 @@ fn path(repo: &Repo, member: Option<&MemberName>, mark: Mark) -> PathBuf {
     let doing = match mark {
         Mark::Runs => "running",
         Mark::Exchanges => "watching",
+        Mark::Lands => "landing",
         Mark::Checks => "checking",
     };
     file_of(repo, doing, member)
@@ -51,6 +53,26 @@ pub fn is_watching(repo: &Repo, member: &MemberName, mark: Mark) -> bool {
 /// Returns whether a `watch` without a member runs in this clone.
 pub(super) fn is_observing(repo: &Repo) -> bool {
     is_locked(&path(repo, None, Mark::Runs))
+}
+
+/// Returns whose watchers run in this clone. `None` stands for an observer.
+pub(super) fn running_watchers(repo: &Repo) -> Vec<Option<MemberName>> {
+    let mut found = Vec::new();
+    if is_observing(repo) {
+        found.push(None);
+    }
+    // Where the directory cannot be read, no watcher has set a mark.
+    for entry in list_directory(&repo.quorum_dir()).unwrap_or_default() {
+        let file = entry.file_name().to_string_lossy().into_owned();
+        if let Some((_, name)) = file.split_once('-')
+            && let Ok(member) = name.parse()
+            && entry.path() == path(repo, Some(&member), Mark::Runs)
+            && is_locked(&entry.path())
+        {
+            found.push(Some(member));
+        }
+    }
+    found
 }
 
 fn is_locked(path: &Path) -> bool {

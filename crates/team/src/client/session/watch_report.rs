@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::Session;
-use super::watch_mark::{Mark, file_of, has_watched, is_observing, is_watching};
+use super::watch_mark::{Mark, file_of, has_watched, is_observing, is_watching, running_watchers};
 use crate::analysis::absences::describe_machines;
 use crate::charter::{MemberKind, MemberName};
 use crate::client::note::Note;
@@ -23,6 +23,9 @@ pub(crate) struct WatchReport {
     /// Whether an ssh-agent with the key would cure that.
     #[serde(default)]
     pub lacks_agent: bool,
+    /// Whether the remote denies access, which another ssh-agent may cure too.
+    #[serde(default)]
+    pub is_denied: bool,
     pub run: Option<RunningCheck>,
 }
 
@@ -53,6 +56,19 @@ pub fn record_end(repo: &Repo, why: &str) {
 pub fn forget_end(repo: &Repo) {
     // The record is nearly always absent. One that stays only causes a note.
     let _ = std::fs::remove_file(path_of_end(repo));
+}
+
+/// Returns whether the last sync or landing of a member's watcher has failed.
+pub(crate) fn is_failing(repo: &Repo, member: &MemberName) -> bool {
+    WatchReport::read(repo, Some(member)).failure.is_some()
+}
+
+/// Returns whether a watcher of this clone keeps failing in a way that another ssh-agent may cure.
+pub(crate) fn may_need_agent(repo: &Repo) -> bool {
+    running_watchers(repo).iter().any(|member| {
+        let report = WatchReport::read(repo, member.as_ref());
+        report.lacks_agent || report.is_denied
+    })
 }
 
 impl WatchReport {

@@ -82,6 +82,16 @@ pub fn join(repo: &Repo, context: &Context, request: &Join) -> Result<Answer<Joi
     joined
 }
 
+/// Joins with the key that a working tree has asked for, unless it has none or uses it already.
+pub(crate) fn join_with_requested_key(tree: &Repo, context: &Context) -> Result<()> {
+    if let Some(key) = OwnKey::requested(tree)?
+        && tree.config_path("quorum.key")? != Some(key.file)
+    {
+        join(tree, context, &Join::default())?;
+    }
+    Ok(())
+}
+
 /// Replaces the usual advice to work offline and sync later, because that sets nothing up.
 pub(super) fn needing_remote(error: Error) -> Error {
     if error.code != Code::Unreachable {

@@ -8,7 +8,7 @@ use crate::client::changes::state::status::is_pending;
 use crate::client::session::identity::not_a_member;
 use crate::client::session::own_key::OwnKey;
 use crate::client::session::{MEMBER_KEY, configured_member};
-use crate::client::setup::join::{Join, join};
+use crate::client::setup::join::join_with_requested_key;
 use crate::client::setup::join_request::{JoinRequest, Wishes};
 use crate::client::{Code, Context, Error, Result, Session, parse_name};
 use crate::hint::Hint;
@@ -61,11 +61,8 @@ impl MemberDirectory {
     /// Looks for the member again, whose directory may have moved. If her key was replaced by one that
     /// this directory has asked for, it joins with that key. Returns `None` if she is gone.
     pub fn find_again(&self, repo: &Repo, context: &Context) -> Result<Option<Self>> {
-        if let Some(tree) = repo.working_tree_at(&self.path)?
-            && let Some(key) = OwnKey::requested(&tree)?
-            && tree.config_path("quorum.key")? != Some(key.file)
-        {
-            join(&tree, context, &Join::default())?;
+        if let Some(tree) = repo.working_tree_at(&self.path)? {
+            join_with_requested_key(&tree, context)?;
         }
         let mut all = known_directories(&Session::open(repo.clone(), context)?)?;
         all.retain(|it| it.member == self.member || it.path == self.path);
