@@ -5,6 +5,7 @@
 mod launchd;
 pub mod lock;
 mod login;
+mod new_agent;
 pub mod process;
 mod registration;
 mod stopped;

@@ -134,6 +134,23 @@ impl<'a> Registration<'a> {
         Ok(self.output("systemctl", &args)? == Some(format!("{process}\n")))
     }
 
+    /// Returns whether systemd runs this process, and would start it with another ssh-agent now.
+    pub(super) fn has_new_agent(&self) -> Result<bool> {
+        let Some((Manager::Systemd, file)) = self.registered() else {
+            return Ok(false);
+        };
+        let unit = fs::read_to_string(&file).map_err(|error| Error::file(&file, error))?;
+        if units::names_agent(&unit) {
+            return Ok(false);
+        }
+        let variables = self.variables_of_systemd()?.unwrap_or_default();
+        let Some(provided) = login::value_in(&variables, AGENT_SOCKET) else {
+            return Ok(false);
+        };
+        Ok(self.host.variable(AGENT_SOCKET) != Some(provided.as_ref())
+            && self.is_run_by_systemd()?)
+    }
+
     fn reaches_systemd(&self) -> Result<bool> {
         Ok(self.variables_of_systemd()?.is_some())
     }

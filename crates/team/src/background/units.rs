@@ -50,6 +50,11 @@ pub(super) fn is_whole(text: &str) -> bool {
     text.contains("\nWantedBy=default.target") || text.contains("</plist>")
 }
 
+/// Returns whether the text of a unit for systemd chooses the ssh-agent itself.
+pub(super) fn names_agent(text: &str) -> bool {
+    text.contains(&format!("{AGENT_SOCKET}="))
+}
+
 /// Returns a unit for `systemd --user`.
 pub(super) fn systemd(unit: &Unit) -> String {
     let Unit {

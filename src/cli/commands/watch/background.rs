@@ -20,7 +20,7 @@ use crate::cli::{CommandResult, environment, shell};
 use crate::client::runtime::watch::Watched;
 use crate::client::session::configured_member;
 use crate::client::session::watch_report::forget_end;
-use crate::client::{Answer, Code, Identity, Note, Result, Session};
+use crate::client::{Answer, Code, Exit, Identity, Note, Result, Session};
 use crate::detection::test_variables::test_variables;
 use crate::host::Host;
 use crate::quote;
@@ -127,7 +127,22 @@ pub(super) fn claim(repo: &Repo) -> Result<File> {
     let file =
         BackgroundWatcher::of(repo, &environment::data_directory()?, &host(false)?).claim()?;
     forget_end(repo);
+    restart_for_new_agent(repo.clone())?;
     Ok(file)
+}
+
+/// Lets this process fail once a new start would give it the ssh-agent that it lacks. Its service
+/// manager then starts it again. A watcher can be ended at any moment.
+fn restart_for_new_agent(repo: Repo) -> Result<()> {
+    let data = environment::data_directory()?;
+    let host = host(false)?;
+    std::thread::spawn(move || {
+        BackgroundWatcher::of(&repo, &data, &host).wait_for_new_agent(&repo);
+        let text = "The service manager has another ssh-agent now, so the watcher starts again.";
+        note_if_possible(text.to_owned());
+        std::process::exit(Exit::Failed as i32);
+    });
+    Ok(())
 }
 
 /// Waits until a directory has a repository. At boot, its disk may come later than the unit.

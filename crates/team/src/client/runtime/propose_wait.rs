@@ -88,7 +88,7 @@ pub fn propose_and_wait(
     mut report: impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let started = Instant::now();
-    let repo = &backend::of(repo).for_waiting(repo);
+    let repo = &backend::of(repo)?.for_waiting(repo);
     let pinned = pin_target(repo, &order.request.target)?;
     let head = Head::of_target(&pinned, &order.request.target)?;
     let is_checked_out = head.is_some() && head == Head::read(&pinned, "HEAD")?;

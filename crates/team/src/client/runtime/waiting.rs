@@ -20,7 +20,7 @@ impl<'a> CloneNode<'a> {
         options: &WriteOptions,
         plan: LoopOptions,
     ) -> Result<Self> {
-        let repo = &backend::of(repo).for_waiting(repo);
+        let repo = &backend::of(repo)?.for_waiting(repo);
         let mut node = Self::open(repo, context, options, plan)?;
         // A watcher stands in only for syncs with the default remote. An observer has no name, and the
         // first sync reports any other failure.
