@@ -1,4 +1,4 @@
-//! A watcher leaves the user's own Git commands alone.
+//! A watcher and the commands that wait leave the user's own Git commands alone.
 #![cfg(target_os = "linux")]
 
 use std::fs;
@@ -7,6 +7,7 @@ use std::process::{Child, Stdio};
 use testutils::fixtures::team::{Watcher, has_landed, soon, watch_until};
 use testutils::world::Seat;
 
+use super::waiting::Waiting;
 use super::watchers::{approved_change, team};
 
 /// A `git pull` that has read its refs, and gets no pack until it is told to finish.
@@ -79,6 +80,35 @@ fn a_slow_pull_succeeds_beside_a_sync_that_would_move_its_lanes() {
     assert!(pulled.status.success(), "{pulled:?}");
     watcher.wait_for("\"two\"");
     assert_eq!(bob.git(&["for-each-ref", "refs/git-quorum-fetch"]), "");
+}
+
+#[test]
+fn a_slow_pull_succeeds_beside_each_command_that_waits() {
+    let [_, alice, bob] = team(&["--clones"]);
+    let proposal = alice.propose("one");
+    bob.sync();
+    bob.git(&["switch", "-q", "-c", "work"]);
+    bob.commit("work", "work");
+    let lanes = || bob.git(&["for-each-ref", "refs/quorum/*/incoming/origin/lane*/alice"]);
+    for command in [
+        &["wait", &proposal][..],
+        &["next", "--wait"],
+        &["propose", "work", "--wait"],
+    ] {
+        alice.ok(&["comment", &proposal, "-m", command[0]]);
+        let before = lanes();
+        let pull = SlowPull::start(&bob);
+        alice.ok(&["comment", &proposal, "-m", &format!("After {}", command[0])]);
+        let _waiting = Waiting::start(&bob, command);
+        let is_fetching = || {
+            !bob.git(&["for-each-ref", "refs/git-quorum-fetch"])
+                .is_empty()
+        };
+        soon(|| is_fetching() || lanes() != before, String::new);
+        let pulled = pull.finish();
+        assert!(pulled.status.success(), "{command:?}: {pulled:?}");
+        soon(|| !is_fetching(), String::new);
+    }
 }
 
 #[test]
