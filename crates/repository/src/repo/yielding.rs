@@ -1,4 +1,5 @@
-//! Keeps watchers and waiting commands out of the way of the user's `git fetch` and `git pull` (ADR 0045).
+//! Keeps watchers and waiting commands out of the way of the user's `git fetch` and `git pull`
+//! (ADR 0045).
 //!
 //! Git reads a ref when a fetch begins, and fails if the ref has another value when the fetch ends. So
 //! a repository that *yields* moves the refs that such a fetch writes only in a transaction, and

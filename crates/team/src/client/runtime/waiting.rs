@@ -79,7 +79,7 @@ pub(super) fn following_new_key<T>(
             result => return result,
         };
         let former = configured_member(&repo)?;
-        // Her watcher may be joining at the same moment. The settings show whether either has succeeded.
+        // Her watcher may be joining too. The settings show whether either has succeeded.
         let _ = join_with_requested_key(&repo.with_present_settings(), context);
         repo = repo.with_present_settings();
         if configured_member(&repo)? == former {
