@@ -17,6 +17,7 @@ mod confinement;
 mod daily;
 pub mod dashboard;
 mod design;
+mod dropped_renewals;
 mod earlier_authors;
 mod equal_edits;
 mod faulty_member;

@@ -12,14 +12,30 @@ impl Session {
     /// Compares a proposal and its first version with their objects.
     ///
     /// Why both: an approval of one version counts for all. A gate does not look at a version whose
-    /// slot is decided.
+    /// slot is decided. A dropped renewal is left out, because nobody can decide, read or run it.
     pub(crate) fn compare_versions(&self, id: EntryId) -> std::result::Result<(), BindingError> {
         let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
         let first = tally.first_version(id);
-        if first != id {
+        let version = self.readable_version(id);
+        if first != version {
             check_binding(tally, objects, first)?;
         }
-        check_binding(tally, objects, id)
+        check_binding(tally, objects, version)
+    }
+
+    /// Returns the first version in place of a *dropped* renewal: one that has lost its slot, and
+    /// whose commit this clone lacks. A gate keeps only the commit of the first version.
+    pub(crate) fn readable_version(&self, id: EntryId) -> EntryId {
+        let tally = &self.loaded.tally;
+        if let (Some(proposal), Some(change)) = (tally.proposal(id), tally.ref_change(id))
+            && let (Some(first), Some(commit)) = (change.renews, change.to)
+            && tally.has_decision(&proposal.slot)
+            && !tally.is_decided(id)
+            && matches!(self.loaded.objects().contains(commit), Ok(false))
+        {
+            return first;
+        }
+        id
     }
 
     /// Fails unless a proposal and its first version match their objects.

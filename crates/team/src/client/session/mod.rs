@@ -420,7 +420,7 @@ impl Session {
 
     /// Like [`Session::proposal`], but returns the current version, which judgements refer to.
     pub fn current_proposal(&self, typed: &str) -> Result<EntryId> {
-        Ok(self.loaded.current_version(self.proposal(typed)?))
+        Ok(self.readable_version(self.loaded.current_version(self.proposal(typed)?)))
     }
 
     /// The latest version of a change, by the first digits of any of its versions.
@@ -429,13 +429,15 @@ impl Session {
     }
 
     /// The version of a change that was decided, or else the latest one. A change that a batch
-    /// brought keeps its own id.
+    /// brought keeps its own id. The first version stands for a renewal that has lost its slot, if
+    /// this clone lacks the renewal's commit.
     pub fn latest_version(&self, id: EntryId) -> EntryId {
         let tally = &self.loaded.tally;
-        match tally.deciding_batch(id) {
+        let latest = match tally.deciding_batch(id) {
             Some(_) => id,
             None => self.loaded.current_version(id),
-        }
+        };
+        self.readable_version(latest)
     }
 
     /// The name of a change in texts and hints: the id of its first version.

@@ -154,6 +154,10 @@ pub fn checked_span(session: &Session, proposal: &ProposalView) -> Result<Span> 
         let message = format!("Proposal {} changes no files.", proposal.id.short());
         return Err(Error::new(Code::BadInput, message).next(NextStep::Show(proposal.id)));
     }
+    let readable = session.readable_version(proposal.id);
+    if readable != proposal.id {
+        return checked_span(session, &session.view(readable)?);
+    }
     let from = review_base(proposal);
     let to = proposal.to;
     if let Some(commit) = to {

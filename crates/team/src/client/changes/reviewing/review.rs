@@ -119,8 +119,9 @@ fn revives(writer: &Writer, id: EntryId, statements: &[Statement]) -> bool {
 pub fn note_on_renewal(session: &Session, typed: &str) -> Result<Option<Note>> {
     let tally = &session.loaded.tally;
     let asked = session.proposal(typed)?;
-    let latest = session.loaded.current_version(asked);
-    let is_renewed = latest != asked && tally.first_version(latest) == tally.first_version(asked);
+    let latest = session.current_proposal(typed)?;
+    let first = tally.first_version(asked);
+    let is_renewed = latest != asked && latest != first && tally.first_version(latest) == first;
     if !is_renewed {
         return Ok(None);
     }
