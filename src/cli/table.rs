@@ -87,13 +87,14 @@ impl Data {
         })
     }
 
-    /// The same for three kinds.
-    pub const fn any_of<A: JsonSchema, B: JsonSchema, C: JsonSchema>() -> Self {
+    /// The same for four kinds.
+    pub const fn any_of<A: JsonSchema, B: JsonSchema, C: JsonSchema, D: JsonSchema>() -> Self {
         Self::Schema(|generator| {
             let first = generator.subschema_for::<A>();
             let second = generator.subschema_for::<B>();
             let third = generator.subschema_for::<C>();
-            schemars::json_schema!({"anyOf": [first, second, third]})
+            let fourth = generator.subschema_for::<D>();
+            schemars::json_schema!({"anyOf": [first, second, third, fourth]})
         })
     }
 }

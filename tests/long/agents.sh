@@ -56,8 +56,8 @@ propose alice hello 'Hello'
 test "$(git --git-dir=server.git ls-tree --name-only main)" = hello
 
 # The watch has run the tests, prints a landing once, and ends well on a signal.
-await '^landed: ' watch.log
-await '^[a-z]*: checked .*tests passed' watch.log
+await '^[^ ]*Z landed: ' watch.log
+await '^[^ ]*Z [a-z]*: checked .*tests passed' watch.log
 kill $watch
 wait $watch
 watch=

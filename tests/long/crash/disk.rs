@@ -320,8 +320,8 @@ fn watch_reports_a_full_disk_once_and_goes_on() {
     let second = lines.find(|line| !line.starts_with(' '));
     watch.kill().unwrap();
     watch.wait().unwrap();
-    assert!(first.is_some_and(|line| line.starts_with("failed")));
-    assert_eq!(second.as_deref(), Some("works again"));
+    assert!(first.is_some_and(|line| line.contains("Z failed")));
+    assert!(second.is_some_and(|line| line.ends_with("Z works again")));
 }
 
 /// The sandboxes of agents mount everything outside the working tree read-only, and Codex `.git` too.

@@ -20,6 +20,7 @@ mod design;
 mod dropped_renewals;
 mod earlier_authors;
 mod equal_edits;
+mod events;
 mod faulty_member;
 mod first_commands;
 mod forge_branches;

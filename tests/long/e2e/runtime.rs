@@ -64,9 +64,9 @@ fn every_loop_outlasts_a_server_that_is_away() {
     alice.no(6, "TIMEOUT", &["wait", &proposal, "--timeout", "0"]);
     assert!(alice.ok(&["next", "--wait", "--timeout", "0"])["outage"].is_object());
     let (_watch, mut lines) = start(alice, &["watch"]);
-    assert!(lines.next().unwrap().starts_with("failed"));
+    assert!(lines.next().unwrap().contains("Z failed"));
     std::fs::rename(&away, &team.server).unwrap();
-    assert!(lines.any(|line| line == "works again"));
+    assert!(lines.any(|line| line.ends_with("Z works again")));
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn next_suggests_no_check_that_a_watch_runs() {
         format!("git quorum check {} --name tests", &proposal[..12])
     );
     let (mut watch, mut lines) = start(alice, &["watch", "--checks"]);
-    assert!(lines.any(|line| line.starts_with("checking")));
+    assert!(lines.any(|line| line.contains("Z checking")));
     let due = tasks(alice);
     // SIGTERM also ends the command.
     let mut kill = team.world.command("sh", &alice.dir);

@@ -2,7 +2,9 @@
 
 use crate::background::WatchCommand;
 use crate::cli::CommandResult;
-use crate::cli::commands::watch::{Summary, TaskEvent, TeamEvent, WatchOptions, run_as};
+use crate::cli::commands::watch::{
+    Summary, TaskEvent, TeamEvent, WatchOptions, WithdrawnEvent, run_as,
+};
 use crate::cli::table::{Data, Examples};
 
 /// Vote, run the checks and land changes for the members whose keys this clone has.
@@ -49,7 +51,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::any_of::<TeamEvent, Summary, TaskEvent>();
+pub const DATA: Data = Data::any_of::<TeamEvent, Summary, TaskEvent, WithdrawnEvent>();
 
 pub fn run(args: TeamWatchArgs) -> CommandResult {
     run_as(WatchCommand::TeamWatch, args.options)

@@ -8,28 +8,66 @@ use serde::Serialize;
 use crate::charter::MemberName;
 use crate::cli::commands::next::{self, ListedTask};
 use crate::cli::texts::request::event_text;
-use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::changes::state::next::Task;
-use crate::client::runtime::watch::Event;
+use crate::client::runtime::events::{Details, Withdrawal};
+use crate::client::runtime::watch::WatchedEvent;
+use crate::quote::Untrusted;
+use crate::wording::with_and;
 
-/// Something that happened.
-#[derive(Debug, Serialize, JsonSchema)]
-pub(super) struct WatchedEvent {
-    #[serde(flatten)]
-    pub event: Event,
-    /// The pull request of the proposal. Absent if it has none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    request: Option<RequestView>,
+/// Returns the line of an event.
+pub(super) fn text_of(seen: &WatchedEvent) -> String {
+    let text = event_text(&seen.event, seen.request.as_ref());
+    let Details {
+        parts,
+        batch,
+        commit,
+    } = &seen.details;
+    let mut facts = Vec::new();
+    if !parts.is_empty() {
+        let ids = with_and(parts.iter().map(|it| it.short()));
+        facts.push(format!("a batch of {ids}"));
+    }
+    facts.extend(batch.map(|it| format!("in the batch {}", it.short())));
+    facts.extend(commit.map(|it| format!("commit {}", it.short())));
+    if facts.is_empty() {
+        return text;
+    }
+    format!("{text} ({})", facts.join("; "))
 }
 
-impl WatchedEvent {
-    pub fn new(event: Event, requests: &Requests) -> Self {
-        let request = event.change_id.and_then(|id| requests.get(&id)).cloned();
-        Self { event, request }
+/// An author has withdrawn or replaced her change.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(in crate::cli::commands) struct WithdrawnEvent {
+    /// Always `withdrawn`.
+    event: &'static str,
+    #[serde(flatten)]
+    withdrawal: Withdrawal,
+    /// Always empty. The author's reason is a comment, which has an event of its own.
+    reason: &'static str,
+    /// The member whose watch reports it. Only `team watch` has this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    watcher: Option<MemberName>,
+}
+
+impl WithdrawnEvent {
+    pub(super) fn new(withdrawal: Withdrawal, watcher: Option<&MemberName>) -> Self {
+        Self {
+            event: "withdrawn",
+            withdrawal,
+            reason: "",
+            watcher: watcher.cloned(),
+        }
     }
 
-    pub fn text(&self) -> String {
-        event_text(&self.event, self.request.as_ref())
+    pub(super) fn text(&self) -> String {
+        let change = &self.withdrawal;
+        let title = Untrusted(&change.title).quoted();
+        let id = change.change_id.short();
+        let text = format!("withdrawn by {}: {id} {title}", change.member);
+        match change.replaced_by {
+            Some(new) => format!("{text} (replaced by {})", new.short()),
+            None => text,
+        }
     }
 }
 

@@ -4,7 +4,9 @@
 mod background;
 mod event;
 mod joining;
+mod journal;
 mod options;
+mod shared_events;
 mod subject;
 mod supervisor;
 
@@ -15,22 +17,23 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Reply, shell};
 use crate::client::changes::state::proposal_step::LANDING_ACCOUNT_KEY;
 use crate::client::runtime::shared_polls::SharedPolls;
+use crate::client::runtime::watch::WatchedEvent;
 use crate::client::session::watch_report::record_end;
 use crate::client::{Code, Result, Session};
 use crate::interrupt;
 use crate::repo::Repo;
 pub(super) use background::Summary;
 pub(in crate::cli) use background::wait_for_clone;
-use event::WatchedEvent;
-pub(super) use event::{TaskEvent, TeamEvent};
+pub(super) use event::{TaskEvent, TeamEvent, WithdrawnEvent};
 pub(super) use options::WatchOptions;
-use subject::describe;
+use subject::{bookmark_name, describe};
 use supervisor::Supervisor;
 
 /// Sync and vote in a loop, and print what happens.
 ///
-/// One line for each proposal, review, comment, question, decision and landing, and for your
-/// superseded work. With --json, each line is an envelope. The command casts the votes that are
+/// One line for each proposal, review, comment, question, withdrawal, decision and landing, and for
+/// your superseded work. It goes on where it has stopped the last time.
+/// With --json, each line is an envelope. The command casts the votes that are
 /// due, and never judges a proposal. If the remote is unreachable or the disk is full, it says so
 /// once and tries again. SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0, also in the
 /// background of a script. Under nohup, SIGHUP does not.
@@ -65,11 +68,11 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum watch --once",
-        "What is new since the last sync.",
+        "What is new since the last watch.",
     ),
 ];
 
-pub const DATA: Data = Data::any_of::<WatchedEvent, Summary, TaskEvent>();
+pub const DATA: Data = Data::any_of::<WatchedEvent, Summary, TaskEvent, WithdrawnEvent>();
 
 pub fn run(args: WatchArgs) -> CommandResult {
     run_as(WatchCommand::Watch, args.options)
@@ -146,6 +149,7 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
         options: &options,
         shell: &shell,
         polls: SharedPolls::default(),
+        bookmark: bookmark_name(&subjects, &options, repo),
     };
     let watched = supervisor.run(repo, subjects, notifier)?;
     let text = if watched.events == 0 {

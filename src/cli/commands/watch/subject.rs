@@ -4,7 +4,7 @@ use super::options::WatchOptions;
 use crate::charter::MemberName;
 use crate::client::runtime::landing::Lander;
 use crate::client::setup::team::MemberDirectory;
-use crate::client::{Error, Result, WriteOptions};
+use crate::client::{Error, Identity, Result, WriteOptions};
 use crate::repo::Repo;
 use crate::wording::with_and;
 
@@ -73,4 +73,16 @@ pub(super) fn describe(subjects: &[Subject]) -> String {
         return "Watching this clone".to_owned();
     }
     format!("Watching for {}", with_and(members))
+}
+
+/// Returns the name of the command's bookmark. Commands for other members keep their own.
+pub(super) fn bookmark_name(subjects: &[Subject], options: &WatchOptions, repo: &Repo) -> String {
+    if let Some(first) = subjects.iter().find_map(Subject::member) {
+        return format!("team-{first}");
+    }
+    match Identity::resolve(repo, &options.write_options()) {
+        Ok(identity) => format!("watch-{}", identity.member),
+        // An observer has no name.
+        Err(_) => "watch".to_owned(),
+    }
 }

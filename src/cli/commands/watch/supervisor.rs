@@ -8,31 +8,34 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::event::{TaskEvent, TeamEvent, WatchedEvent};
+use super::event::{TaskEvent, TeamEvent, WithdrawnEvent, text_of};
+use super::journal::is_journal;
 use super::options::WatchOptions;
+use super::shared_events::{SharedEvents, is_seen_by_all};
 use super::subject::Subject;
 use crate::backoff::Backoff;
 use crate::cli::output::{note_if_possible, print_one};
 use crate::cli::texts::event::goes_on;
 use crate::cli::{Failure, Reply, hints, notes, shell};
+use crate::client::runtime::bookmark::Bookmark;
 use crate::client::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
 use crate::client::runtime::shared_polls::SharedPolls;
-use crate::client::runtime::watch::{Duties, EventKind, News, Watched, watch_with_requests};
+use crate::client::runtime::watch::{Duties, Found, Watched, WatchedEvent, watch_in_full};
 use crate::client::setup::team::MemberDirectory;
 use crate::client::{Code, Error, Note};
 use crate::host::{Host, Notifier};
 use crate::interrupt;
 use crate::repo::Repo;
 use crate::store::lazily_despite_damage;
+use crate::time::rfc3339_of_millis;
 
 /// The first pause before a member's watcher starts again.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 
 /// What the thread of a watcher sends to the thread that prints.
 enum Report {
-    Event(Subject, Box<WatchedEvent>),
+    Found(Subject, Box<Found>),
     Task(Subject, Box<TaskEvent>),
-    Note(Box<Note>),
     Ended(Subject, Option<Box<Error>>),
 }
 
@@ -50,6 +53,8 @@ pub(super) struct Supervisor<'a> {
     /// The shell whose variables the tests get.
     pub shell: &'a Host,
     pub polls: SharedPolls,
+    /// The name under which the watchers share a bookmark.
+    pub bookmark: String,
 }
 
 impl Supervisor<'_> {
@@ -65,9 +70,12 @@ impl Supervisor<'_> {
             repo: repo.clone(),
             watchers: Vec::from_iter(subjects.into_iter().map(Watcher::new)),
             once: self.options.once,
+            shows_times: !self.options.once && !is_journal(),
             has_followed: false,
             notifier,
             noted: Vec::new(),
+            shared: SharedEvents::default(),
+            bookmark: self.bookmark.clone(),
             events: 0,
             failure: None,
         };
@@ -131,6 +139,7 @@ impl Supervisor<'_> {
             lander: subject.lander(options),
             checker: None,
             polls: self.polls.clone(),
+            since: Bookmark::read(repo, &self.bookmark),
             on_task: None,
         };
         if options.notify.is_some() {
@@ -142,30 +151,21 @@ impl Supervisor<'_> {
                 let _ = sender.send(Report::Task(subject.clone(), event));
             }));
         }
-        if subject.runs_checks(options) {
-            duties.checker = Some(options.checker(self.shell, &tree)?);
-        }
         let write = subject.write_options(options);
-        watch_with_requests(
+        if subject.runs_checks(options) {
+            let checker = options.checker(self.shell, &tree)?;
+            duties.checker = Some(checker);
+        }
+        watch_in_full(
             &tree,
             &shell::context(),
             &write,
             duties,
-            |news, requests| {
-                let report = match news {
-                    News::Note(note) => Report::Note(Box::new(note)),
-                    News::Event(event) => Report::Event(
-                        subject.clone(),
-                        Box::new(WatchedEvent::new(event, requests)),
-                    ),
-                };
-                match sender.send(report) {
-                    Ok(()) => ControlFlow::Continue(()),
-                    Err(_) => ControlFlow::Break(()),
-                }
+            |found| match sender.send(Report::Found(subject.clone(), Box::new(found))) {
+                Ok(()) => ControlFlow::Continue(()),
+                Err(_) => ControlFlow::Break(()),
             },
-        )?;
-        Ok(())
+        )
     }
 }
 
@@ -190,10 +190,15 @@ struct Team {
     /// The watchers that run, or that will start again.
     watchers: Vec<Watcher>,
     once: bool,
+    /// Whether each line begins with the time.
+    shows_times: bool,
     /// Whether a watcher has started anew, in another directory or with another key.
     has_followed: bool,
     notifier: Option<Notifier>,
     noted: Vec<Note>,
+    shared: SharedEvents,
+    /// The name of the command's bookmark.
+    bookmark: String,
     events: usize,
     failure: Option<Error>,
 }
@@ -213,14 +218,8 @@ impl Team {
 
     fn handle(&mut self, report: Report, now: i64) {
         match report {
-            Report::Note(note) if self.noted.contains(&note) => {}
-            Report::Note(note) => {
-                note_if_possible(notes::describe(&note));
-                self.noted.push(*note);
-            }
-            Report::Event(subject, event) => self.report_event(&subject, *event),
-            Report::Task(Subject::Here, event) => self.print("watch", &event, event.text()),
-            Report::Task(Subject::Member(_), event) => self.print("team", &event, event.text()),
+            Report::Found(subject, found) => self.report_found(&subject, *found, now),
+            Report::Task(subject, event) => self.print(&subject, &event, event.text(), now),
             Report::Ended(subject, error) => {
                 let mut all = self.watchers.iter();
                 let Some(index) = all.position(|it| it.subject == subject) else {
@@ -235,24 +234,46 @@ impl Team {
         }
     }
 
-    fn report_event(&mut self, subject: &Subject, seen: WatchedEvent) {
-        let Some(member) = subject.member() else {
-            return self.print("watch", &seen, seen.text());
-        };
-        let speaker = self.watchers.iter().find(|it| it.is_running);
-        let text = if !is_seen_by_all(seen.event.kind) {
-            format!("{member}: {}", seen.text())
-        } else if speaker.is_some_and(|it| it.subject == *subject) {
-            seen.text()
-        } else {
+    fn report_found(&mut self, subject: &Subject, found: Found, now: i64) {
+        if !self.shared.insert(subject, &found) {
             return;
-        };
-        let watcher = member.clone();
-        self.print("team", &TeamEvent { seen, watcher }, text);
+        }
+        match found {
+            Found::Note(note) if self.noted.contains(&note) => {}
+            Found::Note(note) => {
+                note_if_possible(notes::describe(&note));
+                self.noted.push(note);
+            }
+            Found::Event(event) => self.report_event(subject, *event, now),
+            Found::Withdrawal(withdrawal) => {
+                let event = WithdrawnEvent::new(withdrawal, subject.member());
+                self.print(subject, &event, event.text(), now);
+            }
+            // This thread has printed the events before it, so a kill can only repeat them.
+            Found::Bookmark(bookmark) => bookmark.save(&self.repo, &self.bookmark),
+        }
     }
 
-    /// `command` is its name in the JSON envelope.
-    fn print(&mut self, command: &str, event: &impl Serialize, text: String) {
+    fn report_event(&mut self, subject: &Subject, seen: WatchedEvent, now: i64) {
+        let mut text = text_of(&seen);
+        let Some(member) = subject.member() else {
+            return self.print(subject, &seen, text, now);
+        };
+        if !is_seen_by_all(seen.event.kind) {
+            text = format!("{member}: {text}");
+        }
+        let watcher = member.clone();
+        self.print(subject, &TeamEvent { seen, watcher }, text, now);
+    }
+
+    fn print(&mut self, subject: &Subject, event: &impl Serialize, mut text: String, now: i64) {
+        let command = match subject {
+            Subject::Here => "watch",
+            Subject::Member(_) => "team",
+        };
+        if self.shows_times {
+            text = format!("{} {text}", rfc3339_of_millis(now));
+        }
         self.events += 1;
         // An event always has a form in JSON.
         let Ok(reply) = Reply::new(event, text) else {
@@ -325,20 +346,4 @@ impl Team {
             .any(|it| it.subject.member() == Some(&found.member));
         (found != *directory && !is_watched).then_some(found)
     }
-}
-
-/// Returns whether every member reads such events from the ledger, so that one can speak for all.
-fn is_seen_by_all(kind: EventKind) -> bool {
-    matches!(
-        kind,
-        EventKind::Proposed
-            | EventKind::Approved
-            | EventKind::Rejected
-            | EventKind::Commented
-            | EventKind::Asked
-            | EventKind::Decided
-            | EventKind::Landed
-            | EventKind::Contained
-            | EventKind::NeedsPerson
-    )
 }

@@ -20,10 +20,11 @@ use super::team_settings::TeamDuties;
 use super::testers::Testers;
 use super::watchdog::Watchdog;
 use crate::client::note::Note;
-use crate::client::runtime::events::{Event, EventKind, Moment};
+use crate::client::runtime::events::{Event, EventKind, Happening};
 use crate::client::runtime::jobs::Job;
 use crate::client::runtime::landing::Lander;
 use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
+use crate::client::runtime::moment::Moment;
 use crate::client::runtime::tick::{Tick, Ticker};
 use crate::client::{Context, Error, Result, Session, WriteOptions};
 use crate::id::{EntryId, Oid};
@@ -327,7 +328,8 @@ impl<'a> Panel<'a> {
 
     /// Publishes the events for what the ledger has gained since the last call.
     fn publish_news(&mut self, link: &Link) -> Result<()> {
-        let events = self.moment.0.advance(&self.observer.session, None)?;
+        let news = self.moment.0.advance(&self.observer.session, None)?;
+        let events = news.into_iter().filter_map(Happening::into_event);
         self.moment.1 = self.entries();
         self.publisher.requests.clone_from(&self.moment.0.requests);
         self.publisher.publish(link, events);

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use crate::charter::MemberName;
 use crate::id::EntryId;
 use crate::ledger::{Dag, Entry, EntryIndex};
@@ -9,11 +11,13 @@ use crate::ledger::{Dag, Entry, EntryIndex};
 /// Where the lanes of a ledger ended at one time.
 ///
 /// A count of entries would not do, because each reading may insert them in another order.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct LaneEnds {
-    ledger: EntryId,
+    pub ledger: EntryId,
     ends: BTreeMap<MemberName, Vec<End>>,
 }
 
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct End {
     id: EntryId,
     seq: u64,
@@ -37,12 +41,12 @@ impl LaneEnds {
     }
 
     /// Returns the entries that the lanes did not have.
-    pub fn added<'a>(&self, dag: &'a Dag) -> BTreeMap<EntryId, &'a Entry> {
+    pub fn added<'a>(&self, dag: &'a Dag) -> BTreeMap<EntryIndex, &'a Entry> {
         let mut added = BTreeMap::new();
         let mut open = Vec::from_iter(dag.childless());
         while let Some(index) = open.pop() {
             let entry = dag.entry(index);
-            if !self.had(dag, index) && added.insert(entry.id, entry).is_none() {
+            if !self.had(dag, index) && added.insert(index, entry).is_none() {
                 open.extend(&entry.parents);
             }
         }

@@ -3,9 +3,13 @@
 //! [`tick`] is the one step, and has the policy for outages, landing and pauses. `member_loop` runs
 //! it in a clone. [`watch`], [`wait`], [`inbox`] and `propose_wait` differ only in when they stop.
 //! `waiting` has what the last three share.
-//! Behind a service, an author sleeps on a `subscription` in place of polls.
+//! A watcher's [`events`] are the difference between two [`moment`]s, and its [`bookmark`] says
+//! where the next watcher goes on. Behind a service, an author sleeps on a `subscription` in
+//! place of polls.
 
 pub mod after_review;
+pub mod bookmark;
+mod entry_events;
 pub mod events;
 pub mod follow;
 mod held_reviews;
@@ -15,6 +19,7 @@ pub mod jobs;
 pub mod landing;
 mod lane_ends;
 pub mod member_loop;
+pub mod moment;
 mod own_watcher;
 pub mod propose_wait;
 pub(crate) mod seen_tasks;

@@ -8,17 +8,19 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::events::Moment;
+use super::bookmark::Bookmark;
+use super::events::{Details, Happening, Withdrawal};
 pub use super::events::{Event, EventKind};
 use super::inbox::identify;
 use super::jobs::Checker;
 use super::landing::Lander;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
+use super::moment::Moment;
 use super::shared_polls::SharedPolls;
 use super::tick::{Node, Stage};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
-use crate::client::changes::forge::request::Requests;
+use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::state::next::Task;
 use crate::client::changes::state::pending::record_owed;
 use crate::client::error::Result;
@@ -90,9 +92,19 @@ pub fn watch_and_check(
         lander: request.land.then(Lander::default),
         checker,
         polls: SharedPolls::default(),
+        since: None,
         on_task: None,
     };
-    watch_with_requests(repo, context, options, duties, |news, _| report(news))
+    let mut events = 0;
+    watch_in_full(repo, context, options, duties, |found| match found {
+        Found::Event(it) => {
+            events += 1;
+            report(News::Event(it.event))
+        }
+        Found::Note(note) => report(News::Note(note)),
+        Found::Withdrawal(_) | Found::Bookmark(_) => ControlFlow::Continue(()),
+    })?;
+    Ok(Answer::yes(Watched { events }))
 }
 
 /// What a watcher does beside voting, and how often.
@@ -104,26 +116,65 @@ pub struct Duties {
     pub checker: Option<Checker>,
     /// The polls of the other members that this process watches for.
     pub polls: SharedPolls,
+    /// Where the events begin. Without a bookmark of this ledger, that is the last sync of the clone.
+    pub since: Option<Bookmark>,
     /// Gets each new task that needs the member's judgement. Without it, tasks are not worked out.
     pub on_task: Option<OnTask>,
 }
 
 pub(crate) type OnTask = Box<dyn Fn(&MemberName, Task)>;
 
-/// The same as [`watch_and_check`], and `report` also gets the pull requests that events are about.
-pub fn watch_with_requests(
+/// One report of [`watch_in_full`].
+pub enum Found {
+    Note(Note),
+    Event(Box<WatchedEvent>),
+    Withdrawal(Withdrawal),
+    /// Everything before this bookmark has been reported.
+    Bookmark(Bookmark),
+}
+
+/// Something that happened.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct WatchedEvent {
+    #[serde(flatten)]
+    pub event: Event,
+    #[serde(flatten)]
+    pub details: Details,
+    /// The pull request of the proposal. Absent if it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request: Option<RequestView>,
+}
+
+impl Found {
+    fn of(happening: Happening, session: &Session, moment: &Moment) -> Self {
+        match happening {
+            Happening::Withdrawal(withdrawal) => Self::Withdrawal(withdrawal),
+            Happening::Event(event) => Self::Event(Box::new(WatchedEvent {
+                details: Details::of(&session.loaded.tally, &event),
+                request: event
+                    .change_id
+                    .and_then(|id| moment.requests.get(&id).cloned()),
+                event,
+            })),
+        }
+    }
+}
+
+/// The same as [`watch_and_check`], with all that the command line reports.
+pub fn watch_in_full(
     repo: &Repo,
     context: &Context,
     options: &WriteOptions,
     duties: Duties,
-    mut report: impl FnMut(News, &Requests) -> ControlFlow<()>,
-) -> Result<Answer<Watched>> {
+    mut report: impl FnMut(Found) -> ControlFlow<()>,
+) -> Result<()> {
     let Duties {
         interval,
         once,
         mut lander,
         checker,
         polls,
+        since,
         on_task,
     } = duties;
     if checker.is_some() {
@@ -163,13 +214,22 @@ pub fn watch_with_requests(
     };
     let member = CloneNode::open(&repo.yielding_to_fetches(), context, options, plan)?;
     let mut moment = Moment::of(&member.session)?;
+    match since {
+        Some(since) if since.lanes.ledger == member.session.ledger() => moment.bookmark = since,
+        // The first sync must not get ahead of the first bookmark.
+        _ => {
+            if report(Found::Bookmark(moment.bookmark.clone())).is_break() {
+                return Ok(());
+            }
+        }
+    }
+    let mut marked = moment.bookmark.clone();
     let addressee = signer.as_ref().zip(on_task);
     let mut known_tasks = BTreeSet::new();
     if let Some((name, _)) = addressee {
         new_tasks(&member.session, name, &moment, &mut known_tasks);
     }
     let mut noted = Vec::new();
-    let mut count = 0;
     let mut was_away = false;
     member.run(|mut step| {
         if !once {
@@ -190,11 +250,12 @@ pub fn watch_with_requests(
             return Err(error);
         }
         let mut tasks = Vec::new();
+        let mut in_ledger = Vec::new();
         if (step.ticker.events.is_some() || !step.tick.is_skipped) && step.outage.is_none() {
             match moment.advance(session, step.member.name.as_ref()) {
                 Ok(news) => {
                     step.ticker.record_success(Stage::Events, &mut step.tick);
-                    step.tick.events.extend(news);
+                    in_ledger = news;
                     if let Some((name, _)) = addressee {
                         tasks = new_tasks(session, name, &moment, &mut known_tasks);
                     }
@@ -209,14 +270,15 @@ pub fn watch_with_requests(
             }
             record_owed(session, &*context.clock, moment.open.values());
         }
-        let mut events = step.tick.events;
-        events.retain(|event| event.kind != EventKind::Failed || failure.is_none());
+        let mut events = Vec::from_iter(step.tick.events.into_iter().map(Happening::Event));
+        events.retain(|event| event.kind() != Some(EventKind::Failed) || failure.is_none());
+        events.extend(in_ledger);
         // The end of an outage comes first. A report causes the other events, and a new run or a
         // landing follows from them.
         let ends_outage = std::mem::replace(&mut was_away, step.outage.is_some());
-        events.sort_by_key(|event| match event.kind {
-            EventKind::Recovered if ends_outage => 0,
-            EventKind::Checking | EventKind::Failed | EventKind::Recovered => 2,
+        events.sort_by_key(|event| match event.kind() {
+            Some(EventKind::Recovered) if ends_outage => 0,
+            Some(EventKind::Checking | EventKind::Failed | EventKind::Recovered) => 2,
             _ => 1,
         });
         let mut notes = if step.tick.is_skipped {
@@ -226,15 +288,14 @@ pub fn watch_with_requests(
         };
         notes.retain(|note| !noted.contains(note));
         noted.extend(notes.iter().cloned());
-        for news in notes
-            .into_iter()
-            .map(News::Note)
-            .chain(events.into_iter().map(News::Event))
-        {
-            count += usize::from(matches!(news, News::Event(_)));
-            if report(news, &moment.requests).is_break() {
-                return Ok(ControlFlow::Break(()));
-            }
+        let mut found = Vec::from_iter(notes.into_iter().map(Found::Note));
+        found.extend(events.into_iter().map(|it| Found::of(it, session, &moment)));
+        if marked != moment.bookmark {
+            marked = moment.bookmark.clone();
+            found.push(Found::Bookmark(marked.clone()));
+        }
+        if found.into_iter().try_for_each(&mut report).is_break() {
+            return Ok(ControlFlow::Break(()));
         }
         if let Some((name, on_task)) = &addressee {
             tasks.into_iter().for_each(|task| on_task(name, task));
@@ -250,8 +311,7 @@ pub fn watch_with_requests(
             None if once && !is_checking => Ok(ControlFlow::Break(())),
             None => Ok(ControlFlow::Continue(())),
         }
-    })?;
-    Ok(Answer::yes(Watched { events: count }))
+    })
 }
 
 /// Returns the tasks that need the member's judgement and are not `known`, and updates `known`.

@@ -146,13 +146,6 @@ impl Session {
         Some(own.entry)
     }
 
-    /// Returns the start of the text of a member's last review of a change.
-    pub(crate) fn review_reason(&self, id: EntryId, member: &MemberName) -> Option<String> {
-        let reviews = self.latest_reviews(id);
-        let (_, review) = reviews.iter().find(|(by, _)| by == member)?;
-        Some(start_of(&review.text, REASON))
-    }
-
     /// Returns each member's oldest question for which no answer is decided or under way.
     ///
     /// Why one for each member: a faulty member could ask a thousand questions.

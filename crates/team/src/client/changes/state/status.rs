@@ -1,6 +1,6 @@
 //! The status of a change: its state, what blocks it, and whose turn it is.
 //!
-//! `Session::status` is the only place that works this out. Every list, task, hint and event is a
+//! `Session::status` is the only place that works this out. Every list, task and hint is a
 //! projection of its result. The part that needs no Git is `Status::in_ledger`.
 
 use std::collections::BTreeSet;
