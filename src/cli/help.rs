@@ -143,6 +143,10 @@ pub const SETTINGS: &[Row] = &[
         "A command that runs proposed code apart from your keys.",
     ),
     (
+        "quorum.confine",
+        "true if watchers and `check` confine the commands of the charter, unless quorum.runner is set. A watcher with --confine sets it.",
+    ),
+    (
         "quorum.logLines",
         "How many of the last lines of its output a failed command puts into the ledger. By default 20.",
     ),

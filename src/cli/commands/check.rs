@@ -27,10 +27,16 @@ use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::reviewing::review::note_on_renewal;
 use crate::client::changes::state::status::Blocker;
 use crate::client::file::digest_and_size;
-use crate::client::runtime::jobs::{CheckCommand, RunLog, RunOptions, SecondOpinion};
+use crate::client::runtime::jobs::schedule::is_approved;
+use crate::client::runtime::jobs::{
+    CheckCommand, RunLog, RunOptions, SecondOpinion, disputed_version,
+};
+use crate::client::session::test_settings::{WatcherTests, confines_tests};
 use crate::client::{Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
 use crate::confine::Confinement;
 use crate::consensus::{ConditionKind, ConditionReport};
+use crate::host::Host;
+use crate::id::EntryId;
 use crate::ledger::{CheckReport, limits};
 use crate::quote;
 
@@ -47,6 +53,10 @@ use crate::quote;
 /// without the change. Otherwise a comment tells the author. If no other member could outweigh a
 /// failure, the command runs once more first. If the charter names a command, `why` and `audit` mark
 /// a pass that comes from --pass or from another command.
+///
+/// The charter's command runs as under your watcher: confined if quorum.confine is set, with its time
+/// limit, and with its --env if a quorum has approved the change. If the author has commented on your
+/// failure, the command runs on the version that has failed.
 ///
 /// The directory has the files of submodules and of Git LFS too, if this clone has them. Nothing is
 /// downloaded. If some are missing, the command does not run, and nothing is reported.
@@ -90,13 +100,9 @@ pub struct CheckArgs {
     /// written to this file.
     #[arg(long, value_name = "FILE")]
     log: Option<PathBuf>,
-    /// How many seconds the command may run.
-    #[arg(
-        long,
-        value_name = "SECONDS",
-        default_value_t = TIMEOUT
-    )]
-    timeout: u64,
+    /// How many seconds the command may run [default: 3600, or the --check-timeout of your watcher].
+    #[arg(long, value_name = "SECONDS")]
+    timeout: Option<u64>,
     /// An environment variable that the command gets: NAME for its present value, or NAME=VALUE.
     /// Repeat for each. PATH, LANG, TERM and TZ are given anyway.
     #[arg(long = "env", value_name = "NAME[=VALUE]")]
@@ -166,12 +172,21 @@ pub fn run(args: CheckArgs) -> CommandResult {
     }
     // A waiver must not land files that nobody has tested.
     let waives = is_waiver(charter, writer.member(), &report);
-    if !waives {
-        renew_for_check(&mut writer, asked)?;
-    }
-    let renewal = note_on_renewal(writer.session(), &args.id)?;
-    report.proposal = writer.session().current_proposal(&args.id)?;
     let name = report.name.clone();
+    let mut disputed = None;
+    if !is_by_hand {
+        disputed = disputed_version(writer.session(), asked, &name, writer.member())?;
+    }
+    let mut renewal = None;
+    if let Some(version) = disputed {
+        report.proposal = version;
+    } else {
+        if !waives {
+            renew_for_check(&mut writer, asked)?;
+        }
+        renewal = note_on_renewal(writer.session(), &args.id)?;
+        report.proposal = writer.session().current_proposal(&args.id)?;
+    }
     let sign = if args.anyway { check_anyway } else { check };
     if is_by_hand {
         if !waives {
@@ -185,13 +200,14 @@ pub fn run(args: CheckArgs) -> CommandResult {
     } else {
         check_may_report(&writer, &report)?;
     }
+    let member = writer.member().clone();
     // The writer holds the lock of the key, which others need while the command runs.
     drop(writer);
     let session = shell::open_session(&context)?;
     let host = host(false)?;
-    let confinement =
-        confining::if_asked(args.confine, &host, &session.repo, options.key.as_deref())?;
-    let run_options = check_options(&host, &session.repo, &args.environment, args.timeout)?;
+    let confines = args.confine || (args.command.is_empty() && confines_tests(&session.repo)?);
+    let confinement = confining::if_asked(confines, &host, &session.repo, options.key.as_deref())?;
+    let run_options = run_options(&args, &host, &session, &member, report.proposal)?;
     let ran = run_command(
         &args,
         &session,
@@ -218,6 +234,31 @@ pub fn run(args: CheckArgs) -> CommandResult {
         |view| text_of(view, &name, passed),
         |answer| failure(answer, &name),
     )
+}
+
+/// Returns how the command runs. That of the charter also gets the options of the member's watcher.
+fn run_options(
+    args: &CheckArgs,
+    host: &Host,
+    session: &Session,
+    member: &MemberName,
+    proposal: EntryId,
+) -> Result<RunOptions, Error> {
+    let mut environment = Vec::new();
+    let mut timeout = TIMEOUT;
+    if args.command.is_empty()
+        && let Some(watcher) = WatcherTests::read(&session.repo, member)
+    {
+        timeout = watcher.timeout;
+        // The values may be secrets.
+        if is_approved(&session.loaded.tally, proposal) {
+            environment.extend(watcher.environment.into_iter().map(OsString::from));
+        }
+    }
+    // A later value of a variable replaces an earlier one.
+    environment.extend_from_slice(&args.environment);
+    let seconds = args.timeout.unwrap_or(timeout);
+    check_options(host, &session.repo, &environment, seconds)
 }
 
 /// What a failed check means for the proposal.

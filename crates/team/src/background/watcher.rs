@@ -104,6 +104,21 @@ pub struct WatcherOptions {
     pub test_variables: Option<BTreeMap<String, String>>,
 }
 
+impl WatcherOptions {
+    /// Returns the options as words of a shell, without the values of `--env`, which may be secrets.
+    pub fn shown_arguments(&self) -> Vec<String> {
+        let mut words = Vec::new();
+        for argument in &self.arguments {
+            let variable = argument.strip_prefix("--env=");
+            words.push(match variable.and_then(|it| it.split_once('=')) {
+                Some((name, _)) => shell_word(&format!("--env={name}")),
+                None => shell_word(argument),
+            });
+        }
+        words
+    }
+}
+
 /// The watcher of a clone and its worktrees.
 pub struct BackgroundWatcher<'a> {
     host: &'a Host,
@@ -276,8 +291,8 @@ impl<'a> BackgroundWatcher<'a> {
             "to see why, run it without --background: {}",
             self.options.command
         );
-        for argument in &self.options.arguments {
-            next += &format!(" {}", shell_word(argument));
+        for word in self.options.shown_arguments() {
+            next += &format!(" {word}");
         }
         Error::new(Code::Io, message.trim_end()).hint(next)
     }

@@ -184,10 +184,9 @@ fn check_key(session: &Session, subject: &Subject, options: &WatchOptions) -> Re
 }
 
 fn note_on_options(remembered: &WatcherOptions) -> Note {
-    let words = Vec::from_iter(remembered.arguments.iter().map(|it| quote::shell_word(it)));
     Note::ToDo(format!(
         "It has the options of the last time: {}",
-        words.join(" ")
+        remembered.shown_arguments().join(" ")
     ))
 }
 

@@ -122,6 +122,12 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
     } else {
         host(false)?
     };
+    if options.confine {
+        // A member whose directory is gone must not stop the others. Her own watcher reports that.
+        for tree in subjects.iter().filter_map(|it| it.open(repo).ok()) {
+            options.keep_confining(&shell, &tree)?;
+        }
+    }
     let is_team = command == WatchCommand::TeamWatch;
     let mut exposure = None;
     if (is_team || (options.checks && options.background)) && !shell::is_json() && has_checks(repo)?

@@ -5,9 +5,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::background::{WatchCommand, WatcherOptions};
+use crate::charter::MemberName;
 use crate::cli::run_options::{TIMEOUT, check_options, host};
 use crate::cli::{Failure, confining};
 use crate::client::runtime::jobs::Checker;
+use crate::client::session::test_settings::{CONFINE_KEY, WatcherTests, confines_tests};
+use crate::client::session::watch_mark::{Mark, is_watching};
 use crate::client::{Code, Result, WriteOptions};
 use crate::host::{Host, Notifier, Words};
 use crate::repo::Repo;
@@ -52,9 +55,10 @@ pub(in crate::cli::commands) struct WatchOptions {
     #[arg(long)]
     pub once: bool,
     /// Confine the checks, as in `git quorum check`. Unapproved changes run only if the kernel
-    /// blocks socket files too (Linux 7.1).
+    /// blocks socket files too (Linux 7.1). This sets quorum.confine, so it lasts, and `check` obeys
+    /// it too.
     #[arg(long)]
-    confine: bool,
+    pub confine: bool,
     /// A variable for the checks, as in `git quorum check`. Repeat for each.
     #[arg(long = "env", value_name = "NAME[=VALUE]")]
     environment: Vec<OsString>,
@@ -98,13 +102,39 @@ impl WatchOptions {
     /// Returns what runs the checks of the member in `repo`, with the variables of `shell`.
     pub(super) fn checker(&self, shell: &Host, repo: &Repo) -> Result<Checker> {
         let options = check_options(shell, repo, &self.environment, self.check_timeout)?;
-        let confinement = confining::if_asked(self.confine, shell, repo, self.key.as_deref())?;
+        let confines = self.confine || confines_tests(repo)?;
+        let confinement = confining::if_asked(confines, shell, repo, self.key.as_deref())?;
         let checker = Checker::new(options).confined(confinement);
         if self.environment.is_empty() {
             Ok(checker)
         } else {
             Ok(checker.only_approved())
         }
+    }
+
+    /// Makes `--confine` last in a clone, if it works on this machine.
+    pub(super) fn keep_confining(&self, shell: &Host, repo: &Repo) -> Result<()> {
+        if !repo.is_on(CONFINE_KEY)? {
+            confining::if_asked(true, shell, repo, self.key.as_deref())?;
+            repo.set_config(CONFINE_KEY, "true")?;
+        }
+        Ok(())
+    }
+
+    /// Tells `check` and `next` how the member's `checker` runs tests. A single sync leaves that to the
+    /// watcher that runs beside it.
+    pub(super) fn record_tests(&self, checker: &Checker, repo: &Repo, member: &MemberName) {
+        if self.once && is_watching(repo, member, Mark::Checks) {
+            return;
+        }
+        let environment = self.environment.iter().map(|it| it.to_string_lossy());
+        let tests = WatcherTests {
+            environment: environment.map(String::from).collect(),
+            timeout: self.check_timeout,
+            blocks_sockets: checker.blocks_sockets(),
+        };
+        // A full disk must not keep the member from voting, and no protection rests on this file.
+        let _ = tests.save(repo, member);
     }
 
     /// Starts the thread for `--notify`. The command runs at the top of the working tree.

@@ -22,7 +22,7 @@ use crate::client::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
 use crate::client::runtime::shared_polls::SharedPolls;
 use crate::client::runtime::watch::{Duties, Found, Watched, WatchedEvent, watch_in_full};
 use crate::client::setup::team::MemberDirectory;
-use crate::client::{Code, Error, Note};
+use crate::client::{Code, Error, Identity, Note};
 use crate::host::{Host, Notifier};
 use crate::interrupt;
 use crate::repo::Repo;
@@ -154,6 +154,7 @@ impl Supervisor<'_> {
         let write = subject.write_options(options);
         if subject.runs_checks(options) {
             let checker = options.checker(self.shell, &tree)?;
+            options.record_tests(&checker, &tree, &Identity::resolve(&tree, &write)?.member);
             duties.checker = Some(checker);
         }
         watch_in_full(

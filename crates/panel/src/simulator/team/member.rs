@@ -34,6 +34,8 @@ pub struct Machine {
 
 struct Job {
     attempt: Attempt,
+    /// When its first run ends, and when all of them have.
+    first_ends: i64,
     ends: i64,
     passes: bool,
 }
@@ -72,10 +74,12 @@ impl Watcher<'_> {
         let (time, passes) = work::test(tally, check.0);
         // After a failure, the tests run on the branch, and then once more.
         let further = if passes { 0 } else { 2 * work::RUN };
+        let first_ends = self.now + self.machine.cold_start + time;
         self.machine.runs += 1;
         self.machine.job = Some(Job {
             attempt: Attempt::new(tally, self.writer.member(), check, self.now),
-            ends: self.now + self.machine.cold_start + time + further,
+            first_ends,
+            ends: first_ends + further,
             passes,
         });
     }
@@ -153,6 +157,9 @@ impl Node for Watcher<'_> {
     }
 
     fn collect_jobs(&mut self) -> Result<Vec<Event>> {
+        if let Some(job) = &mut self.machine.job {
+            job.attempt.has_failed = !job.passes && job.first_ends <= self.now;
+        }
         let tally = self.writer.workspace().tally();
         self.machine
             .job
@@ -172,9 +179,7 @@ impl Node for Watcher<'_> {
     fn start_jobs(&mut self, awaited: &BTreeSet<Slot>) -> Result<Vec<Event>> {
         let running = self.machine.job.as_ref().map(|job| &job.attempt);
         let mut schedule = Schedule::new(self.writer, &mut self.machine.turns, self.now)?;
-        if let Some(check) =
-            schedule.next(&mut Confined, awaited, running.map(|it| it.id.proposal))?
-        {
+        if let Some(check) = schedule.next(&mut Confined, awaited, running)? {
             self.start(&check);
         }
         Ok(Vec::new())

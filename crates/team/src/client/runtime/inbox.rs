@@ -256,6 +256,7 @@ fn new_tasks(
     let agenda = Agenda { tasks, ..all };
     Ok(Answer::yes(Inbox { agenda, state })
         .next(next)
+        .notes(session.note_on_unsafe_checks(member, open))
         .notes(step.member.daily_notes(Some(member))))
 }
 
@@ -271,10 +272,12 @@ pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> O
             Some(entry) => format!("review after {entry}"),
             None => "review".to_owned(),
         },
+        TaskKind::Check if task.comment.is_some() => format!("check again for {}", task.comment?),
         TaskKind::Check => {
-            let (NextStep::Check { name, .. } | NextStep::RunCheck { name, .. }) = &task.step
-            else {
-                return None;
+            let name = match &task.step {
+                NextStep::Check { name, .. } | NextStep::RunCheck { name, .. } => name,
+                NextStep::Do(command) => return Some(Digest::of(command.as_bytes())),
+                _ => return None,
             };
             let reports = tally
                 .versions(task.proposal)

@@ -24,6 +24,7 @@ pub mod remote_choice;
 mod seen;
 pub mod service;
 pub mod test_queue;
+pub mod test_settings;
 pub(crate) mod timer_file;
 pub mod watch_mark;
 pub mod watch_report;

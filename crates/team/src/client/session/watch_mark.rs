@@ -84,6 +84,11 @@ pub(super) fn has_watched(repo: &Repo, member: &MemberName) -> bool {
     path(repo, Some(member), Mark::Runs).exists()
 }
 
+/// Returns whether a `watch` of this member has ever run checks in this clone.
+pub(super) fn has_checked(repo: &Repo, member: &MemberName) -> bool {
+    path(repo, Some(member), Mark::Checks).exists()
+}
+
 /// A proposal, and the name of a check on it.
 pub type CheckOf = (EntryId, MemberName);
 

@@ -5,18 +5,20 @@ use std::path::Path;
 use serde_json::json;
 
 use super::by_hand::is_waiver;
+use super::retry::SECOND_RUN;
 use crate::client::answer::Answer;
 use crate::client::changes::reviewing::last_word::check_may_still_count;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::reviewing::review::{check_not_superseded, check_objects};
 use crate::client::changes::reviewing::withdrawn::check_not_withdrawn;
 use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::Blocker;
+use crate::client::changes::state::status::{Blocker, can_go_on};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
 use crate::confine;
+use crate::consensus::Tally;
 use crate::hint::Hint;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{CheckReport, Statement};
@@ -50,7 +52,12 @@ pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<P
     let id = report.proposal;
     let session = writer.session();
     let waives = is_waiver(session.charter()?.1, writer.member(), &report);
-    if !waives || !session.view(id)?.state.is_open() {
+    let outlives_slot = if waives {
+        session.view(id)?.state.is_open()
+    } else {
+        is_run_about_failure(&session.loaded.tally, &report)
+    };
+    if !outlives_slot {
         check_not_superseded(writer, id)?;
     }
     if report.passed {
@@ -69,6 +76,19 @@ pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<P
         return ProposalAnswer::of(writer, id);
     }
     ProposalAnswer::with_step(writer, id, |it| step_after_failure(writer, it))
+}
+
+/// Returns whether a report comes from a run that has failed, or that follows a failure of its version.
+/// Such a report matters for as long as the change can go on, also after the version has lost its slot.
+fn is_run_about_failure(tally: &Tally, report: &CheckReport) -> bool {
+    let has_failed = !report.passed || report.text.starts_with(SECOND_RUN);
+    report.log.is_some()
+        && ((has_failed && can_go_on(tally, report.proposal)) || follows_failure(tally, report))
+}
+
+fn follows_failure(tally: &Tally, report: &CheckReport) -> bool {
+    let mut results = tally.check_results(report.proposal).into_iter();
+    results.any(|it| it.check == report.name && !it.passed) && can_go_on(tally, report.proposal)
 }
 
 /// Whoever reports a failure must not read that a review is the next step.
@@ -155,7 +175,9 @@ pub fn check_may_report(writer: &Writer, report: &CheckReport) -> Result<()> {
 
 /// The same for [`check_anyway`].
 pub fn check_may_report_anyway(writer: &Writer, report: &CheckReport) -> Result<()> {
-    check_not_superseded(writer, report.proposal)?;
+    if !follows_failure(&writer.session().loaded.tally, report) {
+        check_not_superseded(writer, report.proposal)?;
+    }
     check_may_still_count(writer, report.proposal, Some(&report.name))?;
     check_objects(writer, report.proposal)?;
     writer.check_counts(Statement::Check(report.clone()))

@@ -173,7 +173,7 @@ fn request(tally: &Tally, change: EntryId) -> Option<EntryId> {
 }
 
 /// Returns the failures that hold a change up and come from runs of a command, with their version.
-fn failed_runs(tally: &Tally, change: EntryId) -> Vec<(EntryId, CheckResult)> {
+pub(super) fn failed_runs(tally: &Tally, change: EntryId) -> Vec<(EntryId, CheckResult)> {
     if tally.is_for_forge(change) || tally.is_withdrawn(change) {
         return Vec::new();
     }
@@ -221,7 +221,7 @@ fn failed_copies(tally: &Tally, change: EntryId) -> Vec<EntryId> {
 }
 
 /// Returns whether the entry `later` builds on the entry `earlier`.
-fn knows(tally: &Tally, later: EntryId, earlier: EntryId) -> bool {
+pub(super) fn knows(tally: &Tally, later: EntryId, earlier: EntryId) -> bool {
     let dag = tally.dag();
     match (dag.find(earlier), dag.find(later)) {
         (Some(earlier), Some(later)) => dag.reaches(earlier, later),

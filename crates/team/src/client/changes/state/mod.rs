@@ -2,6 +2,7 @@
 
 pub(crate) mod alerts;
 pub mod authors_in_turn;
+mod check_steps;
 pub(crate) mod conflicts;
 pub mod dormant;
 pub mod former_members;

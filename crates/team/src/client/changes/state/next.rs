@@ -16,6 +16,7 @@ use super::status::{Blocker, Duty};
 use super::versions::{judged_before, replaced_changes};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
+use crate::client::changes::checks::disputes::disputes;
 use crate::client::changes::reviewing::earlier_rejections::{Link, RejectionSearch};
 use crate::client::changes::reviewing::findings::SignedFinding;
 use crate::client::error::{Error, Result};
@@ -70,7 +71,7 @@ pub struct Task {
     /// The next step.
     #[serde(skip)]
     pub step: NextStep,
-    /// The entry with the comment, if the task is to read one.
+    /// The entry with the comment, if the task is to read one, or to run a check because of one.
     #[serde(skip)]
     pub comment: Option<EntryId>,
 }
@@ -126,6 +127,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
         .notes(departure.map(Note::ToDo))
         .notes(session.notes_on_forge()?)
         .notes(session.notes_on_watchers())
+        .notes(session.note_on_unsafe_checks(&member, &open))
         .notes(session.daily_notes(Some(&member))))
 }
 
@@ -166,7 +168,9 @@ impl Session {
                 waiting += 1;
                 continue;
             }
-            let mut is_own_turn = false;
+            let reruns = self.rerun_tasks(proposal, member);
+            let mut is_own_turn = !reruns.is_empty();
+            tasks.extend(reruns);
             for duty in proposal.status.duties_of(member) {
                 let Some(step) = self.step_for(proposal, member, duty) else {
                     continue;
@@ -314,6 +318,27 @@ impl Session {
         }
         let more = if inside.len() > 1 { " and more" } else { "" };
         Some(format!("contains {}{more}", inside.first()?.short()))
+    }
+
+    /// Asks a tester to run a check again, because the author has commented on her failure.
+    fn rerun_tasks(&self, proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
+        let mut tasks = Vec::new();
+        for dispute in disputes(&self.loaded.tally, proposal.id, member) {
+            if dispute.is_answered || self.is_unsafe_to_run(proposal, member) {
+                continue;
+            }
+            let words = start_of(dispute.text.trim_start(), REASON);
+            let reason = format!("{}: {words}", proposal.proposer);
+            let step = NextStep::RunCheck {
+                proposal: proposal.change_id,
+                name: dispute.check,
+            };
+            tasks.push(Task {
+                comment: Some(dispute.comment),
+                ..Task::of(TaskKind::Check, proposal, reason, step)
+            });
+        }
+        tasks
     }
 
     fn comment_tasks(&self, proposal: &ProposalView, member: &MemberName) -> Vec<Task> {

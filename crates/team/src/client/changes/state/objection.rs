@@ -91,10 +91,19 @@ pub(crate) fn failed_version(tally: &Tally, id: EntryId) -> Option<EntryId> {
     is_final.then_some(id)
 }
 
-/// Returns the [`failures`] of a report as views.
-pub(crate) fn failed_checks(report: &ProposalReport) -> Vec<FailedCheck> {
+/// Returns the [`failures`] of a report as views. A version without results has those of the version
+/// that was tested last, because a renewal does not cure a failure.
+pub(crate) fn failed_checks(tally: &Tally, report: &ProposalReport) -> Vec<FailedCheck> {
+    let mut tested = None;
+    if report.checks.is_empty() && !tally.is_decided(tally.current_version(report.id)) {
+        tested = tally
+            .versions(report.id)
+            .filter(|version| !tally.check_results(*version).is_empty())
+            .max_by_key(|version| tally.proposal(*version).map(|it| it.height))
+            .and_then(|version| tally.report(version));
+    }
     let mut views = Vec::new();
-    for result in failures(report) {
+    for result in failures(tested.as_ref().unwrap_or(report)) {
         views.push(FailedCheck {
             check: result.check.clone(),
             member: result.member.clone(),

@@ -207,7 +207,7 @@ impl Session {
             accepts,
             quorum: report.quorum,
             rejections: rejecters(&report.opinions),
-            failures: failed_checks(&report),
+            failures: failed_checks(tally, &report),
             approvals: report.approvals,
             // The first condition is the quorum, which has fields of its own.
             conditions: report.conditions.into_iter().skip(1).collect(),

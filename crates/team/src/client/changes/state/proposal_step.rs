@@ -5,7 +5,6 @@ use super::status::{Blocker, Duty};
 use crate::charter::{MemberName, RefName};
 use crate::client::changes::proposing::branch::Branch;
 use crate::client::session::Session;
-use crate::client::session::watch_mark::{Mark, given_up, is_watching};
 use crate::client::{NextStep, Repeat, Replacement, Result};
 use crate::id::Oid;
 
@@ -138,14 +137,13 @@ impl Session {
         })
     }
 
-    /// Returns the step by which a member does a duty. `None` if its `watch` does it.
+    /// Returns the step by which a member does a duty. `None` if she is not asked to do it herself.
     pub(super) fn step_for(
         &self,
         proposal: &ProposalView,
         member: &MemberName,
         duty: &Duty,
     ) -> Option<NextStep> {
-        // The charter's command runs on the latest version. A report by hand must name the version.
         let id = proposal.change_id;
         let step = match duty.clone() {
             Duty::Revise if proposal.status.needs_person.is_some() => NextStep::AskOwner(id),
@@ -163,33 +161,11 @@ impl Session {
             Duty::Check {
                 name,
                 has_command: false,
-            } => NextStep::Check {
-                proposal: proposal.id,
-                name,
-            },
-            Duty::Check { name, .. } if self.is_checked_by_watch(proposal, member, &name) => {
-                return None;
-            }
-            Duty::Check { name, .. } => NextStep::RunCheck { proposal: id, name },
+            } => self.step_to_report(proposal.id, name),
+            Duty::Check { name, .. } => self.step_to_run(proposal, member, name)?,
             Duty::Vote | Duty::Renew => NextStep::Sync,
         };
         Some(self.for_own_branch(step, proposal, Some(member)))
-    }
-
-    /// Returns whether the member's `watch --checks` runs a check. Without a runner it waits for
-    /// approvals, so a check that comes before them is still the member's. So is one without a result.
-    fn is_checked_by_watch(
-        &self,
-        view: &ProposalView,
-        member: &MemberName,
-        check: &MemberName,
-    ) -> bool {
-        let blocks_reviews = view.status.due_from(&Duty::Review).next().is_none()
-            && !self.loaded.tally.is_reviewed(view.id);
-        is_watching(&self.repo, member, Mark::Checks)
-            && view.to.is_some()
-            && !blocks_reviews
-            && !given_up(&self.repo, member).contains(&(view.id, check.clone()))
     }
 
     /// Whether the user of this clone may land. Where a landing account lands, the host refuses

@@ -1,6 +1,7 @@
 //! One run of a charter's command on a proposal, from its files to its report.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use crate::charter::MemberName;
 use crate::client::changes::checks::check::{
     CheckOutcome, check_whole, note_on_lacking, prepare_check, proposed_commit,
 };
+use crate::client::changes::checks::disputes::disputes;
 use crate::client::error::Result;
 use crate::client::masking::SecretValues;
 use crate::client::session::Session;
@@ -32,6 +34,8 @@ pub struct CheckRun {
     note: String,
     /// `None` if the run is on no proposal.
     second_opinion: Option<SecondOpinion>,
+    /// Set when the first run has failed, before the runs that confirm it.
+    pub(super) has_failed: Arc<AtomicBool>,
 }
 
 impl CheckRun {
@@ -47,6 +51,7 @@ impl CheckRun {
         let log_name = format!("{}.{name}", proposal.short());
         Ok(Self {
             name: name.clone(),
+            has_failed: Arc::default(),
             second_opinion: Some(SecondOpinion::on(session, proposal, name)?),
             note: note_on_lacking(&prepared.lacking, proposed_commit(session, proposal)?),
             log: create_log(&session.repo, logs, &log_name, &command)?,
@@ -67,6 +72,7 @@ impl CheckRun {
         let prepared = repo.objects()?.prepare(commit, &command.request.scratch)?;
         Ok(Self {
             name: name.clone(),
+            has_failed: Arc::default(),
             second_opinion: None,
             note: note_on_lacking(&prepared.lacking, commit),
             prepared,
@@ -85,6 +91,7 @@ impl CheckRun {
         let (command, mut log) = (self.command, self.log);
         let mut outcome = command.run(self.prepared, stop, &mut |piece| log.write(piece))?;
         if !outcome.passed && !stop.load(Ordering::Relaxed) {
+            self.has_failed.store(true, Ordering::Relaxed);
             log.keep(outcome.log);
         }
         if let Some(second_opinion) = self.second_opinion {
@@ -133,6 +140,23 @@ pub fn outcome_text(logs: &Logs, name: &MemberName, outcome: &CheckOutcome) -> S
         Some(log) => format!("{name} FAILED. {ending} Its log is {}", quote::path(log)),
         None => format!("{name} FAILED. {ending}"),
     }
+}
+
+/// Returns the version of a change on which a member's failure is disputed. Only a pass on the same
+/// files shows that the failure was wrong. `None` if there is none, or if its files cannot be had.
+pub fn disputed_version(
+    session: &Session,
+    change: EntryId,
+    check: &MemberName,
+    member: &MemberName,
+) -> Result<Option<EntryId>> {
+    for dispute in disputes(&session.loaded.tally, change, member) {
+        // This also makes the commit of a renewal again, if the clone has lost it.
+        if dispute.check == *check && is_safe_to_check(session, dispute.version)? {
+            return Ok(Some(dispute.version));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns whether the files of a proposal are those of its ref with the change that members judged.

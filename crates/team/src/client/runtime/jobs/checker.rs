@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use super::check_run::{
@@ -13,7 +15,7 @@ use super::confined::describe_exposure;
 use super::job::Job;
 use super::log::Logs;
 use super::neighbours::Neighbours;
-use super::schedule::{Attempt, Schedule, Tester, is_approved, keeps_its_place};
+use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
 use crate::backoff::Backoff;
 use crate::client::changes::checks::check::{CheckOutcome, check};
@@ -75,6 +77,8 @@ pub struct Checker {
 struct Run {
     attempt: Attempt,
     job: Job<CheckOutcome>,
+    /// Set by the job when its first run has failed.
+    has_failed: Arc<AtomicBool>,
     shown: RunningCheck,
     /// Tells the neighbours of this run. `None` if the change is not approved.
     _mark: Option<File>,
@@ -124,6 +128,15 @@ impl Checker {
         describe_exposure(repo, self.confinement.as_ref())
     }
 
+    /// Returns whether the commands run in a confinement that also blocks sockets. Through the socket
+    /// of systemd or Docker, code could start outside of it.
+    #[doc(hidden)]
+    pub fn blocks_sockets(&self) -> bool {
+        self.confinement
+            .as_ref()
+            .is_some_and(|it| it.holds().sockets)
+    }
+
     /// Whether a check was started and is not reported yet.
     pub fn is_busy(&self) -> bool {
         self.run.is_some()
@@ -165,6 +178,9 @@ impl Checker {
     /// Reports the check that has ended, and ends one that cannot matter any more or must give way.
     pub(crate) fn collect(&mut self, writer: &mut Writer, now: i64) -> Result<Option<CheckNews>> {
         let tally = &writer.session().loaded.tally;
+        if let Some(run) = &mut self.run {
+            run.attempt.has_failed = run.has_failed.load(Ordering::Relaxed);
+        }
         let Some(mut run) = self.run.take().filter(|run| run.attempt.is_wanted(tally)) else {
             return Ok(None);
         };
@@ -239,6 +255,7 @@ impl Checker {
             },
             _mark: mark,
             attempt: Attempt::new(&session.loaded.tally, writer.member(), check, now),
+            has_failed: run.has_failed.clone(),
             job: Job::start(move |stop| run.run(stop)),
         });
         Ok(CheckNews {
@@ -292,15 +309,17 @@ impl Checker {
         });
         self.bound
             .retain(|id| tally.state(*id) == Some(State::Open));
-        let running = self.run.as_ref().map(|run| run.attempt.id.proposal);
+        let running = self.run.as_ref().map(|run| run.attempt.clone());
         // Most ticks come during such a run. They need neither the settings nor the file of turns.
-        if keeps_its_place(tally, running) {
+        if running
+            .as_ref()
+            .is_some_and(|it| is_approved(tally, it.id.proposal))
+        {
             self.is_waiting = false;
             return Ok(None);
         }
         let is_isolated = match &self.confinement {
-            // Through the socket of systemd or Docker, code could start outside the confinement.
-            Some(confinement) => confinement.holds().sockets,
+            Some(_) => self.blocks_sockets(),
             None => runner(&session.repo)?.is_some(),
         };
         let mut machine = Machine {
@@ -311,7 +330,7 @@ impl Checker {
         };
         Turns::edit(&turns_file(writer)?, |turns| {
             let mut schedule = Schedule::new(writer, turns, now)?;
-            let due = schedule.next(&mut machine, awaited, running)?;
+            let due = schedule.next(&mut machine, awaited, running.as_ref())?;
             machine.checker.is_waiting = schedule.is_waiting;
             Ok(due)
         })

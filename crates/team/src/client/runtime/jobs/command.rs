@@ -14,10 +14,11 @@ use crate::client::changes::checks::no_result::FailedInConfinement;
 use crate::client::changes::checks::retry::SECOND_RUN;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
+pub use crate::client::session::test_settings::runner;
 use crate::client::{Code, NextStep};
 use crate::confine;
 use crate::id::{EntryId, Oid};
-use crate::repo::{IsolatedCommand, Prepared, RUNNER, Repo, remove_all, runner_prefix};
+use crate::repo::{IsolatedCommand, Prepared, Repo, remove_all, runner_prefix};
 
 /// How commands run.
 #[derive(Debug, Clone)]
@@ -182,13 +183,6 @@ pub fn passed_again(first: CheckOutcome) -> CheckOutcome {
         text: format!("{SECOND_RUN} The first one did not: {}", first.text),
         log: first.log,
     }
-}
-
-/// The shell command that keeps proposed code away from the user's files. `None` if none is set.
-pub fn runner(repo: &Repo) -> Result<Option<String>> {
-    // After a final line break, the shell would run the arguments without the runner.
-    let setting = repo.config(RUNNER)?.map(|text| text.trim().to_owned());
-    Ok(setting.filter(|text| !text.is_empty()))
 }
 
 /// Returns the program and the arguments that run a line of the shell.

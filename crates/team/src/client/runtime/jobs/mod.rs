@@ -16,7 +16,8 @@ mod tried_review;
 pub mod turns;
 
 pub use check_run::{
-    CHECK_BACKOFF, CheckRun, check_report, create_log, describe_run, is_safe_to_check, outcome_text,
+    CHECK_BACKOFF, CheckRun, check_report, create_log, describe_run, disputed_version,
+    is_safe_to_check, outcome_text,
 };
 pub use checker::{CheckNews, CheckStage, Checker};
 pub use command::{CheckCommand, SecondOpinion, passed_again, runner, unconfirmed_failure};

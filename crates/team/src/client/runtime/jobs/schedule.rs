@@ -24,10 +24,13 @@ use crate::id::EntryId;
 use crate::ledger::Statement;
 
 /// A run that has begun.
+#[derive(Clone)]
 pub struct Attempt {
     pub id: CheckId,
     /// When it began, in milliseconds since 1970.
     pub since: i64,
+    /// Whether the command has failed, so that further runs are confirming that.
+    pub has_failed: bool,
     /// How often its change had given way by then.
     yields: u32,
 }
@@ -37,6 +40,7 @@ impl Attempt {
         Self {
             id: CheckId::new(tally, check.0, &check.1, member),
             since: now,
+            has_failed: false,
             yields: yields(tally, member, check.0),
         }
     }
@@ -48,8 +52,10 @@ impl Attempt {
     /// Returns whether the run should go on, as far as the ledger says.
     pub fn is_wanted(&self, tally: &Tally) -> bool {
         let id = &self.id;
-        let is_due = id.is_retry
-            || (is_pending(tally, id.proposal) && is_worth_a_run(tally, &id.member, id.proposal));
+        // A pass counts only in its slot. A failure is about the change, so it outlives a landing.
+        let matters =
+            is_pending(tally, id.proposal) || (self.has_failed && can_go_on(tally, id.proposal));
+        let is_due = id.is_retry || (matters && is_worth_a_run(tally, &id.member, id.proposal));
         is_due && id.is_wanted(tally) && yields(tally, &id.member, id.proposal) <= self.yields
     }
 }
@@ -96,15 +102,15 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
     /// slots, because a batch or a renewal of older changes is about to come there.
     ///
     /// Any member can propose a command that never ends. So an approved proposal takes the place of
-    /// an unapproved one that is `running`.
+    /// an unapproved one that is `running`, unless that run is confirming a failure.
     pub fn next(
         &mut self,
         tester: &mut impl Tester,
         awaited: &BTreeSet<Slot>,
-        running: Option<EntryId>,
+        running: Option<&Attempt>,
     ) -> Result<Option<CheckOf>> {
         let tally = self.tally;
-        if keeps_its_place(tally, running) {
+        if running.is_some_and(|it| self.keeps_its_place(it)) {
             return Ok(None);
         }
         self.turns.begin_look(|change| can_go_on(tally, change));
@@ -117,6 +123,13 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
         }
         due.retain(|it| running.is_none() || is_approved(tally, it.0));
         Ok(due.into_iter().min_by_key(|it| !is_approved(tally, it.0)))
+    }
+
+    /// Returns whether no other run may take the place of this one.
+    fn keeps_its_place(&self, attempt: &Attempt) -> bool {
+        // Unapproved code may hold others up only if it must give way in time, and only once.
+        let is_bounded = self.turns.has_measured(&attempt.id.check) && attempt.yields == 0;
+        is_approved(self.tally, attempt.id.proposal) || (attempt.has_failed && is_bounded)
     }
 
     /// Returns the notices to sign if a run must give way now. Empty if it goes on.
@@ -244,13 +257,8 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
 }
 
 /// Returns whether a quorum approves a proposal.
-pub(crate) fn is_approved(tally: &Tally, id: EntryId) -> bool {
+pub fn is_approved(tally: &Tally, id: EntryId) -> bool {
     tally.report(id).is_some_and(|report| report.has_quorum())
-}
-
-/// Returns whether a proposal is `running` whose place no other one can take.
-pub(super) fn keeps_its_place(tally: &Tally, running: Option<EntryId>) -> bool {
-    running.is_some_and(|id| is_approved(tally, id))
 }
 
 fn is_worth_a_run(tally: &Tally, member: &MemberName, id: EntryId) -> bool {

@@ -1,0 +1,81 @@
+//! Which checks a member is asked to run herself, and with which command. No such step runs code with
+//! less protection than her watcher does (ADR 0060).
+
+use super::proposal::ProposalView;
+use super::status::Duty;
+use crate::charter::MemberName;
+use crate::client::NextStep;
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::client::session::test_settings::{confines_tests, tests_only_approved};
+use crate::client::session::watch_mark::{Mark, given_up, is_watching};
+use crate::id::EntryId;
+
+impl Session {
+    /// Returns the step that runs the command of the charter. `None` if the member's watcher runs it, or
+    /// would refuse to.
+    pub(super) fn step_to_run(
+        &self,
+        view: &ProposalView,
+        member: &MemberName,
+        name: MemberName,
+    ) -> Option<NextStep> {
+        let is_left_to_watcher = is_watching(&self.repo, member, Mark::Checks)
+            && view.to.is_some()
+            && !self.blocks_reviews(view)
+            && !given_up(&self.repo, member).contains(&(view.id, name.clone()));
+        if is_left_to_watcher || self.is_unsafe_to_run(view, member) {
+            return None;
+        }
+        // The command runs on the latest version.
+        let proposal = view.change_id;
+        Some(NextStep::RunCheck { proposal, name })
+    }
+
+    /// Returns the step for a check without a command. A report by hand must name the version.
+    pub(super) fn step_to_report(&self, proposal: EntryId, name: MemberName) -> NextStep {
+        if matches!(confines_tests(&self.repo), Ok(false)) {
+            return NextStep::Check { proposal, name };
+        }
+        // `check` runs a member's own command as she types it.
+        let id = proposal.short();
+        NextStep::words(format!(
+            "git quorum check {id} --name {name} --confine -- COMMAND"
+        ))
+    }
+
+    /// Returns whether the member's watcher would refuse to run the code of a proposal.
+    pub(super) fn is_unsafe_to_run(&self, view: &ProposalView, member: &MemberName) -> bool {
+        let report = self.loaded.tally.report(view.id);
+        view.to.is_some()
+            && !report.is_some_and(|it| it.has_quorum())
+            && tests_only_approved(&self.repo, member)
+    }
+
+    /// Returns whether a proposal gets no further reviews until its checks have passed.
+    fn blocks_reviews(&self, view: &ProposalView) -> bool {
+        view.status.due_from(&Duty::Review).next().is_none()
+            && !self.loaded.tally.is_reviewed(view.id)
+    }
+
+    /// Says why a member is not asked for a check that the reviews of a change wait for. `None` if no
+    /// change waits like that.
+    pub(crate) fn note_on_unsafe_checks(
+        &self,
+        member: &MemberName,
+        open: &[ProposalView],
+    ) -> Option<Note> {
+        let stuck = open.iter().find(|view| {
+            let mut checks = view.open_steps.checks_of(member);
+            checks.any(|it| it.has_command)
+                && self.blocks_reviews(view)
+                && self.is_unsafe_to_run(view, member)
+        })?;
+        Some(Note::ToDo(format!(
+            "{} needs a check before its reviews, but the watcher of {member} runs no code that a \
+             quorum has not approved. For that it needs quorum.runner, or --confine on Linux 7.1 or \
+             newer, and no --env.",
+            stuck.change_id.short()
+        )))
+    }
+}
