@@ -44,7 +44,9 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 
 /// Propose a commit for a protected branch.
 ///
-/// The command signs the proposal, approves it, and pushes it.
+/// The command signs the proposal, approves it, and pushes it. It signs no approval or override if the
+/// change has undecided commits of another member that you have not approved. Read it with `show`, and
+/// approve it then. --wait returns at once for that (9).
 ///
 /// If the branch has moved and Git merges cleanly, the command builds that merge; the working tree
 /// stays as it is. A conflict has exit status 4. So do an amended commit that has landed, and a

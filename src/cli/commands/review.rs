@@ -19,6 +19,7 @@ use crate::cli::{CommandResult, Failure, Reply, texts};
 use crate::client::changes::reviewing::earlier_changes::note_on_unseen_rejection;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::reviewing::review::{ReviewOptions, note_on_renewal, review_with};
+use crate::client::changes::reviewing::shown_commits::check_names_what_was_shown;
 use crate::client::charter::workflow::parse_names;
 use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
 use crate::client::{Writer, check_may_judge};
@@ -203,6 +204,9 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
     let options = args.write.into();
     let mut writer = Writer::open(session, &context, &options)?;
     check_may_judge(writer.session(), writer.member())?;
+    if verdict == Verdict::Approve {
+        check_names_what_was_shown(writer.session(), writer.member(), &args.id)?;
+    }
     let mut notes = Vec::from_iter(note_on_renewal(writer.session(), &args.id)?);
     let mut request = Review {
         evidence: args.evidence,

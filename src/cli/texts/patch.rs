@@ -88,6 +88,12 @@ pub fn background(background: &Background) -> Vec<String> {
         ));
     }
     facts.extend(background.target.as_ref().map(target));
+    if let Some(ancestor) = &background.builds_on {
+        facts.push(format!(
+            "compared with its ancestor {}, which was decided for {}",
+            ancestor.commit, ancestor.decided_for
+        ));
+    }
     if let Some(contains) = &background.contains {
         facts.extend(contains.shown.iter().map(contained));
         if contains.more > 0 {

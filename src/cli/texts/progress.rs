@@ -126,7 +126,12 @@ pub fn summary(progress: &Progress, panel: Option<&dyn Panel>) -> String {
         }
         Stage::NeedsPerson => {
             let why = quote::line(progress.reason.as_deref().unwrap_or_default());
-            lines.push(format!("{id} needs the owner: {why}"));
+            let whom = if progress.awaits_own_review() {
+                "your review"
+            } else {
+                "the owner"
+            };
+            lines.push(format!("{id} needs {whom}: {why}"));
         }
         Stage::Objection if progress.complaints.iter().any(|it| !it.findings.is_empty()) => {
             lines.push(format!(

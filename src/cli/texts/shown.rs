@@ -66,7 +66,7 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) 
         && !about.is_false
         && (is_full || is_rewrite || about.proposal.to.is_none())
     {
-        page.lines(values(&about.proposal));
+        page.lines(values(about));
     }
     match patch {
         Some(patch) => {
@@ -347,8 +347,9 @@ fn changed_files(files: &Bounded<String>) -> String {
 }
 
 /// The values of the ref before and after the change.
-fn values(view: &ProposalView) -> String {
-    match (review_base(view), view.to) {
+fn values(about: &AboutProposal) -> String {
+    let view = &about.proposal;
+    match (about.background.patch_start(view), view.to) {
         // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
         (Some(from), Some(to)) => format!("\n    look at it: git diff {from} {to}"),
         (from, to) => format!(

@@ -13,6 +13,10 @@ The panel has compared the change with the last commits of its branch. In the fi
 change takes back what that commit did. Check that the change needs this, and that it brings back no \
 fault which that commit fixed.";
 
+const SWALLOWED: &str = "Edits of open changes that this change undoes
+This change has commits of other open changes, but its result lacks these edits of theirs, so the \
+patch does not show them. If it lands, Git takes them for reverted. Check that the change needs this.";
+
 const FAILURES: &str = "Checks that earlier versions failed
 These reports are about earlier versions of this change, the newest first. Check that this version \
 fixes their cause, and does not only hide it.";
@@ -61,6 +65,7 @@ pub(super) fn sections(session: &Session, id: EntryId) -> String {
     let edits = Vec::from_iter(facts.test_edits.iter().map(|it| format!("The change {it}")));
     [
         section_of_lines(UNDONE, &facts.undone_commits),
+        section_of_lines(SWALLOWED, &facts.swallowed_edits),
         section_of_lines(FAILURES, &facts.earlier_failures),
         section_of_lines(TESTS, &edits),
         section_of_lines(TEST_SETUP, &facts.test_setup_edits),

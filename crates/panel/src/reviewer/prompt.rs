@@ -235,7 +235,17 @@ impl Assignment {
             return Err(Error::internal("A change without files has no prompt."));
         };
         let mut background = vec![format!("The change is for {}.", change.name)];
-        let contained = Background::of(session, &session.view_without_rivals(first)?)?.contains;
+        let Background {
+            contains: contained,
+            builds_on,
+            ..
+        } = Background::of(session, &session.view_without_rivals(first)?)?;
+        if let Some(ancestor) = &builds_on {
+            background.push(format!(
+                "It creates that ref. The patch starts at a commit that was decided for {}.",
+                ancestor.decided_for
+            ));
+        }
         for other in contained.iter().flat_map(|changes| &changes.shown) {
             let id = other.change_id.short();
             let fate = if other.rejections.is_empty() {
@@ -267,7 +277,7 @@ impl Assignment {
         Ok(Self {
             digest: verdict_key(change),
             repo: session.repo.clone(),
-            from: change.from,
+            from: change.from.or(builds_on.map(|it| it.commit)),
             to,
             rules: commit_with_rules(session, first)?,
             claim: format!("{}\n\n{}", change.title, change.text),

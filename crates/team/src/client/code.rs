@@ -59,7 +59,7 @@ impl Exit {
                 "verification failed, faults were found, or the ledger id is UNPINNED"
             }
             Exit::Pending => "`propose --wait`: the change is still pending, run it again",
-            Exit::NeedsPerson => "`propose --wait`: the change needs the owner",
+            Exit::NeedsPerson => "`propose --wait`: the change needs the owner, or your own review",
         }
     }
 }
@@ -172,7 +172,7 @@ codes! {
     MergeConflict "MERGE_CONFLICT" Conflict Never "The two commits cannot be merged without a conflict.";
     MisleadingRef "MISLEADING_REF" Conflict Never "Git would push to another ref of the remote with a similar name.";
     NameTaken "NAME_TAKEN" Conflict Never "The ref cannot be created, because its name conflicts with the name of another ref.";
-    NeedsPerson "NEEDS_PERSON" NeedsPerson Later "No program takes the change further. The owner has to judge it.";
+    NeedsPerson "NEEDS_PERSON" NeedsPerson Later "No program takes the change further. The owner has to judge it, or its author if it has another member's work.";
     NothingProved "NOTHING_PROVED" Unverified Never "The file is well formed, but does not prove a fault.";
     NothingToLand "NOTHING_TO_LAND" No Never "The decision is not about a ref, so there is nothing to move.";
     NothingToPropose "NOTHING_TO_PROPOSE" No Never "The proposal would change nothing.";

@@ -17,7 +17,8 @@ pub fn has_effect(objects: &Objects, value: Oid, change: Carried) -> Result<bool
     Ok(!files.is_empty())
 }
 
-fn has_edits(
+/// Returns whether merging the change of one file into `now` would leave it as it is.
+pub fn has_edits(
     objects: &Objects,
     now: Option<TreeFile>,
     file: &ChangedFile,

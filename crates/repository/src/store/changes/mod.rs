@@ -5,6 +5,7 @@ pub(super) mod binding;
 pub(super) mod carrier;
 pub(super) mod changed_paths;
 pub(super) mod dates;
+pub(super) mod decided_ancestor;
 pub(super) mod effect;
 pub(super) mod file_merge;
 pub(super) mod file_plan;

@@ -1,15 +1,16 @@
-//! Finds a proposal by the id of its commit.
+//! Finds a proposal by the id of its commit (`ledger-spec/view.md`, "Which proposal a commit names").
 
 use std::collections::BTreeSet;
 
 use super::{CANDIDATES_SHOWN, Session};
 use crate::client::{Code, Error, NextStep, Result, SHOWN};
 use crate::id::{EntryId, Oid};
+use crate::ledger::RefProposal;
 use crate::quote;
 use crate::repo::Ancestry;
 
 /// The fewest digits that are taken for a commit. Git prints no fewer.
-const COMMIT_DIGITS: usize = 7;
+pub(crate) const COMMIT_DIGITS: usize = 7;
 
 impl Session {
     /// Returns the change that proposes the commit with these digits. `error` says that no proposal
@@ -18,7 +19,7 @@ impl Session {
         if error.code != Code::NotFound || typed.len() < COMMIT_DIGITS {
             return Err(error);
         }
-        let changes = self.changes_of_commit(&typed.to_ascii_lowercase());
+        let changes = self.changes_of_commit(&typed.to_ascii_lowercase())?;
         match (changes.first(), changes.len()) {
             (None, _) => Err(self.as_part_of_change(typed).unwrap_or(error)),
             (Some(only), 1) => Ok(*only),
@@ -51,7 +52,7 @@ impl Session {
         None
     }
 
-    fn changes_of_commit(&self, digits: &str) -> BTreeSet<EntryId> {
+    fn changes_of_commit(&self, digits: &str) -> Result<BTreeSet<EntryId>> {
         let tally = &self.loaded.tally;
         let has_digits = |commit: &Oid| commit.to_string().starts_with(digits);
         let mut changes = BTreeSet::new();
@@ -62,15 +63,32 @@ impl Session {
                 changes.insert(tally.first_version(id));
             }
         }
-        // A tool may have proposed a merge of the author's commit. Only its object shows that.
+        // A tool may have proposed a squash or a merge of the author's commit.
         for id in tally.unsettled().map(|it| it.id) {
             if let Some(change) = tally.ref_change(id)
                 && !change.is_renewal_or_batch()
-                && self.loaded.last_commits(change).iter().any(has_digits)
+                && !changes.contains(&id)
+                && let Some(commit) = self.commits_of(id)?.into_iter().find(has_digits)
+                // A change that cannot be compared is named only by its id.
+                && self.has_only_edits_of(change, commit).unwrap_or(false)
             {
                 changes.insert(id);
             }
         }
-        changes
+        Ok(changes)
+    }
+
+    /// Returns whether a proposal has exactly the files of a clean merge of `commit` into its ref.
+    fn has_only_edits_of(&self, change: &RefProposal, commit: Oid) -> Result<bool> {
+        let objects = self.loaded.objects();
+        let (Some(from), Some(to)) = (change.from, change.to) else {
+            return Ok(false);
+        };
+        let proposed = objects.tree_of(to)?;
+        if objects.is_ancestor(from, commit)? {
+            return Ok(objects.tree_of(commit)? == proposed);
+        }
+        let merge = self.repo.try_merge(from, commit)?;
+        Ok(merge.conflicts.is_empty() && merge.repo.objects()?.tree_of(merge.commit)? == proposed)
     }
 }

@@ -3,6 +3,7 @@
 use crate::charter::{MemberName, RefName};
 use crate::client::approver::is_approver;
 use crate::client::changes::landing::renewable::next_move;
+use crate::client::changes::reviewing::others_work::withhold_approval;
 use crate::client::error::{Error, Result};
 use crate::client::masking::MemberTexts;
 use crate::client::session::writer::Writer;
@@ -104,7 +105,7 @@ pub fn append_proposal<W: Workspace, R: Remote<W>>(
     id.ok_or_else(|| Error::internal("The proposal was not appended."))
 }
 
-/// Adds the proposer's own approval, if it counts and has not been given.
+/// Adds the proposer's own approval, if it counts, has not been given, and is for her own work.
 pub(crate) fn approve(writer: &mut Writer, id: EntryId) -> Result<()> {
     let (charter, electorate) = writer.session().charter()?;
     let tally = &writer.session().loaded.tally;
@@ -116,7 +117,10 @@ pub(crate) fn approve(writer: &mut Writer, id: EntryId) -> Result<()> {
     if !counts || has_approved || tally.is_decided(id) {
         return Ok(());
     }
-    writer.append(vec![Statement::Review(approval(id, ""))], None)?;
+    let is_withheld = withhold_approval(writer.session(), writer.member(), id)?;
+    if !is_withheld {
+        writer.append(vec![Statement::Review(approval(id, ""))], None)?;
+    }
     Ok(())
 }
 

@@ -20,6 +20,7 @@ use crate::client::changes::forge::clearance::{forge_state, is_final};
 use crate::client::changes::landing::renew::vote_and_renew;
 use crate::client::changes::reviewing::change_view::facts_for_author;
 use crate::client::changes::reviewing::merged::shown_paths;
+use crate::client::changes::reviewing::others_work::note_on_withheld_approval;
 use crate::client::changes::reviewing::overruling::check_may_override;
 use crate::client::changes::reviewing::show::paths;
 use crate::client::changes::state::former_members::is_inherited;
@@ -150,6 +151,7 @@ impl Submitted {
             None => session.view_without_rivals(self.id)?,
         };
         let mut warnings = session.warnings(&view)?;
+        warnings.extend(note_on_withheld_approval(session, view.change_id));
         if !self.existing {
             warnings.extend(session.conflicts_with_open_changes(&view)?);
             warnings.extend(facts_for_author(session, &view)?);

@@ -17,6 +17,7 @@ use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::forge::local_change::{cannot_stack, check_options, starting_commit};
 use crate::client::changes::landing::known_queue::ask_for_queue;
 use crate::client::changes::landing::renewable::NextMove;
+use crate::client::changes::reviewing::others_work::withhold_approval;
 use crate::client::changes::reviewing::review::{ReviewOptions, review_with};
 use crate::client::changes::state::former_members::{give_up_once, giving_up};
 use crate::client::changes::state::status::ProposalState;
@@ -593,10 +594,14 @@ pub(super) fn approve_own(writer: &mut Writer, id: EntryId, intent: &Intent) -> 
     }
 }
 
-/// Approves a proposal with an override, unless its decision is final.
+/// Approves a proposal with an override, unless its decision is final or it has others' work.
 pub(super) fn override_own(writer: &mut Writer, id: EntryId, reason: &str) -> Result<()> {
     let tally = &writer.session().loaded.tally;
     if tally.is_decided(tally.current_version(id)) && !tally.is_for_forge(id) {
+        return Ok(());
+    }
+    let is_withheld = withhold_approval(writer.session(), writer.member(), id)?;
+    if is_withheld {
         return Ok(());
     }
     let review = approval(writer.session().latest_version(id), reason);

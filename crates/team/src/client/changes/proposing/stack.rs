@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 
 use super::stack_files::{StackFiles, Stacked, Stage};
-use crate::charter::MemberName;
+use crate::charter::{History, MemberName};
+use crate::client::changes::landing::renewable::next_move;
 use crate::client::changes::state::open_steps::OpenSteps;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::{
@@ -142,7 +143,9 @@ impl Session {
             if state.is_open() {
                 return Ok(Below::Open(id));
             }
-            if state.is_done() {
+            if state.is_decided()
+                || (state == ProposalState::Contained && self.brings_nothing_of_lower(record)?)
+            {
                 return Ok(Below::Decided(id));
             }
             match with {
@@ -151,6 +154,23 @@ impl Session {
             }
         }
         Err(Error::internal("Stacked changes wait for each other."))
+    }
+
+    /// Returns whether a stacked change would bring no commit of a lower change whose edits the ref
+    /// has from elsewhere. Nobody has decided the history of that change.
+    fn brings_nothing_of_lower(&self, record: &Stacked) -> Result<bool> {
+        if self.charter()?.1.policy().history == History::Linear {
+            return Ok(true);
+        }
+        let name = &record.intent.name;
+        let next = next_move(&self.loaded.tally, name, self.ref_value(name.as_str())?);
+        match next.and_then(|it| it.from) {
+            Some(value) => Ok(self
+                .loaded
+                .objects()
+                .is_ancestor(record.lower.commit, value)?),
+            None => Ok(false),
+        }
     }
 
     /// Returns the commits that stand for a change in an author's history, the best one first.
@@ -273,6 +293,10 @@ impl Session {
                     ),
                     None if state == ProposalState::Withdrawn => (
                         format!("{short} was withdrawn"),
+                        self.ref_value(name.as_str())?,
+                    ),
+                    None if state == ProposalState::Contained => (
+                        format!("another change has brought the edits of {short}"),
                         self.ref_value(name.as_str())?,
                     ),
                     None => (format!("{short} is {state}, and needs a revision"), None),

@@ -12,7 +12,7 @@ use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};
-use crate::store::NamedCommit;
+use crate::store::{DecidedAncestor, NamedCommit};
 
 /// What a reviewer must know about a proposal, and cannot see in its patch.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
@@ -27,6 +27,9 @@ pub struct Background {
     /// The commit that a tag or a new ref names. Absent if the commit is not here.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub target: Option<NamedCommit>,
+    /// The decided commit on which a new ref builds. Files and patch then start there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub builds_on: Option<DecidedAncestor>,
 }
 
 /// An undecided change inside another one.
@@ -62,11 +65,18 @@ impl Background {
             accepts: view.accepts,
             contains: (!changes.is_empty()).then(|| Bounded::first(changes, SHOWN)),
             target: session.loaded.named_commit(view.id),
+            builds_on: decided_ancestor(session, view),
         })
     }
 
+    /// Returns the value at which the whole patch of the proposal starts.
+    #[doc(hidden)]
+    pub fn patch_start(&self, view: &ProposalView) -> Option<Oid> {
+        review_base(view).or(self.builds_on.as_ref().map(|it| it.commit))
+    }
+
     /// Returns whether the proposal only gives a new name to a commit that a quorum has decided.
-    /// `from` is the value at which its patch starts.
+    /// `from` is the value that it replaces.
     pub fn names_decided_commit(&self, from: Option<Oid>) -> bool {
         from.is_none()
             && self
@@ -74,6 +84,15 @@ impl Background {
                 .as_ref()
                 .is_some_and(|it| it.decided_for.is_some())
     }
+}
+
+/// Returns the nearest decided ancestor of a new ref. `None` for any other proposal.
+pub(super) fn decided_ancestor(session: &Session, view: &ProposalView) -> Option<DecidedAncestor> {
+    if review_base(view).is_some() {
+        return None;
+    }
+    let name = view.subject.ref_name()?;
+    session.loaded.decided_ancestor(name, view.to?)
 }
 
 /// The value from which reviewers read a change. Nobody has reviewed a move that it accepts.

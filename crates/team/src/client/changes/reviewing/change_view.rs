@@ -156,6 +156,10 @@ impl ReviewMaterial {
         let all = [
             ("it undoes recent commits", &self.facts.undone_commits),
             (
+                "it undoes edits of open changes whose commits it has",
+                &self.facts.swallowed_edits,
+            ),
+            (
                 "it removes lines that landed after its first version",
                 &self.removed_lines.shown,
             ),
@@ -309,7 +313,8 @@ fn read_commits(
     if is_only_a_name {
         return Ok(());
     }
-    material.commits = commit_messages(objects, review_base(&first), to, reader.extent.commits())?;
+    let start = about.background.patch_start(&first);
+    material.commits = commit_messages(objects, start, to, reader.extent.commits())?;
     material.history_only =
         history_only(session, span_of(&first), approved, reader.extent.history())?;
     if proposal.is_under_way() || proposal.state.is_lost() {

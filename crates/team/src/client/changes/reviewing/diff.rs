@@ -3,9 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::background::{Background, review_base};
+use super::background::{Background, decided_ancestor, review_base};
 use super::history::{history_only, named_files};
 use super::show::charter_difference;
+use super::shown_commits::record_shown;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::state::proposal::ProposalView;
@@ -95,6 +96,9 @@ pub fn diff_with(
         view.files = Bounded::first(built.paths(), SHOWN);
         view.merged_with = built.merged_with;
     }
+    if let Some(member) = session.member()? {
+        record_shown(session, &member, id)?;
+    }
     let next = if view.is_cut || !pathspecs.patterns.is_empty() {
         Some(view.read_whole())
     } else {
@@ -136,7 +140,8 @@ pub fn patch_of(
 ) -> Result<Patch> {
     let new = checked_span(session, proposal)?;
     let Some(since) = since else {
-        return Ok(session.repo.patch(new.from, new.to, pathspecs)?);
+        let start = decided_ancestor(session, proposal).map_or(new.from, |it| Some(it.commit));
+        return Ok(session.repo.patch(start, new.to, pathspecs)?);
     };
     let old = checked_span(session, &session.view(since)?)?;
     let (_, charter) = session.charter()?;

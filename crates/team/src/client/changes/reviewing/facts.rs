@@ -6,6 +6,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::edit::Edit;
+use super::swallowed::swallowed_edits;
 use crate::charter::wildcard;
 use crate::client::Result;
 use crate::client::changes::checks::earlier_failures::{EarlierFailure, earlier_failures};
@@ -25,8 +27,7 @@ const COMPARED_BYTES: usize = 1 << 20;
 /// How many commits of the branch count as recent.
 const RECENT_COMMITS: usize = 20;
 
-/// The largest file whose lines are compared, in bytes, and how many files are.
-const FILE_BYTES: u64 = 1 << 20;
+/// Of how many files the lines are compared.
 const COMPARED_FILES: usize = 200;
 
 /// How many files are named for one commit.
@@ -57,6 +58,10 @@ const SETUP_DIRECTORIES: [&str; 6] = [
 pub struct Facts {
     /// The recent commits of the branch that it takes back, each with the files.
     pub undone_commits: Vec<String>,
+    /// The edits that it lacks, of open changes whose commits it has: first the files, and then their
+    /// lines. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub swallowed_edits: Vec<String>,
     /// The reports of checks that earlier versions failed, the newest first.
     pub earlier_failures: Vec<String>,
     /// What it takes away from existing tests, in words that follow "the change".
@@ -80,6 +85,8 @@ impl Facts {
             to: change.to,
         };
         Self {
+            // As with the other facts, the review goes on if the commits cannot be compared.
+            swallowed_edits: swallowed_edits(session, id).unwrap_or_default(),
             earlier_failures: failures.iter().map(failure_text).collect(),
             test_setup_edits: match failures.first() {
                 Some(last) => setup_edits_after(session, last, change).unwrap_or_default(),
@@ -262,41 +269,6 @@ fn takes_back(objects: &Objects, own: &FileChange, landed: &FileChange) -> Resul
         // A change that merely rewrites a new line removes it too, so this needs the exact reverse.
         _ => landed.added == own.removed && landed.removed == own.added,
     })
-}
-
-/// The lines that a change of one file adds and removes, without blank ones and indentation.
-#[derive(Default)]
-struct Edit {
-    added: BTreeSet<String>,
-    removed: BTreeSet<String>,
-}
-
-impl Edit {
-    /// Returns no lines for a link, a submodule or a large file.
-    fn of(objects: &Objects, file: &FileChange) -> Result<Self> {
-        let mut edit = Self::default();
-        for side in [file.old, file.new].into_iter().flatten() {
-            if !side.is_regular() || objects.size_of(side.oid)? > FILE_BYTES {
-                return Ok(edit);
-            }
-        }
-        let patch = file.as_lines(objects)?;
-        for line in patch.lines().skip_while(|it| !it.starts_with("@@ ")) {
-            let (lines, text) = match line.split_at_checked(1) {
-                Some(("+", text)) => (&mut edit.added, text.trim()),
-                Some(("-", text)) => (&mut edit.removed, text.trim()),
-                _ => continue,
-            };
-            if !text.is_empty() {
-                lines.insert(text.to_owned());
-            }
-        }
-        // A line that has only moved is on both sides.
-        Ok(Self {
-            added: &edit.added - &edit.removed,
-            removed: &edit.removed - &edit.added,
-        })
-    }
 }
 
 /// Returns a line for each file that decides how tests run, and that the change has edited since a

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::background::{Background, review_base};
+use super::background::Background;
 use super::cited_answers::CitedAnswer;
 use super::merged::shown_paths;
 use super::request_versions::{equal_proposals, rejections_of_version};
+use super::shown_commits::record_shown;
 use crate::audit::judgements::{causal_rank, said_about};
 use crate::charter::{MemberName, ProposedCharter};
 use crate::client::answer::Answer;
@@ -159,6 +160,9 @@ pub(super) fn show_to(
     let mut notes = session.daily_notes(None);
     if let Some(about) = &about {
         notes.extend(session.note_on_choice(&about.proposal, member));
+        if let Some(member) = member {
+            record_shown(session, member, about.proposal.id)?;
+        }
     }
     if let Some(node) = tally.dag().charter(id) {
         notes.extend(session.note_on_absences(&node.charter));
@@ -272,11 +276,12 @@ fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
     let tally = &session.loaded.tally;
     let decision = tally.decision(id);
     let proposal = Origins::of(session)?.label(session.view(id)?);
-    let files = paths(session, review_base(&proposal), proposal.to);
+    let background = Background::of(session, &proposal)?;
+    let files = paths(session, background.patch_start(&proposal), proposal.to);
     let cited = tally.ref_change(id).into_iter().flat_map(|it| &it.because);
     Ok(AboutProposal {
         is_false: false,
-        background: Background::of(session, &proposal)?,
+        background,
         proposal,
         rounds: Bounded::last(report.rounds, SHOWN),
         opinions: report.opinions,

@@ -2,12 +2,11 @@
 //! (`ledger-spec/rejections.md`, "What an approval names").
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::path::PathBuf;
 
 use crate::audit::provenance::REJECTIONS_SHOWN;
 use crate::charter::MemberName;
 use crate::client::changes::state::versions::earlier_versions;
+use crate::client::session::memo::Memo;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Review, limits};
@@ -15,9 +14,6 @@ use crate::repo::Repo;
 
 /// How many ids fit in a line of evidence, each after a space.
 const IDS_IN_A_LINE: usize = (limits::EVIDENCE_BYTES - REJECTIONS_SHOWN.len()) / 65;
-
-/// How many lines the file of a member keeps.
-const LINES_KEPT: usize = 1024;
 
 /// Returns the entries of the rejections that a review names.
 pub(crate) fn named_in(review: &Review) -> BTreeSet<EntryId> {
@@ -33,36 +29,24 @@ pub(crate) fn named_in(review: &Review) -> BTreeSet<EntryId> {
 ///
 /// The file may be lost at any time. Approvals then name fewer rejections, and never a wrong one.
 pub(crate) struct ShownRejections<'a> {
-    repo: &'a Repo,
-    path: PathBuf,
+    memo: Memo<'a>,
 }
 
 impl<'a> ShownRejections<'a> {
     pub fn to(member: &MemberName, repo: &'a Repo) -> Self {
-        let path = repo.quorum_dir().join(format!("shown-{member}"));
-        Self { repo, path }
+        let memo = Memo::named(&format!("shown-{member}"), repo);
+        Self { memo }
     }
 
     /// Notes that the member saw these rejections together with a change.
     pub fn record(&self, change_id: EntryId, rejections: impl Iterator<Item = EntryId>) {
-        let mut lines = self.lines();
-        let before = lines.len();
-        for rejection in rejections {
-            let line = format!("{change_id} {rejection}");
-            if !lines.contains(&line) {
-                lines.push(line);
-            }
-        }
-        if lines.len() > before {
-            lines.drain(..lines.len().saturating_sub(LINES_KEPT));
-            self.repo
-                .write_cache(&self.path, lines.join("\n").as_bytes());
-        }
+        self.memo
+            .add(rejections.map(|it| format!("{change_id} {it}")));
     }
 
     /// Returns the rejections that the member saw together with a change, or with an earlier version.
     pub fn with(&self, tally: &Tally, id: EntryId) -> BTreeSet<EntryId> {
-        let lines = self.lines();
+        let lines = self.memo.lines();
         let mut shown = BTreeSet::new();
         if lines.is_empty() {
             return shown;
@@ -86,11 +70,5 @@ impl<'a> ShownRejections<'a> {
                 .evidence
                 .push(format!("{REJECTIONS_SHOWN} {}", words.join(" ")));
         }
-    }
-
-    fn lines(&self) -> Vec<String> {
-        // A file that cannot be read has shown nothing.
-        let text = fs::read_to_string(&self.path).unwrap_or_default();
-        text.lines().map(str::to_owned).collect()
     }
 }

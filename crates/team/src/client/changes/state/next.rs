@@ -394,6 +394,9 @@ impl Session {
     ) -> Task {
         let conflict = ahead.map(|it| format!("conflicts with the approved {}", it.short()));
         let mut reasons = Vec::from_iter(conflict);
+        if proposal.status.others_work.is_some() && *member == proposal.proposer {
+            reasons.push("yours, with another member's work".to_owned());
+        }
         if !proposal.rejections.is_empty() || proposal.status.blocker == Some(Blocker::Objection) {
             reasons.push(self.objection(proposal.id));
         }

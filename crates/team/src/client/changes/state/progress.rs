@@ -115,7 +115,8 @@ pub struct Progress {
     /// Whether a check has failed, and the author has had her retry.
     #[serde(skip)]
     pub is_retry_used: bool,
-    /// Why it needs the owner, or why a change for a pull request is stale. Absent otherwise.
+    /// Why it needs the owner or its author's review, or why a change for a pull request is stale.
+    /// Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
 }
@@ -148,7 +149,7 @@ impl Progress {
             built_on = Some(Origins::of(session)?.label(lower));
         }
         let deciding = built_on.as_ref().unwrap_or(&proposal);
-        let reason = why_person(session, deciding)?;
+        let reason = why_own_review(deciding).or(why_person(session, deciding)?);
         let stage = match reason {
             Some(_) => Stage::NeedsPerson,
             None => stage_of(session, deciding),
@@ -224,6 +225,11 @@ impl Progress {
             )
     }
 
+    /// Returns whether the author must read the change, because it has another member's work.
+    pub fn awaits_own_review(&self) -> bool {
+        why_own_review(self.built_on.as_ref().unwrap_or(&self.proposal)).is_some()
+    }
+
     /// Returns what the author does next. `None` after the landing.
     pub fn next(&self, session: &Session) -> Option<NextStep> {
         let view = &self.proposal;
@@ -231,6 +237,9 @@ impl Progress {
         match (self.stage, lower) {
             (Stage::Landed, _) => None,
             (Stage::Pending, _) => Some(NextStep::ProposeAndWait),
+            (Stage::NeedsPerson, _) if self.awaits_own_review() => {
+                Some(NextStep::Review(lower.unwrap_or(view.change_id)))
+            }
             (Stage::NeedsPerson, _) => Some(NextStep::AskOwner(lower.unwrap_or(view.change_id))),
             (Stage::Objection | Stage::FailedCheck, None) => Some(NextStep::FixAndPropose),
             _ if self.waits_for_other_agent() => Some(NextStep::ProposeAndWait),
@@ -314,6 +323,17 @@ fn lacking_base(
         return Ok(Some(base));
     }
     Ok(None)
+}
+
+/// Returns why an author must read her own change. `None` also if she must revise it anyway.
+fn why_own_review(view: &ProposalView) -> Option<String> {
+    if view.status.has_turn_of_author() {
+        return None;
+    }
+    let other = view.status.others_work?.short();
+    Some(format!(
+        "it has work of {other}, which you have not approved"
+    ))
 }
 
 /// Returns why no program takes a change further. `None` if one does, or if it is the author's turn.

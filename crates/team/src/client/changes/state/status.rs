@@ -22,6 +22,7 @@ use crate::client::changes::landing::conflict_queue::{Ahead, ConflictQueue, Queu
 use crate::client::changes::landing::known_queue::known_queue;
 use crate::client::changes::landing::ref_standing::{RefStanding, Route};
 use crate::client::changes::messages::notices::{could_not_review, needs_person};
+use crate::client::changes::reviewing::others_work::withheld_because_of;
 use crate::client::session::Session;
 use crate::consensus::{
     ConditionKind, Need, Opinion, Proposal, ProposalReport, State, Subject, Tally,
@@ -177,6 +178,11 @@ pub struct Status {
     /// Who leaves it to the person, and why.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub needs_person: Option<String>,
+    /// Another member's change whose work it has, if its author's own review is due because of that.
+    /// Only the clone that proposed it has this.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub others_work: Option<EntryId>,
     /// What a stacked change waits for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stack: Option<StackStatus>,
@@ -263,6 +269,7 @@ impl Status {
             renewed_by: None,
             no_result: None,
             needs_person: None,
+            others_work: None,
             stack: None,
             line: None,
             ahead: None,
@@ -524,8 +531,8 @@ impl Session {
                     Route::Closed => Blocker::CannotLand,
                 });
             }
-            ProposalState::Open
-            | ProposalState::Queued
+            ProposalState::Open => self.ask_for_own_review(&mut status, proposal, report),
+            ProposalState::Queued
             | ProposalState::Approved
             | ProposalState::Decided
             | ProposalState::Landed
@@ -547,6 +554,23 @@ impl Session {
             status.set_place(tally, &queue, tally.first_version(id));
         }
         status
+    }
+
+    /// Asks an author for the approval that her tool has withheld, if it would count.
+    fn ask_for_own_review(
+        &self,
+        status: &mut Status,
+        proposal: &Proposal,
+        report: &ProposalReport,
+    ) {
+        let author = &proposal.author;
+        if !missing_approvers(report).contains(author) {
+            return;
+        }
+        status.others_work = withheld_because_of(self, proposal.id);
+        if status.others_work.is_some() && status.due_from(&Duty::Review).all(|it| it != author) {
+            status.ask([author.clone()], &Duty::Review);
+        }
     }
 
     /// Asks the author of a lost proposal to take it up again, or the member that has replaced her.

@@ -1,0 +1,259 @@
+//! Proposing approves only the author's own work (`ledger-spec/view.md`, "An author's own approval").
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::background::review_base;
+use super::edit::Edit;
+use super::history::new_commits;
+use crate::charter::{MemberName, RefName};
+use crate::client::Result;
+use crate::client::changes::state::former_members::present_name;
+use crate::client::session::Session;
+use crate::client::session::memo::Memo;
+use crate::consensus::{Proposal, Subject, Tally};
+use crate::id::{EntryId, Oid};
+use crate::ledger::Verdict;
+use crate::repo::Objects;
+use crate::repo::objects::history::CommitText;
+use crate::repo::objects::patch::{FileChange, Span};
+
+/// How many decisions of a branch back its undecided changes are looked for.
+const SLOTS_SEARCHED: usize = 256;
+
+/// The file with a line for each approval that was withheld: the change, and the other member's one.
+/// Without it, the author is asked for her review last, like any author who has not approved.
+const WITHHELD: &str = "withheld-approvals";
+
+/// Decides whether the tool must leave the approval of a member's own proposal to her, and notes that
+/// for her tasks.
+pub(crate) fn withhold_approval(
+    session: &Session,
+    member: &MemberName,
+    id: EntryId,
+) -> Result<bool> {
+    let change = session.change_id(id);
+    if session.loaded.tally.opinion(member, change) == Some(Verdict::Approve) {
+        return Ok(false);
+    }
+    let Some(other) = others_work(session, member, change)? else {
+        return Ok(false);
+    };
+    Memo::named(WITHHELD, &session.repo).add([format!("{change} {other}")]);
+    Ok(true)
+}
+
+/// Returns the other member's change because of which this clone has not approved a proposal. `None`
+/// also once its author has reviewed it.
+pub(crate) fn withheld_because_of(session: &Session, id: EntryId) -> Option<EntryId> {
+    let tally = &session.loaded.tally;
+    let first = tally.proposal(tally.first_version(id))?;
+    if tally.opinion(&first.author, id).is_some() {
+        return None;
+    }
+    let start = format!("{} ", first.id);
+    let lines = Memo::named(WITHHELD, &session.repo).lines();
+    let mut others = lines.iter().filter_map(|line| line.strip_prefix(&start));
+    others.next_back()?.parse().ok()
+}
+
+/// Tells an author why her change lacks her approval. `None` unless it was withheld.
+pub(crate) fn note_on_withheld_approval(session: &Session, change: EntryId) -> Option<String> {
+    let other = withheld_because_of(session, change)?;
+    Some(format!(
+        "Your approval was not signed, because the change has work of {}, which {} proposed and you \
+         have not approved. Read it all before you approve or override: git quorum show {}",
+        other.short(),
+        session.loaded.tally.proposal(other)?.author,
+        change.short()
+    ))
+}
+
+/// Returns an undecided change of another member from which `id` has work that its author must read.
+fn others_work(session: &Session, member: &MemberName, id: EntryId) -> Result<Option<EntryId>> {
+    let tally = &session.loaded.tally;
+    let Some(change) = tally.ref_change(id) else {
+        return Ok(None);
+    };
+    let mut branches = session.protected_branches()?;
+    branches.remove(&change.name);
+    let mut landed = Vec::from_iter(branches.values().copied());
+    // A forced move may have dropped the value that was decided last.
+    if let Some(base) = review_base(&session.view_without_rivals(id)?)
+        && session.loaded.objects().contains(base)?
+    {
+        landed.push(base);
+    }
+    let mut commits = BTreeSet::new();
+    // A squash hides the commits that it was made of.
+    for tip in session.commits_of(id)? {
+        if !commits.contains(&tip) {
+            commits.extend(session.repo.commits_between(&landed, tip)?);
+        }
+    }
+
+    let names = branches.keys().chain([&change.name]);
+    let changes = changes_to_compare(tally, names, &commits);
+    let is_hers = |it: &Proposal| present_name(tally, &it.author) == Some(member);
+    let is_vouched_for = |it: &Proposal| {
+        tally.was_decided(it.id) || tally.opinion(member, it.id) == Some(Verdict::Approve)
+    };
+    let mut others = Vec::from_iter(changes.values());
+    others.retain(|it| !is_hers(it) && !is_vouched_for(it));
+    if others.is_empty() {
+        return Ok(None);
+    }
+    let mut work = Work::of(session, &commits);
+    for other in others {
+        let mut unread = work.shared_with(other.id);
+        for known in changes.values() {
+            if unread.is_empty() {
+                break;
+            }
+            if is_vouched_for(known) || (is_hers(known) && knows(tally, other, known)) {
+                unread = &unread - &work.shared_with(known.id);
+            }
+        }
+        if !unread.is_empty() {
+            return Ok(Some(other.id));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the first versions of the recent changes of these refs, of all unsettled changes, and of
+/// those that propose one of the commits.
+fn changes_to_compare<'a, 'b>(
+    tally: &'a Tally,
+    names: impl Iterator<Item = &'b RefName>,
+    commits: &BTreeSet<Oid>,
+) -> BTreeMap<EntryId, &'a Proposal> {
+    let mut found = Vec::from_iter(tally.unsettled());
+    for name in names {
+        let subject = Subject::Ref(name.clone());
+        let decisions = tally.decisions_back(&subject).into_iter().flatten();
+        let slots = decisions.take(SLOTS_SEARCHED).map(|it| it.slot.clone());
+        for slot in slots.chain(tally.next_slot(&subject)) {
+            found.extend(tally.rivals(&slot));
+        }
+    }
+    found.extend(commits.iter().flat_map(|it| tally.proposals_of(Some(*it))));
+    found
+        .into_iter()
+        .filter_map(|it| tally.proposal(tally.first_version(it.id)))
+        .filter(|it| tally.parts(it.id).is_empty())
+        .map(|it| (it.id, it))
+        .collect()
+}
+
+/// Returns whether the entry of `later` builds on that of `earlier`. No author can fake that order.
+fn knows(tally: &Tally, later: &Proposal, earlier: &Proposal) -> bool {
+    tally.dag().reaches(earlier.place.entry, later.place.entry)
+}
+
+/// Something by which a commit, or a copy of it, is recognised.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Trace {
+    Commit(Oid),
+    /// What a commit does to the lines of one file. A rebase, a cherry-pick and an amendment keep that,
+    /// and the `author` header with its date.
+    Lines {
+        author: String,
+        edit: Edit,
+    },
+    /// The same for a file without lines that could be compared.
+    Contents {
+        author: String,
+        sides: [Option<(u32, Oid)>; 2],
+    },
+}
+
+/// The commits that a proposal would let in.
+struct Work<'a> {
+    session: &'a Session,
+    by_author: BTreeMap<String, Vec<Oid>>,
+    traces: BTreeMap<Oid, BTreeSet<Trace>>,
+}
+
+impl<'a> Work<'a> {
+    fn of(session: &'a Session, commits: &BTreeSet<Oid>) -> Self {
+        let mut by_author = BTreeMap::<_, Vec<_>>::new();
+        for &commit in commits {
+            if let Some(author) = author_of(session.loaded.objects(), commit) {
+                by_author.entry(author).or_default().push(commit);
+            }
+        }
+        Self {
+            session,
+            by_author,
+            traces: BTreeMap::new(),
+        }
+    }
+
+    /// Returns what another change has in common with this work. Compares files only for commits with
+    /// the same `author` header, which unrelated changes do not have.
+    fn shared_with(&mut self, id: EntryId) -> BTreeSet<Trace> {
+        let objects = self.session.loaded.objects();
+        let mut shared = BTreeSet::new();
+        for commit in commits_in(self.session, id) {
+            if let Some(author) = author_of(objects, commit)
+                && let Some(own_commits) = self.by_author.get(&author)
+            {
+                let theirs = traces_of(objects, commit, &author);
+                for &own in own_commits {
+                    let traces = self.traces.entry(own);
+                    let ours = traces.or_insert_with(|| traces_of(objects, own, &author));
+                    shared.extend(theirs.intersection(ours).cloned());
+                }
+            }
+        }
+        shared
+    }
+}
+
+/// Returns the commits that a change brings in. Servers drop those of changes that have ended, and an
+/// author cannot have built on commits that her clone lacks.
+fn commits_in(session: &Session, id: EntryId) -> BTreeSet<Oid> {
+    let Some(change) = session.loaded.tally.ref_change(id) else {
+        return BTreeSet::new();
+    };
+    let span = Span {
+        from: change.from,
+        to: change.to,
+    };
+    let mut commits = BTreeSet::from_iter(new_commits(session, span).unwrap_or_default());
+    // Its author chooses `from`, and could hide even the last commit behind that.
+    commits.extend(change.to);
+    commits
+}
+
+/// Returns the `author` header of a commit. `None` if this clone has no such commit.
+fn author_of(objects: &Objects, commit: Oid) -> Option<String> {
+    let text = CommitText::as_stored(objects, commit).ok()?;
+    Some(text.header("author").unwrap_or_default().to_owned())
+}
+
+fn traces_of(objects: &Objects, commit: Oid, author: &str) -> BTreeSet<Trace> {
+    // Another member's commit must not fail the command. If it is too large, only its id counts.
+    let mut traces = traces_of_files(objects, commit, author).unwrap_or_default();
+    traces.insert(Trace::Commit(commit));
+    traces
+}
+
+fn traces_of_files(objects: &Objects, commit: Oid, author: &str) -> Result<BTreeSet<Trace>> {
+    let mut traces = BTreeSet::new();
+    let [parent] = *objects.parents(commit)? else {
+        return Ok(traces);
+    };
+    for file in objects.changed_files(Some(parent), Some(commit))? {
+        let file = FileChange::from(file);
+        let edit = Edit::of(objects, &file)?;
+        let author = author.to_owned();
+        traces.insert(if edit.is_empty() {
+            let sides = file.contents();
+            Trace::Contents { author, sides }
+        } else {
+            Trace::Lines { author, edit }
+        });
+    }
+    Ok(traces)
+}
