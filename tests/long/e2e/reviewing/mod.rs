@@ -1,5 +1,6 @@
 //! A member reviews with `show`, and `approve` or `reject`.
 
+mod ancestry;
 mod dates;
 mod disguises;
 mod rounds;

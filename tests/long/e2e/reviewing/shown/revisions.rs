@@ -1,11 +1,13 @@
-//! What lands was shown (`ledger-spec/view.md`). Alice makes random changes, and Bob runs what `next`
-//! prints. Plain Git says which lines each of his approvals lets in.
+//! Alice makes random changes and revises them, and Bob runs what `next` prints. Plain Git says which
+//! lines each of his approvals lets in.
 
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use testutils::rng::{Rng, cases};
+use testutils::rng::Rng;
 use testutils::world::{Seat, Team, id};
+
+use super::seeds;
 
 /// A path, and a line of its file.
 type Line = (String, String);
@@ -357,10 +359,9 @@ impl Story {
 
 #[test]
 fn each_line_that_an_approval_lets_in_was_printed_or_named_as_cut() {
-    let first = cases("SHOWN_SEED", 0);
     let mut approvals = 0;
     let mut shortened = 0;
-    for seed in first..first + cases("SHOWN_CASES", 8) {
+    for seed in seeds(8) {
         let mut story = Story::new(seed);
         approvals += story.play();
         shortened += story.shortened;
