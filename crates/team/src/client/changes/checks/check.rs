@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::by_hand::is_waiver;
 use super::retry::SECOND_RUN;
+use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::reviewing::last_word::check_may_still_count;
 use crate::client::changes::reviewing::response::ProposalAnswer;
