@@ -37,7 +37,7 @@ fn a_reviewer_who_was_away_can_do_everything_with_a_change_whose_renewal_was_dro
         let commit = renewal["to"].as_str().unwrap();
         assert_ne!(dave.sh(&format!("git cat-file -e {commit}")).code, 0);
         for typed in [change.clone(), id(&renewal)] {
-            for command in ["show", "diff"] {
+            for command in ["show --full", "diff"] {
                 let text = dave.works(&format!("git quorum {command} {typed}"));
                 assert!(text.contains("+wanted"), "{history}: {text}");
             }
