@@ -32,7 +32,12 @@ pub(crate) fn withhold_approval(
     id: EntryId,
 ) -> Result<bool> {
     let change = session.change_id(id);
-    if session.loaded.tally.opinion(member, change) == Some(Verdict::Approve) {
+    let tally = &session.loaded.tally;
+    // An owner who overrides for the author of her clone knows that the work is not her own.
+    let is_author = tally
+        .proposal(change)
+        .is_some_and(|it| it.author == *member);
+    if !is_author || tally.opinion(member, change) == Some(Verdict::Approve) {
         return Ok(false);
     }
     let Some(other) = others_work(session, member, change)? else {
