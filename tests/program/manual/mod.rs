@@ -6,6 +6,7 @@ mod links;
 mod lists;
 mod pasting;
 mod roff;
+mod running_output;
 
 use std::fs;
 use std::path::{Path, PathBuf};
