@@ -28,6 +28,7 @@ mod plan;
 pub mod pre_receive;
 pub mod proc_receive;
 mod protected;
+mod purge;
 pub mod push;
 mod ref_values;
 mod refusal;

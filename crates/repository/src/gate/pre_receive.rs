@@ -10,6 +10,7 @@ use super::judge::{Judgement, judge};
 use super::messages;
 use super::no_genesis::judge_without_genesis;
 use super::plan::plan_updates;
+use super::purge::explain_purges;
 use super::push::{
     ServerRepository, check_objects_before_lock, landing_messages, lands_automatically,
 };
@@ -49,7 +50,7 @@ fn foresee(server: &ServerRepository, push: &Push) -> Result<Vec<Ruling>, Refusa
     let ledger = check_repository(&repo, server.namespace.as_deref())?;
     let links = links_among(&repo, push)?;
     let state = ServerState::read(&repo, ledger, push, &links, Trust::Cache)?;
-    let (rulings, outcome) = match &state {
+    let (mut rulings, outcome) = match &state {
         Some(state) => {
             let mut checked = CheckedProposals::default();
             check_objects_before_lock(&repo, state, &mut checked);
@@ -60,6 +61,7 @@ fn foresee(server: &ServerRepository, push: &Push) -> Result<Vec<Ruling>, Refusa
         }
         None => (judge_without_genesis(push, ledger, &links), None),
     };
+    explain_purges(&repo, &push.refs, &mut rulings);
     // Without the setting, Git would move the refused refs of this push along with the others.
     if rulings.iter().any(Ruling::is_refusal)
         && !rulings.iter().all(Ruling::is_refusal)

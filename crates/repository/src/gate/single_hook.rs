@@ -13,6 +13,7 @@ use super::judge::{check_current, judge};
 use super::messages;
 use super::names::{is_ledger_name, is_protected};
 use super::plan::plan_updates;
+use super::purge::explain_purges;
 use super::push::{ServerRepository, check_objects_before_lock};
 use super::refusal::{Refusal, RefusalCode, unreadable};
 use super::ruling::Ruling;
@@ -65,6 +66,7 @@ pub(super) fn open(server: &ServerRepository) -> Result<Repo, Refusal> {
 /// Returns a ruling on each ref of a push.
 pub(super) fn rulings(repo: &Repo, ledger: EntryId, push: &Push) -> Result<Vec<Ruling>, Refusal> {
     let mut rulings = with_scene(repo, ledger, push, separate_rulings)?;
+    explain_purges(repo, &push.refs, &mut rulings);
     let refs = LedgerRefs::of(ledger);
     let adds_to_ledger = |pushed: &PushedRef| {
         // A `kept/` ref rests on decisions, as a protected ref does.

@@ -24,6 +24,7 @@ use crate::gate::commands::PushedRef;
 use crate::gate::forge_branch::refuse_push;
 use crate::gate::names::misleading;
 use crate::gate::protected::{backing_decisions, not_backed, steps};
+use crate::gate::purge::explain_purge;
 use crate::gate::refusal::{Refusal, RefusalCode};
 use crate::gate::scene::{Scene, proposed, proposed_again, short_value};
 use crate::id::Oid;
@@ -350,7 +351,7 @@ pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Res
         for moved in &moves {
             refuse_push(scene, moved).map_err(|refusal| refusal.about(&moved.name))?;
             let backed = backing_decisions(scene, moved);
-            backed.map_err(|refusal| with_sync_hint(scene, refusal, moved))?;
+            backed.map_err(|it| explain_purge(repo, moved, with_sync_hint(scene, it, moved)))?;
         }
         Ok(())
     })
