@@ -9,6 +9,7 @@
 //! | somebody's title, reason, output or other words | `Untrusted` | become escapes, or get a bar |
 //! | a value in a line | [`line()`] | become escapes |
 //! | a path | [`path`] | become escapes, as Git prints them |
+//! | a path that words or a command follow | `path_in_sentence` | become escapes |
 //! | a message that continues a line | [`continued`] | stay, and a bar marks each further line |
 //! | a word of a command | [`shell_word`], [`shell_path`] | become escapes that a shell reads |
 //!
@@ -67,6 +68,18 @@ pub fn path(path: impl AsRef<Path>) -> String {
         }
         _ => format!("\"{}\"", escaped(bytes, "").replace('"', "\\\"")),
     }
+}
+
+/// Returns a path that cannot pass for a part of the sentence around it. Unless it is one plain word,
+/// it gets quotation marks that it cannot close.
+#[doc(hidden)]
+pub fn path_in_sentence(path: &str) -> String {
+    let is_plain = |c: char| (c.is_alphanumeric() && !is_unprintable(c)) || "/._-+@".contains(c);
+    if path.chars().all(is_plain) {
+        return path.to_owned();
+    }
+    let marks = String::from_iter(untrusted::QUOTATION_MARKS);
+    format!("\"{}\"", escaped(path.as_bytes(), &marks))
 }
 
 /// Returns several paths in a row.

@@ -49,9 +49,10 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 /// approve it then. --wait returns at once for that (9).
 ///
 /// If the branch has moved and Git merges cleanly, the command builds that merge; the working tree
-/// stays as it is. A conflict has exit status 4. So do an amended commit that has landed, and a
-/// merge that would bring another protected branch along. Repeating the command creates no second
-/// proposal.
+/// stays as it is. A conflict has exit status 4. So do an amended commit that has landed, work on
+/// top of a withdrawn or replaced change, and a merge that would bring another protected branch
+/// along. Repeating the command creates no second proposal. Nor does a clean rebase, which keeps
+/// your approvals.
 ///
 /// Under linear history, your commits are squashed into one, on top of the protected branch. Their
 /// messages become the description. A commit that is built on an open proposal is stacked: nothing
@@ -118,6 +119,9 @@ pub struct ProposeArgs {
     /// an open proposal among them.
     #[arg(long, conflicts_with = "delete")]
     keep_commits: bool,
+    /// Also propose the commits of a change that was withdrawn, replaced or dropped by a rewrite.
+    #[arg(long, conflicts_with_all = ["rewrite", "delete"])]
+    revive: bool,
     /// Propose to delete the ref.
     #[arg(long)]
     delete: bool,
@@ -201,6 +205,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     }
     let mut options = ProposeOptions::default();
     options.keep_commits = args.keep_commits;
+    options.revives = args.revive;
     options.overrides = args.overrides && owner.is_none();
     options.asks_owner = args.ask_owner || owner.is_some();
     options.joins_queue = args.wait && !args.overrides;

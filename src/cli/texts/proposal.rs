@@ -374,7 +374,9 @@ pub fn lost(session: &Session, lost: &Bounded<LostProposal>) -> Result<Vec<Text>
     let is_shared = session.is_author_of_panel();
     let mut texts = Vec::new();
     for one in &lost.shown {
-        texts.push(lost_line(one, &session.view(one.id)?, is_shared));
+        let view = session.view(one.id)?;
+        let refers_to_next = is_shared || session.needed_rebase(&view).is_some();
+        texts.push(lost_line(one, &view, refers_to_next));
     }
     let what = "more that are rejected, stale or superseded: git quorum status --all";
     texts.extend(Text::left_out(lost.more, what));
@@ -388,7 +390,7 @@ pub fn dormant(count: NonZeroUsize) -> Text {
     Text::of(Role::Faint, line)
 }
 
-fn lost_line(lost: &LostProposal, view: &ProposalView, is_shared: bool) -> Text {
+fn lost_line(lost: &LostProposal, view: &ProposalView, refers_to_next: bool) -> Text {
     let id = lost.change_id.short();
     let title = Untrusted(&lost.title).quoted();
     let reason = Untrusted(&lost.reason).quoted();
@@ -411,7 +413,7 @@ fn lost_line(lost: &LostProposal, view: &ProposalView, is_shared: bool) -> Text 
     let why = reasons.join(", and ");
     let again = match lost.repeat {
         None => String::new(),
-        Some(_) if is_shared => "see git quorum next, or ".to_owned(),
+        Some(_) if refers_to_next => "see git quorum next, or ".to_owned(),
         Some(repeat) => format!("{}, or ", repeat_advice(repeat)),
     };
     let text = format!(

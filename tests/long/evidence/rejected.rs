@@ -67,7 +67,7 @@ fn a_later_rejected_version_does_not_hide_an_earlier_one() {
     alice.commit("other", "other");
     reject(&team, &propose_head(alice, &["--replaces", &first]));
     alice.git(&["checkout", "-q", &on_top]);
-    let carrier = propose_head(alice, &["--keep-commits"]);
+    let carrier = propose_head(alice, &["--keep-commits", "--revive"]);
     assert!(is_reported(&team, &carrier, [1, 2]));
 }
 

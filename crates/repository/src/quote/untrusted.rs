@@ -3,7 +3,7 @@
 use super::{is_unprintable, line};
 
 /// What a reader would take for the end of a quotation.
-const QUOTATION_MARKS: [char; 5] = ['"', '“', '”', '„', '＂'];
+pub(super) const QUOTATION_MARKS: [char; 5] = ['"', '“', '”', '„', '＂'];
 
 /// What this program puts between the parts of a line, such as a task and its command.
 const SEPARATORS: [&str; 4] = [": ", "; ", "  ", "\t"];

@@ -323,6 +323,27 @@ impl Repo {
         Ok(tips)
     }
 
+    /// Returns the commits that `git commit` has made in this working tree, as far as the last `most`
+    /// lines of its reflog say.
+    #[doc(hidden)]
+    pub fn commits_made_here(&self, most: usize) -> Result<Vec<Oid>, RepoError> {
+        if self.resolve("HEAD")?.is_none() {
+            return Ok(Vec::new());
+        }
+        let command =
+            self.git("log")
+                .args(["--walk-reflogs", "--no-show-signature", "--format=%H %gs"]);
+        let command = command.arg(format!("--max-count={most}"));
+        let text = command.args(["HEAD", "--"]).run()?.text();
+        let mut commits = Vec::new();
+        for (value, action) in text.lines().filter_map(|it| it.split_once(' ')) {
+            if action.starts_with("commit") {
+                commits.push(parse_oid("log", value.as_bytes())?);
+            }
+        }
+        Ok(commits)
+    }
+
     /// Removes a remote with its tracking refs, and ends the tracking of its branches.
     #[doc(hidden)]
     pub fn remove_remote(&self, name: &str) -> Result<(), RepoError> {

@@ -55,7 +55,15 @@ fn land(team: &Team, text: &str) -> String {
 
 /// Proposes HEAD, and returns what a reviewer sees of earlier changes, as JSON and as text.
 fn review_of_head(author: &Seat, reviewer: &Seat, onto: &str) -> (Value, String) {
-    let change = id(&author.ok(&["propose", "--onto", onto, "--keep-commits", "-m", "Tidy up"]));
+    let options = [
+        "--onto",
+        onto,
+        "--keep-commits",
+        "--revive",
+        "-m",
+        "Tidy up",
+    ];
+    let change = id(&author.ok(&[&["propose"], &options[..]].concat()));
     reviewer.sync();
     let earlier = reviewer.ok(&["show", &change])["earlier"]["shown"].clone();
     let text = reviewer.run(&["show", &change]).out;

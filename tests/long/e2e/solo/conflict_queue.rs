@@ -184,7 +184,9 @@ fn a_branch_with_a_commit_that_a_rewrite_has_removed_joins_no_queue() {
          git quorum wait {rewrite} && git switch -q mine",
         solo.owner_key
     ));
-    solo.app.no(4, "MERGE_CONFLICT", &["propose", "--wait"]);
+    solo.app.no(4, "NOT_DESCENDANT", &["propose", "--wait"]);
+    solo.app
+        .no(4, "MERGE_CONFLICT", &["propose", "--wait", "--revive"]);
     let queue = solo.app.ok(&["queue"]);
     assert_eq!(queue["waiting_for_authors"]["shown"], serde_json::json!([]));
 }

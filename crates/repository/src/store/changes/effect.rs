@@ -1,4 +1,4 @@
-//! Whether a commit has all edits of a change, whichever commits have brought them. Stores nothing.
+//! Whether a commit has the edits of a change, whichever commits have brought them. Stores nothing.
 
 use super::overlap::text_of;
 use crate::id::Oid;
@@ -17,6 +17,53 @@ pub fn has_effect(objects: &Objects, value: Oid, change: Carried) -> Result<bool
     Ok(!files.is_empty())
 }
 
+/// Returns whether `value` still has something that a change edits, as it was before the change.
+/// A file whose later edits conflict with the change does not count: somebody went on from there.
+#[doc(hidden)]
+pub fn lacks_edits(objects: &Objects, value: Oid, change: Carried) -> Result<bool, RepoError> {
+    for file in objects.changed_files(Some(change.from), Some(change.to))? {
+        let now = objects.entry_at(value, &file.path)?;
+        if now == file.old {
+            return Ok(true);
+        }
+        if now != file.new
+            && let Some(merged) = edited(objects, now, &file)?
+            && Some(merged) != text_of(objects, now)?
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Returns whether `copy` makes exactly the edits of `change`, perhaps on other versions of its files.
+#[doc(hidden)]
+pub fn has_same_edits(
+    objects: &Objects,
+    change: Carried,
+    copy: Carried,
+) -> Result<bool, RepoError> {
+    let files = objects.changed_files(Some(change.from), Some(change.to))?;
+    let copies = objects.changed_files(Some(copy.from), Some(copy.to))?;
+    if files.len() != copies.len() {
+        return Ok(false);
+    }
+    let outline = |it: &ChangedFile| [it.old, it.new].map(|side| Some(side?.mode));
+    for (file, copy) in files.iter().zip(&copies) {
+        if file == copy {
+            continue;
+        }
+        if file.path != copy.path || outline(file) != outline(copy) {
+            return Ok(false);
+        }
+        let merged = edited(objects, copy.old, file)?;
+        if merged.is_none() || merged != text_of(objects, copy.new)? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
 /// Returns whether merging the change of one file into `now` would leave it as it is.
 pub fn has_edits(
     objects: &Objects,
@@ -28,12 +75,24 @@ pub fn has_edits(
     }
     let [old_mode, new_mode, mode_now] = [file.old, file.new, now].map(|it| Some(it?.mode));
     if (old_mode == new_mode || mode_now == new_mode)
-        && let Some(old) = text_of(objects, file.old)?
+        && let Some(merged) = edited(objects, now, file)?
+    {
+        return Ok(Some(merged) == text_of(objects, now)?);
+    }
+    Ok(false)
+}
+
+/// Returns the text of `now` with the edits of a file. `None` if they conflict, or if a side is no text.
+fn edited(
+    objects: &Objects,
+    now: Option<TreeFile>,
+    file: &ChangedFile,
+) -> Result<Option<Vec<u8>>, RepoError> {
+    if let Some(old) = text_of(objects, file.old)?
         && let Some(new) = text_of(objects, file.new)?
         && let Some(latest) = text_of(objects, now)?
     {
-        let merged = lines::merge_as(Merging::EqualEdits, &old, &new, &[&latest]);
-        return Ok(merged.is_ok_and(|it| it == latest));
+        return Ok(lines::merge_as(Merging::EqualEdits, &old, &new, &[&latest]).ok());
     }
-    Ok(false)
+    Ok(None)
 }

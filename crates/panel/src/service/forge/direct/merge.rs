@@ -148,6 +148,8 @@ impl<'a> ForgeMerger<'a> {
         };
         let mut options = ProposeOptions::default();
         options.keep_commits = true;
+        // The forge has these commits, whatever became of their proposals.
+        options.revives = true;
         let proposed = propose_with(&mut writer, self.context, &request, &options)?;
         let change = proposed.view.proposal.change_id;
         Ok(MirrorCondition::Merging { forge, change })

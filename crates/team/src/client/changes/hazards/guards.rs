@@ -11,6 +11,7 @@ use crate::ledger::RefProposal;
 use crate::quote;
 use crate::repo::{Carried, Objects, SubmodulePointer, lock_command};
 use crate::store::{Carrier, is_dated_too_late};
+use crate::wording::with_commas;
 
 /// How many characters of a path are named. A status shows only the start of a notice.
 const PATH_CHARS: usize = 60;
@@ -203,10 +204,11 @@ pub(crate) fn unmergeable_recipe(
     if marked.is_empty() {
         return Ok(None);
     }
+    let forbidden = paths.iter().filter(|it| marked.contains(it.as_bytes()));
     Ok(Some(format!(
         ".gitattributes forbids merging {}, so the result is wrong even without conflict markers. \
          After the merge, generate or edit each such file again.",
-        quote::paths(paths.iter().filter(|it| marked.contains(it.as_bytes())))
+        with_commas(forbidden.map(|it| quote::path_in_sentence(it)))
     )))
 }
 
@@ -215,7 +217,7 @@ pub fn lock_file_recipe(paths: &[String]) -> Option<String> {
     let mut steps = Vec::new();
     for path in paths {
         if let Some(command) = lock_command(path.as_bytes()) {
-            steps.push(format!("`{command}` for {}", quote::path(path)));
+            steps.push(format!("`{command}` for {}", quote::path_in_sentence(path)));
         }
     }
     if steps.is_empty() {

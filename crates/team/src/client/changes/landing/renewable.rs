@@ -9,7 +9,7 @@ use crate::consensus::{Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::{Carried, RepoError};
-use crate::store::{Carrier, Carrying, Claim, FileConflict, Fit, has_effect};
+use crate::store::{Carrier, Carrying, Claim, FileConflict, Fit, has_effect, lacks_edits};
 
 /// What the next proposal about a ref builds on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -200,8 +200,8 @@ impl Session {
     /// Returns whether a ref with this value has everything that a change would bring.
     ///
     /// Each file of the change must have all of its edits. If the value also
-    /// contains the commit, others may have gone on from there. Then it is enough that the file is
-    /// not as it was before the change: that would mean that somebody reverted the change.
+    /// contains the commit, others may have gone on from there. Then it is enough that nothing is as
+    /// it was before the change: that would mean that somebody reverted it, or merged it in vain.
     fn brings_nothing(&self, change: &RefProposal, value: Oid) -> Result<bool, RepoError> {
         let objects = self.loaded.objects();
         // A rewrite removes history, so it never counts as contained.
@@ -211,9 +211,6 @@ impl Session {
         if !objects.is_ancestor(objects.behind_plain_merge(Some(from), to), value)? {
             return has_effect(objects, value, Carried { from, to });
         }
-        let brought = objects.changed_paths(Some(from), Some(to))?;
-        let since = objects.changed_paths(Some(from), Some(value))?;
-        // The lists are sorted.
-        Ok(brought.iter().all(|path| since.binary_search(path).is_ok()))
+        Ok(!lacks_edits(objects, value, Carried { from, to })?)
     }
 }

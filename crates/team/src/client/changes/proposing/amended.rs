@@ -15,6 +15,10 @@ const REFLOG_LINES: usize = 64;
 /// How many of the rewritten tips among them are compared with the ref.
 const REWRITES: usize = 8;
 
+/// The last line of a hint, where the author may have rewritten history on purpose.
+pub(super) const PURGE_ADVICE: &str = "to remove landed commits from the history, as for a secret, \
+                                       add --rewrite, which DROPS all that your branch lacks";
+
 /// Fails if the branch that `revision` names once had a commit that has landed, and lacks it now.
 /// `from` is the value of the protected ref.
 ///
@@ -40,6 +44,13 @@ pub(super) fn check_not_amended(
             rewritten.push(old);
         }
     }
+    // The branch has these commits and their ancestors, or rebased copies of them.
+    let mut copied = Vec::new();
+    for lower in &branch.landed {
+        if session.rebased_commits(lower.id)?.contains(&lower.commit) {
+            copied.extend(session.commits_of(lower.id)?);
+        }
+    }
     for old in rewritten.into_iter().take(REWRITES) {
         let mut landed = session.repo.merge_bases(from, old)?;
         if squashes {
@@ -51,7 +62,10 @@ pub(super) fn check_not_amended(
             landed.extend(as_other_commits.map(|it| it.commit));
         }
         for commit in landed {
-            if !objects.is_ancestor(commit, branch.tip)?
+            // A commit that is gone covers nothing.
+            let covers = |last: &Oid| objects.is_ancestor(commit, *last).unwrap_or(false);
+            if !copied.iter().any(covers)
+                && !objects.is_ancestor(commit, branch.tip)?
                 && (!squashes || would_undo_edits(merger, commit, branch.tip)?)
             {
                 return Err(refusal(merger, commit, branch.tip));
@@ -96,7 +110,8 @@ fn refusal(merger: &Merger<'_>, landed: Oid, tip: Oid) -> Error {
     let advice = format!(
         "to propose your edits as a new commit on top of it: {switch} && git reset --soft {landed} \
          && git commit -m TITLE && git quorum propose\n\
-         to merge both versions, add --merge"
+         to merge both versions, add --merge\n\
+         {PURGE_ADVICE}"
     );
     Error::new(Code::NotDescendant, message).hint(advice)
 }

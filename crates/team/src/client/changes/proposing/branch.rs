@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::rewrites::{DECISIONS_SEARCHED, is_rewritten_since};
 use super::squash_text::rank_as_title;
 use super::stack_files::{Lower, StackFiles};
 use crate::charter::{History, RefName};
@@ -10,6 +11,7 @@ use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::status::ProposalState;
 use crate::client::error::Result;
 use crate::client::session::Session;
+use crate::consensus::{Proposal, Subject};
 use crate::id::{Digest, EntryId, Oid};
 
 /// How many commits of a branch are compared with proposals by their files.
@@ -26,6 +28,10 @@ pub(crate) struct Branch {
     pub open: Vec<Lower>,
     /// The changes that were decided, or replaced by a decided one, and that the commits bring again.
     pub repeated: Vec<Lower>,
+    /// The changes that were withdrawn or replaced, the latest first.
+    pub withdrawn: Vec<Lower>,
+    /// The last commits of the changes that had landed, until a rewrite dropped them.
+    pub dropped: Vec<Oid>,
 }
 
 /// The changes whose last commit is this one.
@@ -33,7 +39,7 @@ type Marks = BTreeMap<Oid, BTreeSet<EntryId>>;
 
 impl Branch {
     /// Reads the commits of `tip` that `from` lacks. With `squashes`, leaves out those that have
-    /// landed as other commits.
+    /// landed as other commits. Always leaves out rebased commits whose change has landed.
     pub fn read(
         session: &Session,
         name: &RefName,
@@ -47,12 +53,22 @@ impl Branch {
             landed: Vec::new(),
             open: Vec::new(),
             repeated: Vec::new(),
+            withdrawn: Vec::new(),
+            dropped: Vec::new(),
         };
         if objects.parents(tip)? == [from] {
             return Ok(branch);
         }
         branch.commits = session.repo.commits_between(&[from], tip)?;
-        let mut marks = marks_by_id(session, name, &branch.commits)?;
+        let tally = &session.loaded.tally;
+        let rebased = StackFiles::of(session).rebased()?;
+        let mut marks = marks_by_id(session, name, &branch.commits, &rebased)?;
+        // Whoever makes a dropped change again means it, so only ids count for this.
+        for (&commit, ids) in &marks {
+            if ids.iter().any(|id| is_dropped(session, *id, from)) {
+                branch.dropped.push(commit);
+            }
+        }
         if squashes {
             add_marks_by_files(session, name, &branch.commits, &mut marks)?;
         }
@@ -60,16 +76,26 @@ impl Branch {
             || session.loaded.tally.period(name).is_some();
         let waiting = StackFiles::of(session).waiting()?;
         for &commit in &branch.commits {
-            for &id in marks.get(&commit).into_iter().flatten() {
+            // The first proposal of a commit comes before its copies.
+            let mut ids = Vec::from_iter(marks.remove(&commit).unwrap_or_default());
+            ids.sort_by_key(|id| tally.dag().find(*id));
+            let is_rebased = rebased.iter().any(|(_, copy)| *copy == commit);
+            for id in ids {
                 let view = session.view(session.latest_version(id))?;
-                let has_landed =
-                    view.state == ProposalState::Contained || is_decided_within(session, id, from);
+                let has_landed = is_decided_within(session, id, from)
+                    || (view.state == ProposalState::Contained
+                        && !is_only_merged(session, id, commit));
                 if view.is_under_way() || (commit != tip && is_revised_elsewhere(session, id)?) {
                     branch.open.push(Lower { id, commit });
-                } else if squashes && has_landed {
+                } else if (squashes || is_rebased) && has_landed {
                     branch.landed.push(Lower { id, commit });
-                } else if is_linear && was_decided(session, id) {
-                    branch.repeated.push(Lower { id, commit });
+                } else {
+                    if is_linear && was_decided(session, id) {
+                        branch.repeated.push(Lower { id, commit });
+                    }
+                    if tally.is_withdrawn(id) && !is_final(tally, id) {
+                        branch.withdrawn.push(Lower { id, commit });
+                    }
                 }
             }
             for record in &waiting {
@@ -85,6 +111,7 @@ impl Branch {
             let commits = session.repo.commits_between(&old, tip)?;
             branch.open.retain(|it| commits.contains(&it.commit));
             branch.repeated.retain(|it| commits.contains(&it.commit));
+            branch.withdrawn.retain(|it| commits.contains(&it.commit));
             branch.commits = commits;
         }
         Ok(branch)
@@ -164,22 +191,50 @@ pub(super) fn is_decided_within(session: &Session, id: EntryId, from: Oid) -> bo
     decided.is_some_and(|to| objects.is_ancestor(to, from).unwrap_or(false))
 }
 
+/// Returns whether a change was decided, and a rewrite has taken it out of the value `from`.
+fn is_dropped(session: &Session, id: EntryId, from: Oid) -> bool {
+    let tally = &session.loaded.tally;
+    // A clearance is no link of the ref's chain, and has no value until the forge merges it.
+    !tally.is_for_forge(id)
+        && tally.was_decided(id)
+        && !is_decided_within(session, id, from)
+        && is_rewritten_since(tally, id)
+}
+
+/// Returns whether a proposal merges a commit, and has other files. It may lack all its edits.
+fn is_only_merged(session: &Session, id: EntryId, commit: Oid) -> bool {
+    let loaded = &session.loaded;
+    loaded.tally.ref_change(id).is_some_and(|change| {
+        change.to != Some(commit)
+            && loaded.last_commits(change).contains(&commit)
+            && loaded.authors_commit(change) != Some(commit)
+    })
+}
+
 fn was_decided(session: &Session, id: EntryId) -> bool {
     let tally = &session.loaded.tally;
     is_final(tally, session.successor(id).unwrap_or(id))
 }
 
-/// Finds the proposals of these commits, and of the commits that `propose` made of them.
-fn marks_by_id(session: &Session, name: &RefName, commits: &[Oid]) -> Result<Marks> {
+/// Finds the proposals of these commits, of the commits that `propose` made of them, and of those
+/// that they were `rebased` from.
+fn marks_by_id(
+    session: &Session,
+    name: &RefName,
+    commits: &[Oid],
+    rebased: &[(Oid, Oid)],
+) -> Result<Marks> {
     let tally = &session.loaded.tally;
+    let withdrawn = withdrawn_since_fork(session, name, commits)?;
     let commits: BTreeSet<_> = commits.iter().copied().collect();
     let mut sources = StackFiles::of(session).sources()?;
+    sources.extend(rebased);
     sources.retain(|(_, source)| commits.contains(source));
     let mut marks = Marks::new();
     let values = commits.iter().chain(sources.iter().map(|(made, _)| made));
     let exact = values.flat_map(|it| tally.proposals_of(Some(*it)));
-    // An unsettled proposal may also be a merge of one of the commits.
-    for proposal in exact.chain(tally.unsettled()) {
+    // An undecided proposal may also be a merge of one of the commits.
+    for proposal in exact.chain(tally.unsettled()).chain(withdrawn) {
         let id = proposal.id;
         let Some(change) = tally.ref_change(id).filter(|it| it.name == *name) else {
             continue;
@@ -190,7 +245,7 @@ fn marks_by_id(session: &Session, name: &RefName, commits: &[Oid]) -> Result<Mar
         }
         let made_of = sources.iter().filter(|(made, _)| change.to == Some(*made));
         let mut last: Vec<_> = made_of.map(|(_, source)| *source).collect();
-        if tally.is_withdrawn(id) || tally.is_decided(tally.current_version(id)) {
+        if tally.is_decided(tally.current_version(id)) {
             last.extend(change.to);
         } else {
             last.extend(session.loaded.last_commits(change));
@@ -203,6 +258,29 @@ fn marks_by_id(session: &Session, name: &RefName, commits: &[Oid]) -> Result<Mar
         }
     }
     Ok(marks)
+}
+
+/// Returns the withdrawn proposals of the slots that were decided since these commits left the ref.
+fn withdrawn_since_fork<'a>(
+    session: &'a Session,
+    name: &RefName,
+    commits: &[Oid],
+) -> Result<Vec<&'a Proposal>> {
+    let tally = &session.loaded.tally;
+    let Some(&oldest) = commits.last() else {
+        return Ok(Vec::new());
+    };
+    let fork = session.loaded.objects().parents(oldest)?.first().copied();
+    let decisions = tally.decisions_back(&Subject::Ref(name.clone()));
+    let mut found = Vec::new();
+    for decision in decisions.into_iter().flatten().take(DECISIONS_SEARCHED) {
+        if tally.ref_change(decision.id).is_none_or(|it| it.to == fork) {
+            break;
+        }
+        found.extend(tally.rivals(&decision.slot));
+    }
+    found.retain(|it| tally.is_withdrawn(it.id));
+    Ok(found)
 }
 
 /// Finds the proposals that make exactly the change of some first commits of the branch.

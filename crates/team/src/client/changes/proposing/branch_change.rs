@@ -3,7 +3,7 @@
 //! Several agents may propose as one member, each on a branch of its own. So the ledger cannot say
 //! whose a change is, and the clone keeps a record for each branch.
 
-use super::propose::{Propose, Target};
+use super::propose_request::{Propose, Target};
 use super::stack_files::{BranchRecord, StackFiles};
 use crate::charter::{MemberName, RefName};
 use crate::client::changes::forge::clearance::merge_of;
@@ -96,6 +96,16 @@ impl Head {
         Ok((view.is_under_way() || view.state.is_lost()).then_some(view.change_id))
     }
 
+    /// Returns the change that was last proposed from here, if it is withdrawn or has lost.
+    pub(super) fn change_to_revise(&self, session: &Session) -> Result<Option<EntryId>> {
+        Ok(change_to_revise(session, self.record(session)?.as_ref()))
+    }
+
+    /// Returns `false` for any other revision, such as the id of a commit.
+    pub(super) fn is_branch_or_head(&self) -> bool {
+        self.name != self.tip.to_string()
+    }
+
     /// Returns whether `propose --wait` would go on with a change from here.
     pub(super) fn continues(&self, session: &Session, change: &ProposalView) -> Result<bool> {
         let request = Propose {
@@ -168,6 +178,12 @@ pub fn stopped_halfway() -> Error {
     Error::new(Code::MergeConflict, message).hint(advice)
 }
 
+fn change_to_revise(session: &Session, record: Option<&BranchRecord>) -> Option<EntryId> {
+    // A restored clone may lack the change of a record.
+    let view = session.change_view(record?.change).ok()?;
+    (!view.is_under_way() && !view.is_done()).then_some(view.change_id)
+}
+
 fn detached_name(repo: &Repo) -> String {
     let worktree = repo.worktree_git_dir().file_name().unwrap_or_default();
     format!("HEAD of {}", worktree.display())
@@ -187,7 +203,7 @@ fn adds_nothing_to(change: EntryId) -> Error {
 /// The search for the change of a branch.
 pub(super) struct Search<'a> {
     pub session: &'a Session,
-    member: &'a MemberName,
+    pub member: &'a MemberName,
     pub head: &'a Head,
     pub request: &'a Propose,
     record: Option<BranchRecord>,
@@ -230,6 +246,22 @@ impl<'a> Search<'a> {
         Ok(found)
     }
 
+    /// See [`Head::change_to_revise`].
+    pub fn change_to_revise(&self) -> Option<EntryId> {
+        change_to_revise(self.session, self.record.as_ref())
+    }
+
+    /// Returns the id under which a change was last proposed or stacked from here.
+    pub fn recorded_id(&self) -> Option<EntryId> {
+        self.record.as_ref().map(|it| it.change)
+    }
+
+    /// Returns whether the branch stands for a change because its author has caught up.
+    pub fn has_caught_up(&self, view: &ProposalView) -> Result<bool> {
+        let copies = self.session.rebased_commits(view.change_id)?;
+        Ok(copies.contains(&self.head.tip))
+    }
+
     fn known_change(&self) -> Result<Option<ProposalView>> {
         match self.recorded_change()? {
             None => self.contained_change(),
@@ -251,7 +283,8 @@ impl<'a> Search<'a> {
             false
         } else if view.is_done() {
             let tips = [Some(record.tip), self.session.decided_value(view.id)];
-            tips.contains(&Some(self.head.tip)) && !self.has_new_title(&view)
+            (tips.contains(&Some(self.head.tip)) || self.has_caught_up(&view)?)
+                && !self.has_new_title(&view)
         } else if record.tip == self.head.tip || self.commits.contains(&record.tip) {
             // Another protected branch may have the commits of a backport by now.
             true

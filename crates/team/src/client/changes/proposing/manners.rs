@@ -5,7 +5,7 @@ use super::proposed_value::Prepared;
 use super::squash::Squash;
 use crate::client::changes::hazards::guards::refuse_hazard;
 use crate::client::changes::state::proposal::ProposalView;
-use crate::client::{Code, Error, NextStep, Result, Session};
+use crate::client::{Result, Session};
 use crate::id::Oid;
 use crate::repo::Keeper;
 
@@ -16,12 +16,8 @@ pub(super) trait Manners {
         Ok(())
     }
 
-    /// May refuse a branch on an old version of a change that has landed.
-    fn check_base(&self, _: &Branch, _from: Oid) -> Result<()> {
-        Ok(())
-    }
-
-    /// Returns whether a change must be proposed again, so that its author gets that refusal.
+    /// Returns whether a change must be proposed again, so that its author hears that it is
+    /// built on an old version of a change that has landed.
     fn needs_rebase(&self, _: &Session, _: &ProposalView, _tip: Oid) -> Result<bool> {
         Ok(false)
     }
@@ -63,26 +59,6 @@ impl Manners for Strict {
             }
             Prepared::Open(_) => Ok(()),
         }
-    }
-
-    fn check_base(&self, branch: &Branch, from: Oid) -> Result<()> {
-        if let Some(old) = branch.repeated.first()
-            && old.commit != branch.tip
-        {
-            // What the author has taken out of that change would come back.
-            let message = format!(
-                "The branch is built on an old version of {}, whose revision has landed.",
-                old.id.short()
-            );
-            let next = NextStep::Rebase {
-                commit: branch.tip,
-                after: old.commit,
-                onto: from,
-                replaces: None,
-            };
-            return Err(Error::new(Code::NotDescendant, message).next(next));
-        }
-        Ok(())
     }
 
     /// A rejected change may be built on another one whose revision has landed, and that may have

@@ -1,14 +1,18 @@
 //! What an author does: finding the commit to propose, revising it, and stacking it.
 
+mod abandoned;
 mod amended;
 mod before_push;
 pub(super) mod borrowed;
 pub(super) mod branch;
 pub mod branch_change;
 pub mod branch_claim;
+mod catching_up;
+mod copies;
 pub mod draft;
 mod file_sizes;
 mod manners;
+pub mod needed_rebase;
 mod old_base;
 mod own_hooks;
 mod own_merge;
@@ -18,6 +22,7 @@ pub mod propose;
 pub mod propose_branch;
 pub(super) mod propose_request;
 mod proposed_value;
+mod rewrites;
 pub(super) mod squash;
 pub(crate) mod squash_text;
 pub(super) mod stack;

@@ -8,6 +8,7 @@ use crate::client::{Code, NextStep};
 use crate::id::Oid;
 use crate::quote::{self, Untrusted};
 use crate::repo::{Ident, MergeOutcome, ObjectKind};
+use crate::wording::with_commas;
 
 /// Makes the merge for one proposal.
 pub(super) struct Merger<'a> {
@@ -39,14 +40,26 @@ impl Merger<'_> {
             return Ok(merged);
         }
         let session = self.writer.session();
-        let message = format!("Merge: {}\n", self.title);
         match session
             .repo
-            .merge_except_lock_files(ours, theirs, &message, &self.ident())?
+            .merge_except_lock_files(ours, theirs, &self.message(), &self.ident())?
         {
             MergeOutcome::Commit(merged) => Ok(merged),
             MergeOutcome::Conflict(paths) => Err(self.conflict(ours, theirs, &paths)?),
         }
+    }
+
+    /// Stores a merge whose files are known.
+    pub(super) fn merge_with_tree(&self, ours: Oid, theirs: Oid, tree: Oid) -> Result<Oid> {
+        if let Some(merged) = self.merged_before(ours, theirs)? {
+            return Ok(merged);
+        }
+        let repo = &self.writer.session().repo;
+        Ok(repo.commit_tree(tree, &[ours, theirs], &self.message(), &self.ident())?)
+    }
+
+    fn message(&self) -> String {
+        format!("Merge: {}\n", self.title)
     }
 
     /// Returns the author and committer of the member's merges.
@@ -74,7 +87,7 @@ impl Merger<'_> {
             Some(head) if is_checked_out => format!("The branch {}", RefName::shorten(&head)),
             _ => format!("The commit {}", commit.short()),
         };
-        let listed = quote::paths(paths);
+        let listed = with_commas(paths.iter().map(|it| quote::path_in_sentence(it)));
         let name = RefName::shorten(self.name.as_str());
         let subjects = repo.subjects_of_conflict(commit, onto, paths)?;
         let other = match subjects.as_slice() {

@@ -167,14 +167,16 @@ impl<'a> Checkout<'a> {
                 return Ok(None);
             }
         }
-        let old = branch.repeated.first().or(branch.landed.first());
+        let as_other_commits = branch.repeated.first().or(branch.landed.first());
+        let purged = branch.purged_commit(self.session, &self.target)?;
+        let old = purged.or(as_other_commits.map(|it| it.commit));
         if old.is_some() && !branch.open.is_empty() {
             // A rebase would copy the commits of an open change.
             return Ok(None);
         }
         Ok(Some(LandedCode {
             commit,
-            rebase_after: old.map(|it| it.commit),
+            rebase_after: old,
         }))
     }
 

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::before_push::{Cleared, clear_for_push};
 use super::branch::Branch;
+use super::branch_change::Head;
 use super::branch_claim::claim_target;
 use super::draft::Wanted;
 pub use super::propose_request::{Propose, ProposeOptions, Target};
@@ -122,6 +123,8 @@ pub struct Submitted {
     pub id: EntryId,
     /// Whether the member had asked for the same before.
     existing: bool,
+    /// Whether she has only caught up with the protected branch since.
+    is_caught_up: bool,
     replaces: Option<EntryId>,
     notes: Vec<Note>,
 }
@@ -131,8 +134,16 @@ impl Submitted {
         Self {
             id,
             existing: true,
+            is_caught_up: false,
             replaces: None,
             notes: Vec::new(),
+        }
+    }
+
+    pub(super) fn caught_up(id: EntryId) -> Self {
+        Self {
+            is_caught_up: true,
+            ..Self::as_before(id)
         }
     }
 
@@ -152,6 +163,13 @@ impl Submitted {
         };
         let mut warnings = session.warnings(&view)?;
         warnings.extend(note_on_withheld_approval(session, view.change_id));
+        if self.is_caught_up {
+            warnings.push(format!(
+                "Your branch has the same commits as {0} on a newer base, so that change stays and \
+                 keeps its approvals. To replace it anyway, add --replaces {0}.",
+                view.change_id.short()
+            ));
+        }
         if !self.existing {
             warnings.extend(session.conflicts_with_open_changes(&view)?);
             warnings.extend(facts_for_author(session, &view)?);
@@ -193,7 +211,18 @@ pub fn propose_with(
     request: &Propose,
     options: &ProposeOptions,
 ) -> Result<Answer<Proposed>> {
-    submit(writer, context, request, options)?.answer(writer)
+    let head = Head::of_target(&writer.session().repo, &request.target)?;
+    let Some(head) = head.filter(Head::is_branch_or_head) else {
+        return submit(writer, context, request, options)?.answer(writer);
+    };
+    let options = ProposeOptions {
+        revises: head.change_to_revise(writer.session())?,
+        ..options.clone()
+    };
+    let submitted = submit(writer, context, request, &options)?;
+    let session = writer.session();
+    head.remember(session, session.change_id(submitted.id), None)?;
+    submitted.answer(writer)
 }
 
 /// The same as [`propose_with`], without a view of the result.
@@ -242,7 +271,7 @@ pub fn submit(
     let session = writer.session();
     let (old, inherited) = match (&replaced, &unstacked) {
         (Some(old), _) => (Some(session.change_id(old.id)), Some(old.intent(session)?)),
-        (None, Some(old)) => (Some(old.id()), Some(old.intent.clone())),
+        (None, Some(old)) => (Some(old.id()), Some(old.intent_of_revision())),
         (None, None) => (None, None),
     };
     let intent = intent_of(session, (request, options), title, inherited)?;
@@ -293,6 +322,7 @@ pub fn submit(
             None => session.proposal(&id.to_string())?,
         },
         existing,
+        is_caught_up: false,
         replaces: replaced.map(|replaced| replaced.id).or(old),
         notes,
     })
@@ -355,9 +385,12 @@ fn intent_of(
         Some(old) if request.because.is_empty() => old.because.clone(),
         _ => answers_to_cite(session, &request.because)?,
     };
+    let inherited = old.iter().flat_map(|old| old.revises.iter().copied());
     Ok(Intent {
         name,
         title,
+        revises: inherited.chain(options.revises).collect(),
+        revives: options.revives,
         because,
         approve: request.approve,
         overrides: options.overrides,
@@ -497,6 +530,8 @@ impl Replaced {
             approve: false,
             overrides: false,
             withdraws: withdraws.then_some(self.id),
+            revises: BTreeSet::from([session.change_id(self.id)]),
+            revives: false,
         })
     }
 
@@ -622,7 +657,9 @@ fn asks_for_the_same(session: &Session, replaced: &Replaced, request: &Propose) 
     let mut versions = tally.versions(replaced.id);
     Ok(
         versions.any(|id| tally.ref_change(id).is_some_and(is_of_commit))
-            || (replaced.is_linear(session) && session.commits_of(replaced.id)?.contains(&commit)),
+            || (replaced.is_linear(session)
+                && session.commits_of(replaced.id)?.contains(&commit)
+                && !session.rebased_commits(replaced.id)?.contains(&commit)),
     )
 }
 

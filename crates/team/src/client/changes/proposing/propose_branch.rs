@@ -2,6 +2,7 @@
 
 use super::branch::Branch;
 use super::branch_change::{Head, Search};
+use super::catching_up::has_failure;
 use super::propose::{Propose, ProposeOptions, Submitted, Target, implied_ref, submit};
 use super::proposed_value::override_own;
 use super::squash::title_of;
@@ -38,7 +39,12 @@ pub fn propose_branch(
 ) -> Result<Submitted> {
     let request = &writer.masked(request.clone());
     let search = Search::new(writer.session(), writer.member(), head, request)?;
+    search.record_catching_up()?;
     let own = search.change_to_go_on_with(new_commits)?;
+    let options = &ProposeOptions {
+        revises: search.change_to_revise(),
+        ..options.clone()
+    };
     let mut request = request.clone();
     if let Some(view) = &own
         && request.title.is_none()
@@ -59,10 +65,15 @@ pub fn propose_branch(
             }
         }
         Some(view) if search.asks_for_nothing_new(&view, options, new_commits)? => {
+            let has_caught_up = search.has_caught_up(&view)?;
             if options.overrides && view.status.stack.is_none() {
                 override_own(writer, view.id, &view.title)?;
             }
-            Submitted::as_before(view.id)
+            if has_caught_up {
+                Submitted::caught_up(view.id)
+            } else {
+                Submitted::as_before(view.id)
+            }
         }
         Some(view) => {
             let has_same_files = search.has_files_of(&view)?;
@@ -128,7 +139,7 @@ impl Search<'_> {
 
     /// Returns whether the request is about the branch's change, and not about one on top of it.
     fn is_plainly_about(&self, view: &ProposalView) -> Result<bool> {
-        if view.is_done() {
+        if view.is_done() || (self.has_caught_up(view)? && !self.has_new_title(view)) {
             return Ok(true);
         }
         if self.request.title.is_some() {
@@ -204,7 +215,10 @@ impl Search<'_> {
         let is_open_squash = view.state.is_open() && self.commits.len() > 1;
         let corrects_title =
             is_open_squash && view.rejections.is_empty() && self.has_new_title(view);
-        let ends_wait_in_stack = options.keep_commits && view.status.stack.is_some();
+        let ends_wait_in_stack = match &view.status.stack {
+            Some(stack) => options.keep_commits || (options.revives && stack.obstacle.is_some()),
+            None => false,
+        };
         // A script that repeats `--wait` must not replace its change for a date in the description.
         let corrects_text = match (
             &self.request.text,
@@ -220,6 +234,9 @@ impl Search<'_> {
 
     /// Returns whether a change needs no new proposal: it has every commit, and can go on as it is.
     fn is_up_to_date(&self, view: &ProposalView) -> Result<bool> {
+        if self.has_caught_up(view)? && has_failure(self.session, view) {
+            return Ok(false);
+        }
         Ok(self.is_proposed_as(view)?
             && !is_outdated(view)
             && !self
@@ -254,7 +271,7 @@ impl Search<'_> {
         Ok(objects.tree_of(commit)? == objects.tree_of(self.head.tip)?)
     }
 
-    fn ref_name(&self) -> Result<RefName> {
+    pub(super) fn ref_name(&self) -> Result<RefName> {
         match &self.request.onto {
             Some(onto) => choose_ref(self.session, Some(onto)),
             None => implied_ref(self.session, &Target::Commit(self.head.tip.to_string())),
@@ -267,7 +284,9 @@ impl Search<'_> {
         let tip = self.head.tip;
         let name = self.ref_name()?;
         let first = match session.ref_value(name.as_str())? {
-            Some(from) => Branch::read(session, &name, (from, tip), true)?.title_commit(session)?,
+            Some(from) => Branch::read(session, &name, (from, tip), true)?
+                .proposed_by(session, self.member, &name)?
+                .title_commit(session)?,
             None => tip,
         };
         let mut commit = CommitText::read(session.loaded.objects(), first)?;

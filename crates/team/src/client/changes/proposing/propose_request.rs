@@ -1,5 +1,7 @@
 //! What a caller asks of `propose`.
 
+use crate::id::EntryId;
+
 /// What to propose.
 #[derive(Debug, Clone)]
 pub struct Propose {
@@ -79,6 +81,11 @@ pub struct ProposeOptions {
     /// Whether to propose a link that leaves the repository, or a submodule that other clones cannot
     /// fetch. A panel then leaves the change to the owner. Only a clone of `start` refuses these.
     pub asks_owner: bool,
+    /// Whether to propose the commits of changes that were withdrawn, replaced or dropped by a
+    /// rewrite, if the commit is built on them.
+    pub revives: bool,
+    /// The change that was last proposed from the branch, if it is withdrawn or has lost.
+    pub(crate) revises: Option<EntryId>,
     /// Whether a commit that conflicts with the ref joins the conflict queue, instead of failing.
     #[doc(hidden)]
     pub joins_queue: bool,

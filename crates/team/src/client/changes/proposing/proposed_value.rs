@@ -1,10 +1,12 @@
 //! Finds the value that `propose` asks for, and signs the proposal.
 
-use super::amended::check_not_amended;
+use super::abandoned::Candidate;
+use super::amended::{PURGE_ADVICE, check_not_amended};
 use super::borrowed::Borrowed;
 use super::branch::Branch;
 use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
+use super::needed_rebase::{check_not_swallowed, is_swallowed};
 use super::old_base::old_bases;
 use super::own_hooks;
 use super::own_merge::Merger;
@@ -176,6 +178,12 @@ impl Order<'_> {
         Ok(Prepared::Ready(Box::new(ready)))
     }
 
+    /// Returns the member's earlier changes that the new one goes on with.
+    fn revised_changes(&self) -> impl Iterator<Item = EntryId> {
+        let replaced = self.replaces.iter().chain(&self.intent.withdraws);
+        replaced.chain(&self.intent.revises).copied()
+    }
+
     fn asks_for_merge(&self) -> bool {
         matches!(self.target, Target::Merge(_))
     }
@@ -227,26 +235,36 @@ impl Order<'_> {
         let period = session.loaded.tally.period(&intent.name);
         let is_linear = session.charter()?.1.policy().history == History::Linear;
         let squashes = (is_linear || period.is_some()) && !self.keep_commits;
-        let mut branch = Branch::read(session, &intent.name, (from, commit), squashes)?;
+        let commits = Branch::read(session, &intent.name, (from, commit), squashes)?;
+        let mut branch = commits.proposed_by(session, writer.member(), &intent.name)?;
         let slot = Slot {
             subject: Subject::Ref(intent.name.clone()),
             base: ready.wanted.base,
         };
+        let gone = self.lower_that_is_gone(writer, commit)?;
         if session.loaded.tally.has_decision(&slot) {
             // This proposal only holds a place in the conflict queue, so it may repeat what has
             // landed since.
             branch.repeated.clear();
+        } else if !intent.revives && gone.is_none() {
+            let candidate = Candidate {
+                session,
+                member: writer.member(),
+                name: &intent.name,
+                branch: &branch,
+                replaces: self.replaces,
+                revises: self.revised_changes().collect(),
+            };
+            candidate.check_not_abandoned(from)?;
         }
         let parent = match (&period, self.target) {
             (Some(period), Target::Commit(_)) => starting_commit(session, period, &branch, from)?,
             _ => from,
         };
         ready.wanted.from = Some(parent);
-        // Reviewers must see a ratification now: nothing lands before it.
-        let lower = if self.keep_commits || self.ratify {
-            None
-        } else {
-            self.lower(writer, &branch, from)?
+        let lower = match gone {
+            None if self.may_wait() => branch.lower(session, from, self.replaces)?,
+            gone => gone,
         };
         let mut old = vec![from];
         old.extend(branch.landed.iter().chain(&lower).map(|it| it.commit));
@@ -284,12 +302,8 @@ impl Order<'_> {
         let repeated = branch.repeated.iter().map(|it| it.id);
         ready.notes.extend(repeated.map(Note::DecidedBefore));
         let merger = self.merger(writer);
-        if let Target::Commit(revision) = self.target
-            && has_moved
-            && period.is_none()
-            && (squashes || self.merges_if_moved)
-        {
-            check_not_amended(&merger, revision, &branch, from, squashes)?;
+        if has_moved && period.is_none() {
+            self.check_merge(&merger, &branch, from, squashes)?;
         }
         if let Some(squash) = squash {
             squash_into(ready, &merger, &squash, &branch, parent)?;
@@ -300,13 +314,41 @@ impl Order<'_> {
             || (self.merges_if_moved
                 && has_moved
                 && session.repo.have_common_history(from, commit)?);
-        let to = containing(&merger, merges, from, commit)?;
+        let to = if merges && has_moved && !branch.landed.is_empty() {
+            merge_new_commits(&merger, &branch, from)?
+        } else {
+            containing(&merger, merges, from, commit)?
+        };
         ready.wanted.to = Some(to);
         if let Some(merged) = merger.keep_first_parent_line(from, to)? {
             ready.wanted.to = Some(merged);
             ready.notes.push(Note::MergedForFirstParent(to));
         }
         Ok(None)
+    }
+
+    /// Fails if a merge of the branch with `from` would lose edits, or undo an amendment.
+    fn check_merge(
+        &self,
+        merger: &Merger<'_>,
+        branch: &Branch,
+        from: Oid,
+        squashes: bool,
+    ) -> Result<()> {
+        let session = merger.writer.session();
+        let stacked = stacked_id(merger.writer.member(), merger.name, branch.tip);
+        let own = self.revised_changes().chain([stacked]);
+        check_not_swallowed(session, merger.name, own, branch.tip, from)?;
+        let Target::Commit(revision) = self.target else {
+            return Ok(());
+        };
+        // Such commits have not landed, so she may rewrite them.
+        for id in self.revised_changes() {
+            if is_swallowed(session, id, from)? {
+                return Ok(());
+            }
+        }
+        check_not_amended(merger, revision, branch, from, squashes)
     }
 
     /// Puts the title and the text of a squash into `ready`.
@@ -354,19 +396,26 @@ impl Order<'_> {
         Ok(())
     }
 
-    /// Returns the change that a branch waits for. A stacked commit stays stacked if that change is
-    /// gone. Otherwise the same command again would propose what members have just rejected.
-    fn lower(&self, writer: &Writer, branch: &Branch, from: Oid) -> Result<Option<Lower>> {
+    /// Reviewers must see a ratification now: nothing lands before it.
+    fn may_wait(&self) -> bool {
+        !self.keep_commits && !self.ratify
+    }
+
+    /// Returns the change below a stacked commit, if that will not land. The commit then stays stacked.
+    /// Otherwise the same command again would propose what members have just rejected.
+    fn lower_that_is_gone(&self, writer: &Writer, commit: Oid) -> Result<Option<Lower>> {
         let session = writer.session();
-        let id = stacked_id(writer.member(), &self.intent.name, branch.tip);
-        if self.replaces.iter().all(|old| *old == id)
+        let id = stacked_id(writer.member(), &self.intent.name, commit);
+        if self.may_wait()
+            && self.replaces.iter().all(|old| *old == id)
             && let Some(record) = StackFiles::of(session).get(id)?
             && record.is_waiting()
-            && matches!(session.below(&record)?, Below::Gone { .. })
+            && let Below::Gone { state, .. } = session.below(&record)?
+            && !(self.intent.revives && state == ProposalState::Withdrawn)
         {
             return Ok(Some(record.lower));
         }
-        branch.lower(session, from, self.replaces)
+        Ok(None)
     }
 
     /// Returns the member's open proposal that its tool made of this commit, in the same words. The
@@ -408,14 +457,10 @@ fn squash_into(
 ) -> Result<()> {
     let (session, name, tip) = (merger.writer.session(), merger.name, branch.tip);
     let objects = session.loaded.objects();
-    if branch.commits.is_empty() {
-        return Err(match branch.landed.first() {
-            Some(landed) => landed_already(name, *landed, from),
-            None => contained(name, tip),
-        });
-    }
-    let manners = session.manners()?;
-    let keeps_subject = manners.keeps_subject(squash, &ready.wanted.title);
+    check_has_commits(merger, branch, from)?;
+    let keeps_subject = session
+        .manners()?
+        .keeps_subject(squash, &ready.wanted.title);
     if keeps_subject && squash.is_needless()? {
         return Ok(());
     }
@@ -426,17 +471,10 @@ fn squash_into(
         let next = "run the same command with --keep-commits";
         return Err(Error::new(Code::BadInput, message).hint(next));
     }
-    manners.check_base(branch, from)?;
     if !objects.is_ancestor(from, tip)? && !session.repo.have_common_history(from, tip)? {
         return Err(not_descendant(session, name, from, tip)?);
     }
-    let tree = match squash.tree()? {
-        Ok(tree) => tree,
-        Err(paths) => return Err(squash_conflict(merger, branch, from, &paths)?),
-    };
-    if tree == objects.tree_of(from)? {
-        return Err(contained(name, tip));
-    }
+    let tree = new_tree(merger, squash, branch, from)?;
     if !keeps_subject {
         own_hooks::edit_message(merger.writer.workspace(), &mut ready.wanted)?;
     }
@@ -449,6 +487,36 @@ fn squash_into(
         landed: branch.landed.first().map(|it| it.id),
     });
     Ok(())
+}
+
+/// Merges a branch whose first commits are rebased copies of a change that has landed.
+///
+/// Why no plain merge: it would bring back whatever the later commits have removed from that change.
+fn merge_new_commits(merger: &Merger<'_>, branch: &Branch, from: Oid) -> Result<Oid> {
+    check_has_commits(merger, branch, from)?;
+    let whole = Squash::of(merger.writer.session(), branch, from)?;
+    let tree = new_tree(merger, &whole, branch, from)?;
+    merger.merge_with_tree(from, branch.tip, tree)
+}
+
+fn check_has_commits(merger: &Merger<'_>, branch: &Branch, from: Oid) -> Result<()> {
+    if !branch.commits.is_empty() {
+        return Ok(());
+    }
+    Err(match branch.landed.first() {
+        Some(landed) => landed_already(merger.name, *landed, from),
+        None => contained(merger, from, branch.tip)?,
+    })
+}
+
+/// Returns the files of `from` with the edits of the commits that have not landed.
+fn new_tree(merger: &Merger<'_>, squash: &Squash<'_>, branch: &Branch, from: Oid) -> Result<Oid> {
+    let objects = merger.writer.session().loaded.objects();
+    match squash.tree()? {
+        Ok(tree) if tree == objects.tree_of(from)? => Err(contained(merger, from, branch.tip)?),
+        Ok(tree) => Ok(tree),
+        Err(paths) => Err(squash_conflict(merger, branch, from, &paths)?),
+    }
 }
 
 /// A merge by hand would meet the commits that have landed again. So the advice leaves them out.
@@ -504,11 +572,11 @@ fn containing(merger: &Merger<'_>, merges: bool, from: Oid, commit: Oid) -> Resu
         return Err(not_descendant(session, name, from, commit)?);
     }
     if objects.is_ancestor(commit, from)? {
-        return Err(contained(name, commit));
+        return Err(contained(merger, from, commit)?);
     }
     let merged = merger.merge(from, commit)?;
     if objects.tree_of(merged)? == objects.tree_of(objects.peel(from)?)? {
-        return Err(contained(name, commit));
+        return Err(contained(merger, from, commit)?);
     }
     Ok(merged)
 }
@@ -656,11 +724,17 @@ fn describe_value(value: Option<Oid>) -> String {
 }
 
 /// A merge of the commit would change no file, so reviewers would see nothing.
-fn contained(name: &RefName, commit: Oid) -> Error {
-    let message = format!("{commit} would change no file of {name}.");
+fn contained(merger: &Merger<'_>, from: Oid, commit: Oid) -> Result<Error> {
+    let objects = merger.writer.session().loaded.objects();
+    let message = format!("{commit} would change no file of {}.", merger.name);
     let advice = "nothing is left to do if your change has landed; if somebody reverted it, or the commit \
                   is empty, make a new commit that changes a file; a merge that only joins histories needs --keep-commits";
-    Error::new(Code::NothingToPropose, message).hint(advice)
+    let error = Error::new(Code::NothingToPropose, message);
+    // That is how a history looks from which somebody has filtered a file.
+    if !objects.is_ancestor(from, commit)? && !objects.is_ancestor(commit, from)? {
+        return Ok(error.hint(format!("{advice}\n{PURGE_ADVICE}")));
+    }
+    Ok(error.hint(advice))
 }
 
 /// Returns whether a proposal asks for the same, even one that has lost its slot.

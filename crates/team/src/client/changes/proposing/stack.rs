@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use super::stack_files::{StackFiles, Stacked, Stage};
 use crate::charter::{History, MemberName};
 use crate::client::changes::landing::renewable::next_move;
+use crate::client::changes::state::former_members::has_lost_its_author;
 use crate::client::changes::state::open_steps::OpenSteps;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::{
@@ -107,7 +108,9 @@ impl Session {
             last = match record.stage {
                 Stage::Waiting => record.lower.id,
                 Stage::Proposed(id) => id,
-                Stage::Failed(_) | Stage::Replaced(_) | Stage::Withdrawn => break,
+                Stage::Failed(_) | Stage::Replaced(_) | Stage::Withdrawn | Stage::Contained => {
+                    break;
+                }
             };
             ids.push(last);
         }
@@ -136,6 +139,7 @@ impl Session {
                         id = proposal;
                         continue;
                     }
+                    Some(Stage::Contained) => return Ok(Below::Decided(id)),
                     Some(Stage::Replaced(new)) => (ProposalState::Withdrawn, Some(new)),
                     Some(Stage::Withdrawn) | None => (ProposalState::Withdrawn, None),
                 }
@@ -194,6 +198,7 @@ impl Session {
         let tree = |commit: Option<Oid>| self.loaded.objects().tree_of(commit?).ok();
         commits.sort_by_cached_key(|commit| tree(Some(*commit)) != tree(change.to));
         commits.extend(self.loaded.last_commits(change));
+        commits.extend(self.rebased_commits(id)?);
         Ok(commits)
     }
 
@@ -201,6 +206,8 @@ impl Session {
         let mut status = Status::of(ProposalState::Withdrawn);
         if let Stage::Replaced(new) = record.stage {
             status.replaced_by = Some(new);
+        } else if record.stage == Stage::Contained {
+            status.state = ProposalState::Contained;
         } else if record.is_waiting() {
             let stack = self.stack_status(record)?;
             status.state = ProposalState::Stacked;
@@ -263,9 +270,13 @@ impl Session {
     /// Looks only at the change directly below.
     fn status_on_lower(&self, record: &Stacked) -> Result<StackStatus> {
         let (own, name) = (record.id(), &record.intent.name);
+        let after = match &record.stage {
+            Stage::Failed(failure) => failure.rebase_after,
+            _ => None,
+        };
         let rebase = |onto| NextStep::Rebase {
             commit: record.commit,
-            after: record.lower.commit,
+            after: after.unwrap_or(record.lower.commit),
             onto,
             replaces: Some(own),
         };
@@ -286,20 +297,31 @@ impl Session {
             (Below::Decided(id), _) => (id, None, NextStep::Sync),
             (Below::Gone { id, state, with }, _) => {
                 let short = id.short();
-                let (why, onto) = match with {
-                    Some(new) => (
-                        format!("{short} was replaced by {}", new.short()),
-                        self.commits_of(new)?.first().copied(),
-                    ),
-                    None if state == ProposalState::Withdrawn => (
+                let revision = with.map(|new| self.change_view(new)).transpose()?;
+                let (last, state) = revision
+                    .as_ref()
+                    .map_or((id, state), |it| (it.id, it.state));
+                let (why, onto) = match revision {
+                    _ if state == ProposalState::Withdrawn => (
                         format!("{short} was withdrawn"),
                         self.ref_value(name.as_str())?,
                     ),
-                    None if state == ProposalState::Contained => (
+                    _ if has_lost_its_author(&self.loaded.tally, last) => (
+                        format!("{short} is closed, because its author has left"),
+                        self.ref_value(name.as_str())?,
+                    ),
+                    Some(new) if new.is_under_way() || new.is_done() => (
+                        format!("{short} was replaced by {}", new.change_id.short()),
+                        self.commits_of(new.change_id)?.first().copied(),
+                    ),
+                    _ if state == ProposalState::Contained => (
                         format!("another change has brought the edits of {short}"),
                         self.ref_value(name.as_str())?,
                     ),
-                    None => (format!("{short} is {state}, and needs a revision"), None),
+                    _ => {
+                        let short = self.change_id(last).short();
+                        (format!("{short} is {state}, and needs a revision"), None)
+                    }
                 };
                 (id, Some(why), onto.map_or(NextStep::Status(id), rebase))
             }

@@ -24,6 +24,9 @@ const WAITING: &str = "waiting";
 const CLOSED: &str = "closed";
 const SOURCES: &str = "sources";
 
+/// The directory of the commits that stand for a change after a rebase.
+const REBASED: &str = "rebased";
+
 /// The directories of the records of branches, and of retired ones.
 const BRANCHES: &str = "branches";
 const OLD_BRANCHES: &str = "old-branches";
@@ -57,6 +60,12 @@ pub(crate) struct Intent {
     pub overrides: bool,
     /// The proposal that the entry of the new one withdraws.
     pub withdraws: Option<EntryId>,
+    /// The earlier changes of the member that the new one goes on with.
+    #[serde(default)]
+    pub revises: BTreeSet<EntryId>,
+    /// Whether she wants the commits of abandoned changes too.
+    #[serde(default)]
+    pub revives: bool,
 }
 
 /// A change that is built on an open one, and that is not in the ledger.
@@ -90,6 +99,8 @@ pub(crate) enum Stage {
     Proposed(EntryId),
     Replaced(EntryId),
     Withdrawn,
+    /// It was due, and the ref had all its edits already.
+    Contained,
 }
 
 /// Why a stacked change could not be proposed.
@@ -98,8 +109,10 @@ pub(crate) struct Failure {
     /// Stands for the charter, the last decision and the value of the ref.
     pub situation: Digest,
     pub message: String,
-    /// The value that the change conflicts with.
+    /// The value that the change conflicts with, or must be rebased on.
     pub conflicts_with: Option<Oid>,
+    /// The last commit that a rebase must leave behind. `None` means that of the lower change.
+    pub rebase_after: Option<Oid>,
 }
 
 impl Stacked {
@@ -109,6 +122,15 @@ impl Stacked {
 
     pub fn is_waiting(&self) -> bool {
         matches!(self.stage, Stage::Waiting | Stage::Failed(_))
+    }
+
+    /// Returns what a replacement takes over.
+    pub fn intent_of_revision(&self) -> Intent {
+        let mut intent = self.intent.clone();
+        if self.stage == Stage::Withdrawn {
+            intent.revises.insert(self.id());
+        }
+        intent
     }
 }
 
@@ -156,7 +178,7 @@ impl<'a> StackFiles<'a> {
             return self.write(WAITING, &name, &text);
         }
         self.write(CLOSED, &name, &text)?;
-        if matches!(record.stage, Stage::Proposed(_)) {
+        if matches!(record.stage, Stage::Proposed(_) | Stage::Contained) {
             self.keep(record, None)?;
         }
         remove_if_present(&self.root.join(WAITING).join(name))
@@ -164,8 +186,26 @@ impl<'a> StackFiles<'a> {
 
     /// Returns pairs of a commit that `propose` made, and a commit of the author that it stands for.
     pub fn sources(&self) -> Result<Vec<(Oid, Oid)>> {
+        self.pairs(SOURCES)
+    }
+
+    pub fn add_source(&self, made: Oid, source: Oid) -> Result<()> {
+        self.write(SOURCES, &format!("{made}-{source}"), "")
+    }
+
+    /// Returns pairs of a proposed commit, and a commit that stands for it since its author has caught
+    /// up with the protected branch.
+    pub fn rebased(&self) -> Result<Vec<(Oid, Oid)>> {
+        self.pairs(REBASED)
+    }
+
+    pub fn add_rebased(&self, proposed: Oid, copy: Oid) -> Result<()> {
+        self.write(REBASED, &format!("{proposed}-{copy}"), "")
+    }
+
+    fn pairs(&self, directory: &str) -> Result<Vec<(Oid, Oid)>> {
         let mut pairs = Vec::new();
-        for name in self.names(SOURCES)? {
+        for name in self.names(directory)? {
             if let Some((made, source)) = name.split_once('-')
                 && let (Ok(made), Ok(source)) = (made.parse(), source.parse())
             {
@@ -173,10 +213,6 @@ impl<'a> StackFiles<'a> {
             }
         }
         Ok(pairs)
-    }
-
-    pub fn add_source(&self, made: Oid, source: Oid) -> Result<()> {
-        self.write(SOURCES, &format!("{made}-{source}"), "")
     }
 
     pub fn branch(&self, name: &str) -> Result<Option<BranchRecord>> {

@@ -41,6 +41,9 @@ pub(super) fn stack(
         (&it.member, &it.intent.name, it.commit) == (writer.member(), &intent.name, commit)
     });
     intent.withdraws = withdraws.or(before.and_then(|it| it.intent.withdraws));
+    if let Some(before) = before {
+        intent.revises.extend(&before.intent.revises);
+    }
     let existed = before.is_some_and(|it| it.intent == intent);
     let record = Stacked {
         member: writer.member().clone(),
@@ -183,23 +186,30 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
             Ok(None) => record.stage = Stage::Waiting,
             // The commit of the decision may come with the next fetch.
             Err(error) if error.code == Code::NotFetched => continue,
+            Err(error) if error.code == Code::NothingToPropose => record.stage = Stage::Contained,
             Err(error) if is_temporary(&error) => {
                 return Err(error);
             }
             Err(error) => {
-                let conflicts_with = match next {
-                    Some((_, from)) if error.code == Code::MergeConflict => from,
-                    _ => None,
+                let (conflicts_with, rebase_after) = match (error.next.as_deref(), next) {
+                    (Some(&NextStep::Rebase { onto, after, .. }), _) => (Some(onto), Some(after)),
+                    (_, Some((_, from))) if error.code == Code::MergeConflict => (from, None),
+                    _ => (None, None),
                 };
                 record.stage = Stage::Failed(Failure {
                     situation,
                     conflicts_with,
+                    rebase_after,
                     message: error.message,
                 });
             }
         }
         writer.workspace_mut().require_key()?;
         StackFiles::of(writer.session()).save(&record)?;
+        if record.stage == Stage::Contained {
+            // The change above it is due now.
+            return propose_one(writer);
+        }
         if let Stage::Proposed(proposal) = record.stage {
             let stacked = record.id();
             if !Origins::of(writer.session())?.is_elsewhere(stacked) {

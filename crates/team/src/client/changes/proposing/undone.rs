@@ -1,6 +1,7 @@
 //! Notices that a change has landed, and that its branch has lost it again.
 
 use super::draft::expected_value;
+use super::rewrites::is_rewritten_since;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Code, Error, Result, Writer};
 use crate::quote::{self, shell_word};
@@ -31,7 +32,7 @@ pub(super) fn check_not_undone(writer: &Writer, view: &ProposalView) -> Result<(
         return Ok(());
     }
     let is_in_history = objects.is_ancestor(decided, value)?;
-    let fate = if !is_in_history && is_rewritten_since(writer, view) {
+    let fate = if !is_in_history && is_rewritten_since(&session.loaded.tally, view.id) {
         "a rewrite has dropped it"
     } else if is_in_history && has_effect(objects, value, Carried { from: to, to: from })? {
         "it was reverted"
@@ -51,13 +52,4 @@ pub(super) fn check_not_undone(writer: &Writer, view: &ProposalView) -> Result<(
         advice += &format!(" --onto {}", shell_word(change.name.short()));
     }
     Err(Error::new(Code::NothingToPropose, message).hint(advice))
-}
-
-/// Returns whether a rewrite of its ref was decided after a change.
-fn is_rewritten_since(writer: &Writer, view: &ProposalView) -> bool {
-    let tally = &writer.session().loaded.tally;
-    let decision = tally.current_version(view.id);
-    let latest_first = tally.decisions_back(&view.subject).into_iter().flatten();
-    let mut later = latest_first.take_while(|it| it.id != decision);
-    later.any(|it| tally.ref_change(it.id).is_some_and(|change| change.rewrite))
 }

@@ -22,6 +22,8 @@ pub(crate) struct ShortComment<'a> {
     pub entry: &'a Entry,
     /// The start of its text.
     pub start: String,
+    /// The replaced change that shows it. `None` if the present one does.
+    pub earlier_version: Option<EntryId>,
 }
 
 /// Returns all that the owners have signed, each with its owner.
@@ -51,13 +53,14 @@ impl Session {
             .map(|(entry, comment)| ShortComment {
                 entry,
                 start: start_of(comment.text.trim_start(), REASON),
+                earlier_version: None,
             })
             .collect()
     }
 
     /// Returns the comments that a member has not replied to: the last one of each other member.
     ///
-    /// The author gets all comments, and the rejections that have crossed her revision. Whoever has
+    /// The author gets all comments, and all that has crossed her revision. Whoever has
     /// reviewed or commented gets those of the author. An approver also hears that the tests of the
     /// change hold others up.
     pub(crate) fn comments_for(
@@ -75,7 +78,7 @@ impl Session {
             )
         });
         if *member == proposal.proposer {
-            comments.extend(self.crossed_rejections(proposal.change_id));
+            comments.extend(self.crossed(proposal.change_id, member));
         }
         comments.sort_by_key(|comment| (comment.entry.seq, comment.entry.id));
         let mut last: BTreeMap<_, _> = comments
@@ -111,27 +114,39 @@ impl Session {
         unanswered
     }
 
-    /// Returns the rejections of earlier versions that a revision did not know when it was signed,
-    /// until their members judge a later version.
-    fn crossed_rejections(&self, change: EntryId) -> Vec<ShortComment<'_>> {
+    /// Returns the rejections of earlier versions, and the comments on them, that a revision did not
+    /// know when it was signed, until their members judge a later version. Those of the `author` stay,
+    /// because they are her replies.
+    fn crossed(&self, change: EntryId, author: &MemberName) -> Vec<ShortComment<'_>> {
         let tally = &self.loaded.tally;
         let dag = tally.dag();
         let mut later = vec![change];
         let mut crossed = Vec::new();
         for old in replaced_changes(tally, change) {
+            let mut said = self.comments_on(old);
+            // A notice is about a run or a review that has ended with its version.
+            said.retain(|it| NoticeKind::of(&it.start).is_none());
+            for comment in &mut said {
+                comment.start =
+                    format!("on the earlier version {}: {}", old.short(), comment.start);
+                comment.earlier_version = Some(old);
+            }
             for signed in rejections_of_version(tally, old) {
-                let member = &signed.entry.member;
-                if let Some(rejection) = dag.find(signed.entry.id)
-                    && dag
-                        .find(change)
-                        .is_some_and(|it| !dag.reaches(rejection, it))
-                    && later.iter().all(|it| tally.opinion(member, *it).is_none())
+                let reason = start_of(signed.review.text.trim_start(), REASON);
+                said.push(ShortComment {
+                    entry: signed.entry,
+                    start: format!("rejected the earlier version {}: {reason}", old.short()),
+                    earlier_version: None,
+                });
+            }
+            for comment in said {
+                let member = &comment.entry.member;
+                let has_judged = later.iter().any(|it| tally.opinion(member, *it).is_some());
+                if let Some(entry) = dag.find(comment.entry.id)
+                    && dag.find(change).is_some_and(|it| !dag.reaches(entry, it))
+                    && (member == author || !has_judged)
                 {
-                    let reason = start_of(signed.review.text.trim_start(), REASON);
-                    crossed.push(ShortComment {
-                        entry: signed.entry,
-                        start: format!("rejected the earlier version {}: {reason}", old.short()),
-                    });
+                    crossed.push(comment);
                 }
             }
             later.push(old);

@@ -253,7 +253,7 @@ fn locations(file: &FileConflict) -> Vec<String> {
 }
 
 fn location(path: &[u8], line: Option<usize>) -> String {
-    let path = quote::path(&*String::from_utf8_lossy(path));
+    let path = quote::path_in_sentence(&String::from_utf8_lossy(path));
     match line {
         Some(line) => format!("{path}:{line}"),
         None => path,

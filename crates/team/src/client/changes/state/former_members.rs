@@ -31,6 +31,12 @@ pub fn is_closed_now(tally: &Tally, id: EntryId) -> bool {
         .is_some_and(|state| is_closed(tally, id, state))
 }
 
+/// Returns whether a proposal is closed, and no member has taken the place of its author.
+pub(crate) fn has_lost_its_author(tally: &Tally, id: EntryId) -> bool {
+    let proposal = tally.proposal(id);
+    proposal.is_some_and(|it| is_removed(tally, &it.author)) && is_closed_now(tally, id)
+}
+
 /// Returns whether nobody is asked about a change or a charter any more, because its author is no
 /// longer a member. One that has all approvals goes on, unless only its author could renew or fix it.
 pub(super) fn is_closed(tally: &Tally, id: EntryId, in_ledger: State) -> bool {

@@ -101,7 +101,7 @@ impl LostProposal {
         let lines = self.conflicting_lines.clone().unwrap_or_default();
         let mut places = Vec::new();
         for ConflictingLines { path, first, last } in &lines.shown {
-            let file = quote::path(path);
+            let file = quote::path_in_sentence(path);
             places.push(if first == last {
                 format!("{file}:{first}")
             } else {
@@ -110,7 +110,7 @@ impl LostProposal {
         }
         for path in &self.conflicts {
             if !lines.shown.iter().any(|place| place.path == *path) {
-                places.push(quote::path(path));
+                places.push(quote::path_in_sentence(path));
             }
         }
         if lines.more > 0 {

@@ -345,7 +345,7 @@ impl Session {
         let mut tasks = Vec::new();
         for comment in self.comments_for(proposal, member) {
             let reason = format!("{}: {}", comment.entry.member, comment.start);
-            let step = NextStep::Show(proposal.change_id);
+            let step = NextStep::Show(comment.earlier_version.unwrap_or(proposal.change_id));
             tasks.push(Task {
                 comment: Some(comment.entry.id),
                 ..Task::of(TaskKind::Comment, proposal, reason, step)
@@ -456,6 +456,10 @@ impl Session {
     }
 
     fn lost_task(&self, proposal: &ProposalView, tries_merge: bool) -> Task {
+        if tries_merge && let Some(rebase) = self.needed_rebase(proposal) {
+            let step = self.for_own_branch(rebase.step, proposal, Some(&proposal.proposer));
+            return Task::of(TaskKind::ProposeAgain, proposal, rebase.reason, step);
+        }
         let lost = self.lost_proposal(proposal, tries_merge);
         let step = self.for_own_branch(lost.next(), proposal, Some(&proposal.proposer));
         let needs_revision = proposal.status.due_from(&Duty::Revise).next().is_some();

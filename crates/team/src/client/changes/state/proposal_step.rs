@@ -154,7 +154,10 @@ impl Session {
                 if proposal.state.is_lost()
                     || proposal.status.blocker == Some(Blocker::Conflict) =>
             {
-                self.lost_proposal(proposal, true).next()
+                match self.needed_rebase(proposal) {
+                    Some(rebase) => rebase.step,
+                    None => self.lost_proposal(proposal, true).next(),
+                }
             }
             Duty::Revise | Duty::ProposeAgain => self.after_objection(proposal, Some(member)),
             Duty::Review => NextStep::Review(id),

@@ -1,0 +1,166 @@
+//! Recognises a change whose author has only caught up with the protected branch, so that it keeps
+//! its approvals (`ledger-spec/duties.md`, "Catching up").
+
+use super::branch::{Branch, is_decided_within};
+use super::branch_change::Search;
+use super::rewrites::is_rewritten_since;
+use super::stack_files::StackFiles;
+use crate::client::changes::state::origins::Origins;
+use crate::client::changes::state::proposal::{ProposalState, ProposalView};
+use crate::client::{Result, Session};
+use crate::id::{EntryId, Oid};
+use crate::repo::objects::history::CommitText;
+use crate::repo::{Carried, Objects};
+use crate::store::has_same_edits;
+
+impl Search<'_> {
+    /// Records which commits of the branch stand for changes that were proposed on an earlier base.
+    pub(super) fn record_catching_up(&self) -> Result<()> {
+        let session = self.session;
+        for view in self.changes_with_same_subject()? {
+            if can_be_kept(session, &view)
+                && view.subject.ref_name() == Some(&self.ref_name()?)
+                && !Origins::of(session)?.is_elsewhere(view.change_id)
+                && let Some(copy) = self.caught_up_commit(view.change_id)?
+                && let Some(proposed) = proposed_commit(session, view.change_id)
+            {
+                StackFiles::of(session).add_rebased(proposed, copy)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the member's changes, and those of the branch's stack, whose last commit has the author
+    /// and the subject of one in the branch. That spares a look at the files of all others.
+    fn changes_with_same_subject(&self) -> Result<Vec<ProposalView>> {
+        let session = self.session;
+        let objects = session.loaded.objects();
+        let mut heads = Vec::new();
+        for &commit in &self.commits {
+            heads.push(objects.commit_head(commit)?);
+        }
+        let is_wanted = |commits: &[Oid]| {
+            // A commit that is gone cannot be compared.
+            let head = commits.first().and_then(|it| objects.commit_head(*it).ok());
+            !commits.contains(&self.head.tip) && head.is_some_and(|it| heads.contains(&it))
+        };
+        let mut views = self.revisable_changes(is_wanted)?;
+        if let Some(recorded) = self.recorded_id() {
+            for id in session.changes_below(recorded)? {
+                if session.loaded.tally.proposal(id).is_some()
+                    && views.iter().all(|it| it.change_id != id)
+                    && is_wanted(&session.commits_of(id)?)
+                {
+                    views.push(session.view_without_rivals(session.latest_version(id))?);
+                }
+            }
+        }
+        Ok(views)
+    }
+
+    /// Returns the commit up to which the branch has the commits of a change, on another base.
+    fn caught_up_commit(&self, id: EntryId) -> Result<Option<Oid>> {
+        let session = self.session;
+        let objects = session.loaded.objects();
+        let Some(change) = session.loaded.tally.ref_change(id) else {
+            return Ok(None);
+        };
+        let value = session.ref_value(change.name.as_str())?;
+        let own = session.commits_of(id)?.first().copied();
+        let (Some(from), Some(to), Some(value), Some(own)) = (change.from, change.to, value, own)
+        else {
+            return Ok(None);
+        };
+        if change.rewrite || !objects.contains(to)? {
+            return Ok(None);
+        }
+        let before = Branch::read(session, &change.name, (from, own), true)?;
+        let mut landed = Vec::from_iter(before.landed.iter().map(|it| it.commit));
+        landed.push(value);
+        let old = steps(objects, &before.commits)?;
+        let new = steps(
+            objects,
+            &session.repo.commits_between(&landed, self.head.tip)?,
+        )?;
+        let last = match new.get(..old.len()) {
+            Some([.., last]) if new.len() > old.len() => last.to,
+            // Only merges follow.
+            Some([_, ..]) => self.head.tip,
+            _ => return Ok(None),
+        };
+        let [base] = *session.repo.merge_bases(value, last)? else {
+            return Ok(None);
+        };
+        // Whoever makes a change again after its revert means it.
+        if session.repo.merge_bases(from, own)? == [base] || is_decided_within(session, id, last) {
+            return Ok(None);
+        }
+        for (step, copy) in old.into_iter().zip(new) {
+            if !is_same_commit(objects, step, copy)? {
+                return Ok(None);
+            }
+        }
+        // A merge can have edits of its own.
+        let whole = Carried {
+            from: base,
+            to: last,
+        };
+        Ok(has_same_edits(objects, Carried { from, to }, whole)?.then_some(last))
+    }
+}
+
+impl Session {
+    /// Returns the commits that stand for a change since its author has caught up.
+    pub(super) fn rebased_commits(&self, id: EntryId) -> Result<Vec<Oid>> {
+        let proposed = proposed_commit(self, id);
+        let mut copies = Vec::new();
+        for (original, copy) in StackFiles::of(self).rebased()? {
+            if Some(original) == proposed && self.loaded.objects().contains(copy)? {
+                copies.push(copy);
+            }
+        }
+        Ok(copies)
+    }
+}
+
+/// Returns whether a member reports a failed check. The new base may be what the change lacks.
+pub(super) fn has_failure(session: &Session, view: &ProposalView) -> bool {
+    !view.failures.is_empty() || session.loaded.tally.has_failed(view.id)
+}
+
+fn can_be_kept(session: &Session, view: &ProposalView) -> bool {
+    match view.state {
+        // A forge tests the very commit.
+        _ if view.status.is_for_forge => false,
+        ProposalState::Decided | ProposalState::Landed => {
+            !is_rewritten_since(&session.loaded.tally, view.id)
+        }
+        ProposalState::Open | ProposalState::Approved | ProposalState::Queued => {
+            !has_failure(session, view) && !session.is_stopped(view)
+        }
+        _ => false,
+    }
+}
+
+fn proposed_commit(session: &Session, id: EntryId) -> Option<Oid> {
+    session.loaded.tally.ref_change(session.change_id(id))?.to
+}
+
+/// Returns the commits that have one parent, each with that parent, the oldest first.
+fn steps(objects: &Objects, newest_first: &[Oid]) -> Result<Vec<Carried>> {
+    let mut steps = Vec::new();
+    for &to in newest_first.iter().rev() {
+        if let [from] = *objects.parents(to)? {
+            steps.push(Carried { from, to });
+        }
+    }
+    Ok(steps)
+}
+
+fn is_same_commit(objects: &Objects, step: Carried, copy: Carried) -> Result<bool> {
+    let old = CommitText::read(objects, step.to)?;
+    let new = CommitText::read(objects, copy.to)?;
+    Ok(old.message == new.message
+        && old.author() == new.author()
+        && has_same_edits(objects, step, copy)?)
+}
