@@ -1,6 +1,7 @@
 //! One table of an author's situations, for a team with a server, a team without one, and `start`.
 //! The results may differ only where ADR 0039 and 0053 say so.
 
+mod ancestry;
 mod desk;
 mod teams;
 
@@ -38,6 +39,8 @@ situations! {
     each_level_of_a_stuck_stack_says_so
     an_amended_commit_that_has_landed_is_not_merged
     only_a_change_that_main_still_has_is_a_success
+    work_on_a_withdrawn_change_stops_and_a_fix_of_it_does_not
+    work_on_an_old_version_of_a_landed_change_is_rebased
     an_open_change_of_the_same_lines_is_named
     a_conflict_marker_is_pointed_out
 }
@@ -137,7 +140,9 @@ fn an_amended_commit_that_has_landed_is_not_merged(desk: &Desk) {
     desk.author
         .works("git rm -q bad; echo 1 >more; git add .; git commit -q --amend -m Better");
     desk.author.no(4, "NOT_DESCENDANT", &WAIT);
-    desk.follow(&desk.author.no(4, "NOT_DESCENDANT", &["propose"]));
+    let refusal = desk.author.no(4, "NOT_DESCENDANT", &["propose"]);
+    assert!(refusal.to_string().contains("add --rewrite, which DROPS"));
+    desk.follow(&refusal);
     assert_eq!(desk.author.git(&["branch", "--show-current"]), "work");
     desk.land();
     let files = ["good", "bad", "more"].map(|it| desk.landed(it).is_some());
@@ -162,6 +167,46 @@ fn only_a_change_that_main_still_has_is_a_success(desk: &Desk) {
     desk.land();
     let both = numbers(&[(3, "three"), (18, "other")]);
     assert_eq!(desk.landed("list").unwrap(), both);
+}
+
+fn work_on_a_withdrawn_change_stops_and_a_fix_of_it_does_not(desk: &Desk) {
+    desk.author.commit("idea", "1\n");
+    // So the proposal is a merge or a squash, and its slot is decided later.
+    desk.land_beside("first", "1\n");
+    let idea = id(&desk.propose(&[]));
+    desk.author.ok(&["withdraw", &idea]);
+    desk.land_beside("second", "1\n");
+
+    desk.author.git(&["switch", "-qc", "upper"]);
+    desk.author.commit("upper", "1\n");
+    desk.author.no(4, "NOT_DESCENDANT", &WAIT);
+    let refusal = desk.author.no(4, "NOT_DESCENDANT", &["propose"]);
+    assert!(refusal.to_string().contains(&idea[..12]), "{refusal}");
+    desk.author.works(refusal["next"].as_str().unwrap());
+    desk.land();
+    assert!(desk.landed("upper").is_some() && desk.landed("idea").is_none());
+
+    desk.switch("work");
+    desk.author.commit("fix", "1\n");
+    desk.land();
+    assert!(desk.landed("idea").is_some() && desk.landed("fix").is_some());
+}
+
+fn work_on_an_old_version_of_a_landed_change_is_rebased(desk: &Desk) {
+    desk.author
+        .works("echo 1 >api; echo 1 >debug; git add .; git commit -qm API");
+    desk.propose(&[]);
+    desk.author
+        .works("git branch upper; git rm -q debug; git commit -q --amend --no-edit");
+    desk.propose(&[]);
+    desk.land();
+    desk.switch("upper");
+    desk.author.commit("use", "1\n");
+    let refusal = desk.author.no(4, "NOT_DESCENDANT", &["propose"]);
+    desk.author.works(refusal["next"].as_str().unwrap());
+    assert_eq!(desk.propose(&[])["proposal"]["title"], "use");
+    desk.land();
+    assert!(desk.landed("use").is_some() && desk.landed("debug").is_none());
 }
 
 fn an_open_change_of_the_same_lines_is_named(desk: &Desk) {

@@ -2,6 +2,7 @@
 
 mod ancestry;
 mod dates;
+mod dead_ends;
 mod disguises;
 mod rounds;
 mod shown;
