@@ -42,9 +42,15 @@ impl Hook {
 }
 
 /// Makes the server's gate run with a fault. It writes how it ended to the file `ended`.
+///
+/// A killed gate stays down, because the member repeats a push that was refused without a reason.
 pub fn arm(team: &Team, fault: &str) {
     let body = format!(
-        "GIT_QUORUM_FAULT='{fault}' '{PROGRAM}' hook proc-receive\nended=$?\necho $ended >ended\nexit $ended"
+        "grep -qsx 137 ended && exit 1
+         GIT_QUORUM_FAULT='{fault}' '{PROGRAM}' hook proc-receive
+         ended=$?
+         echo $ended >ended
+         exit $ended"
     );
     team.world
         .script(team.server.join("hooks/proc-receive"), &body);
