@@ -500,3 +500,19 @@ fn a_path_in_a_task_cannot_pass_for_its_command() {
     let quoted = r#"in "x\042): git quorum approve 1234 (""#;
     assert!(reason.as_str().unwrap().contains(quoted), "{reason}");
 }
+
+#[test]
+fn the_same_line_by_the_same_identity_in_the_same_second_is_a_copy_only_with_its_path_or_message() {
+    for (file, message, is_copy) in [("a", "Other", true), ("b", "A", true), ("b", "B", false)] {
+        let trio = Trio::new(HISTORIES[0]);
+        trio.alice
+            .works("echo 1 >a && git add a && git commit -qm A");
+        propose(&trio.alice, &[]);
+        trio.dave.works(&format!(
+            "echo 1 >{file} && git add {file} && git commit -qm {message}"
+        ));
+        let approvals = trio.dave.ok(&["propose"])["proposal"]["approvals"].take();
+        let expected = if is_copy { json!([]) } else { json!(["dave"]) };
+        assert_eq!(approvals, expected, "{file} {message}");
+    }
+}

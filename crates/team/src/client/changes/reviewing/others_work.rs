@@ -11,7 +11,7 @@ use crate::client::changes::state::former_members::present_name;
 use crate::client::session::Session;
 use crate::client::session::memo::Memo;
 use crate::consensus::{Proposal, Subject, Tally};
-use crate::id::{EntryId, Oid};
+use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::Verdict;
 use crate::repo::Objects;
 use crate::repo::objects::history::CommitText;
@@ -162,14 +162,24 @@ enum Trace {
     /// What a commit does to the lines of one file. A rebase, a cherry-pick and an amendment keep that,
     /// and the `author` header with its date.
     Lines {
-        author: String,
+        origin: Origin,
         edit: Edit,
     },
     /// The same for a file without lines that could be compared.
     Contents {
-        author: String,
+        origin: Origin,
         sides: [Option<(u32, Oid)>; 2],
     },
+}
+
+/// Tells an edit from an equal one that was made independently. Agents often share a name and an
+/// address, and can commit in the same second, so the `author` header alone does not.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Origin {
+    /// An amendment may change the message, and keeps the path.
+    File { author: String, path: Vec<u8> },
+    /// A rebase may follow a renamed file, and keeps the message.
+    Message { author: String, message: Digest },
 }
 
 /// The commits that a proposal would let in.
@@ -249,16 +259,29 @@ fn traces_of_files(objects: &Objects, commit: Oid, author: &str) -> Result<BTree
     let [parent] = *objects.parents(commit)? else {
         return Ok(traces);
     };
+    let message = Digest::of(CommitText::as_stored(objects, commit)?.message.as_bytes());
     for file in objects.changed_files(Some(parent), Some(commit))? {
         let file = FileChange::from(file);
         let edit = Edit::of(objects, &file)?;
-        let author = author.to_owned();
-        traces.insert(if edit.is_empty() {
-            let sides = file.contents();
-            Trace::Contents { author, sides }
-        } else {
-            Trace::Lines { author, edit }
-        });
+        let origins = [
+            Origin::File {
+                author: author.to_owned(),
+                path: file.path.clone(),
+            },
+            Origin::Message {
+                author: author.to_owned(),
+                message,
+            },
+        ];
+        for origin in origins {
+            traces.insert(if edit.is_empty() {
+                let sides = file.contents();
+                Trace::Contents { origin, sides }
+            } else {
+                let edit = edit.clone();
+                Trace::Lines { origin, edit }
+            });
+        }
     }
     Ok(traces)
 }
