@@ -28,7 +28,8 @@ fn propose_merge(seat: &Seat, commit: &str) -> String {
     let tree = seat.git(&["write-tree"]);
     let parents = format!("-p origin/main -p {commit}");
     let merge = seat.works(&format!("git commit-tree {parents} -m Merge {tree}"));
-    id(&seat.ok(&["propose", merge.trim(), "--keep-commits", "-m", "Typo"]))
+    let options = ["--keep-commits", "--revive", "-m", "Typo"];
+    id(&seat.ok(&[&["propose", merge.trim()], &options[..]].concat()))
 }
 
 #[test]

@@ -82,7 +82,13 @@ impl Story {
         for _ in 0..3 {
             let reply = envelope(&self.alice, &[&["propose"], options].concat());
             if reply["code"] != "NOT_DESCENDANT" {
-                let codes = ["PENDING", "NOTHING_TO_PROPOSE", "NOT_DECIDED", "OUTDATED"];
+                let codes = [
+                    "PENDING",
+                    "NOTHING_TO_PROPOSE",
+                    "NOT_DECIDED",
+                    "OUTDATED",
+                    "NEEDS_PERSON",
+                ];
                 let goes_on = reply["ok"] == true || codes.iter().any(|it| reply["code"] == *it);
                 assert!(goes_on, "seed {}: {reply}", self.seed);
                 return;
@@ -192,6 +198,10 @@ impl Story {
         let is_hers = |task: &Value| task["proposer"] == "alice";
         if let Some(task) = tasks(&self.alice).into_iter().find(is_hers) {
             self.follow(&text(&task["command"]));
+            // Dave has proposed one of her commits first, so she reads her change and approves it.
+            if task["kind"] == "review" {
+                self.alice.approve(&text(&task["change_id"]));
+            }
         }
         let mut reviews = tasks(&self.bob).into_iter().filter(is_hers);
         if let Some(task) = reviews.find(|it| it["kind"] == "review") {

@@ -140,7 +140,10 @@ impl<'a> Story<'a> {
     fn bob_proposes(&mut self, onto: &str, options: &str) -> Option<String> {
         let title = self.number();
         let options = format!("--keep-commits --no-approve -m Work{title} --onto {onto} {options}");
-        Some(id(&propose(&self.bob, &options)?))
+        // He insists on commits that he has withdrawn.
+        let proposed = propose(&self.bob, &options)
+            .or_else(|| propose(&self.bob, &format!("{options} --revive")))?;
+        Some(id(&proposed))
     }
 
     fn offer(&mut self) -> Offer {
