@@ -70,6 +70,9 @@ pub fn path(path: impl AsRef<Path>) -> String {
     }
 }
 
+/// What a reader would take for the end of a quotation.
+const QUOTATION_MARKS: [char; 5] = ['"', '“', '”', '„', '＂'];
+
 /// Returns a path that cannot pass for a part of the sentence around it. Unless it is one plain word,
 /// it gets quotation marks that it cannot close.
 #[doc(hidden)]
@@ -78,7 +81,7 @@ pub fn path_in_sentence(path: &str) -> String {
     if path.chars().all(is_plain) {
         return path.to_owned();
     }
-    let marks = String::from_iter(untrusted::QUOTATION_MARKS);
+    let marks = String::from_iter(QUOTATION_MARKS);
     format!("\"{}\"", escaped(path.as_bytes(), &marks))
 }
 

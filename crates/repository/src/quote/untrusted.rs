@@ -1,9 +1,6 @@
 //! The words of another member, which must not pass for those of this program.
 
-use super::{is_unprintable, line};
-
-/// What a reader would take for the end of a quotation.
-pub(super) const QUOTATION_MARKS: [char; 5] = ['"', '“', '”', '„', '＂'];
+use super::{QUOTATION_MARKS, is_unprintable, line};
 
 /// What this program puts between the parts of a line, such as a task and its command.
 const SEPARATORS: [&str; 4] = [": ", "; ", "  ", "\t"];

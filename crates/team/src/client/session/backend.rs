@@ -137,6 +137,11 @@ impl Session {
         of(&self.repo)
     }
 
+    /// See [`Backend::no_ledger`].
+    pub(super) fn no_ledger(repo: &Repo, trust: Trust) -> Result<Error> {
+        Ok(of(repo)?.no_ledger(repo, trust))
+    }
+
     /// See [`Backend::forge`].
     pub(crate) fn forge_remote(&self) -> Result<Option<String>> {
         self.backend()?.forge(&self.repo)

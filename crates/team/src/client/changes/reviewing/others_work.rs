@@ -8,8 +8,8 @@ use super::history::new_commits;
 use crate::charter::{MemberName, RefName};
 use crate::client::Result;
 use crate::client::changes::state::former_members::present_name;
+use crate::client::changes::state::withheld::{record_withheld, withheld_because_of};
 use crate::client::session::Session;
-use crate::client::session::memo::Memo;
 use crate::consensus::{Proposal, Subject, Tally};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::Verdict;
@@ -19,10 +19,6 @@ use crate::repo::objects::patch::{FileChange, Span};
 
 /// How many decisions of a branch back its undecided changes are looked for.
 const SLOTS_SEARCHED: usize = 256;
-
-/// The file with a line for each approval that was withheld: the change, and the other member's one.
-/// Without it, the author is asked for her review last, like any author who has not approved.
-const WITHHELD: &str = "withheld-approvals";
 
 /// Decides whether the tool must leave the approval of a member's own proposal to her, and notes that
 /// for her tasks.
@@ -43,22 +39,8 @@ pub(crate) fn withhold_approval(
     let Some(other) = others_work(session, member, change)? else {
         return Ok(false);
     };
-    Memo::named(WITHHELD, &session.repo).add([format!("{change} {other}")]);
+    record_withheld(session, change, other);
     Ok(true)
-}
-
-/// Returns the other member's change because of which this clone has not approved a proposal. `None`
-/// also once its author has reviewed it.
-pub(crate) fn withheld_because_of(session: &Session, id: EntryId) -> Option<EntryId> {
-    let tally = &session.loaded.tally;
-    let first = tally.proposal(tally.first_version(id))?;
-    if tally.opinion(&first.author, id).is_some() {
-        return None;
-    }
-    let start = format!("{} ", first.id);
-    let lines = Memo::named(WITHHELD, &session.repo).lines();
-    let mut others = lines.iter().filter_map(|line| line.strip_prefix(&start));
-    others.next_back()?.parse().ok()
 }
 
 /// Tells an author why her change lacks her approval. `None` unless it was withheld.

@@ -24,3 +24,4 @@ pub mod status;
 pub mod stopped;
 pub(crate) mod unreviewed;
 pub mod versions;
+pub(crate) mod withheld;

@@ -12,6 +12,7 @@ use super::former_members::{is_closed, is_given_up_by, is_removed, present_name}
 use super::lost_to::LostTo;
 use super::objection::ObjectionView;
 pub use super::proposal_state::ProposalState;
+use super::withheld::withheld_because_of;
 use crate::charter::MemberName;
 use crate::client::NextStep;
 use crate::client::changes::checks::no_result::could_not_check;
@@ -22,7 +23,6 @@ use crate::client::changes::landing::conflict_queue::{Ahead, ConflictQueue, Queu
 use crate::client::changes::landing::known_queue::known_queue;
 use crate::client::changes::landing::ref_standing::{RefStanding, Route};
 use crate::client::changes::messages::notices::{could_not_review, needs_person};
-use crate::client::changes::reviewing::others_work::withheld_because_of;
 use crate::client::session::Session;
 use crate::consensus::{
     ConditionKind, Need, Opinion, Proposal, ProposalReport, State, Subject, Tally,
