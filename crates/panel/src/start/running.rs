@@ -15,7 +15,7 @@ use crate::service::daemon::Service;
 use crate::service::forge::MirrorState;
 use crate::service::panel::settings::Settings;
 use crate::service::panel::{Report, log_in};
-use crate::service::state::directory::Recorded;
+use crate::service::state::directory::{Recorded, is_served};
 use crate::service::state::{PanelHome, ReviewerState, SignedSettings, StateFile};
 use crate::signer::Signer;
 use crate::wording::with_and;
@@ -100,14 +100,24 @@ fn is_mirror_stuck(panel: &PanelHome) -> Result<bool> {
     Ok(MirrorState::read(&panel.0)?.is_some_and(|it| it.condition.words().is_some()))
 }
 
+/// Returns whether the service's last attempt has failed, or has left the panel closed. After a first
+/// trial the service waits for a further request, which a killed `start` has never made.
+fn needs_another_attempt(site: &Site<'_>, panel: &PanelHome) -> Result<bool> {
+    let Some(last) = Report::read(&panel.0)? else {
+        return Ok(true);
+    };
+    let process = site.home.address()?.and_then(|address| address.process);
+    let is_left_closed = last.is_current(&panel.0, process) && !is_served(&panel.0)?;
+    Ok(!last.is_complete() || is_left_closed)
+}
+
 /// Waits until the service has tried a panel and opened it. `has_changed` asks for that anew.
 pub(super) fn await_report(
     site: &Site<'_>,
     (panel, document): (&PanelHome, &Document),
     has_changed: bool,
 ) -> Result<Report> {
-    let last = Report::read(&panel.0)?;
-    if has_changed || last.is_none_or(|it| !it.is_complete()) || is_mirror_stuck(panel)? {
+    if has_changed || needs_another_attempt(site, panel)? || is_mirror_stuck(panel)? {
         site.tell("The service tries the tests and the reviewers. That can take some minutes.");
         Report::request(&panel.0)?;
     }
