@@ -168,6 +168,7 @@ impl World {
     pub fn git(&self, dir: &Path, args: &[&str]) -> String {
         let output = self
             .command(find_program("git", &self.path), dir)
+            .env("TZ", time_zone_of(dir))
             .args(args)
             .output()
             .unwrap();
@@ -931,4 +932,14 @@ pub fn write_program(path: &Path, content: impl AsRef<[u8]>) {
     drop(file);
     std::fs::File::open(path).unwrap().lock_shared().unwrap();
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o755)).unwrap();
+}
+
+/// Returns a time zone that depends on the first letter of a clone's name.
+///
+/// All seats commit under one name. Without this, equal edits of two members would be taken for copies
+/// whenever the machine is fast enough to commit both in the same second.
+fn time_zone_of(clone: &Path) -> String {
+    let name = clone.file_name().unwrap_or_default().as_encoded_bytes();
+    let minutes = name.first().map_or(0, |letter| letter.saturating_sub(b'a'));
+    format!("AAA-0:{:02}", minutes % 60)
 }
