@@ -5,7 +5,7 @@
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
-use crate::mutation::Mutation;
+use crate::mutation::{LaterMutation, Mutation};
 
 /// The most bytes of a file that is merged.
 pub const FILE_BYTES: usize = 1 << 22;
@@ -96,6 +96,34 @@ pub fn merge_as(
     } else {
         Err(conflicts)
     }
+}
+
+/// Returns the pieces that a change from `old` to `new` edits, and another one from `before` to `after`
+/// edits too (`ledger-spec/stacks.md`, "Edits of others"). They may make the same edit, and in a list
+/// both may insert.
+pub fn edited_by_both(merging: Merging, mut files @ [old, ..]: [&[u8]; 4]) -> Vec<Conflict> {
+    let mut conflicts = Vec::new();
+    if LaterMutation::EditsOfOthers.is_active() {
+        return conflicts;
+    }
+    let mut line = 1;
+    for anchor in anchors(old, &files).into_iter().chain([&[][..]]) {
+        let [old, new, before, after] = files.each_mut().map(|rest| take_piece(rest, anchor));
+        let end = line + lines(new).count();
+        let both_insert =
+            merging == Merging::List && only_inserts(old, new) && only_inserts(before, after);
+        if old != new && before != after && after != new && !both_insert {
+            conflicts.push(Conflict { lines: line..end });
+        }
+        line = end + 1;
+    }
+    conflicts
+}
+
+/// Returns whether `after` is `before` with one run of whole lines added.
+fn only_inserts(before: &[u8], after: &[u8]) -> bool {
+    let (head, tail) = before.split_at(common_start(before, after));
+    insertion(after, head, tail).is_some()
 }
 
 /// Returns the lines that a change deletes in vain, because the latest file has none of them left.

@@ -101,18 +101,52 @@ pub enum Mutation {
     AgreementSignature,
 }
 
+/// A rule of format version 5 or later that a test can switch off. [`Mutation`] cannot grow, because
+/// programs may list its variants.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum LaterMutation {
+    /// An approval rule takes the place of the quorum. Without this rule, q voters are enough too.
+    ApprovalRule,
+    /// A carried approval counts only if its member held the approval rule when it approved.
+    RuleUnderBoth,
+    /// A stacked proposal is renewed or carried only after a decision that brings its lower change.
+    LowerChangeFirst,
+    /// No other change may have edited a stacked proposal's pieces before its lower change landed.
+    EditsOfOthers,
+}
+
 impl Mutation {
-    /// Returns whether a test has switched the rule off on this thread.
-    #[cfg(debug_assertions)]
-    pub(crate) fn is_active(self) -> bool {
-        switch::ACTIVE.get() & self.bit() != 0
+    fn bit(self) -> u64 {
+        1 << self as u32
     }
 
-    /// Returns `false`: a release build has no mutations.
-    #[cfg(not(debug_assertions))]
-    pub(crate) const fn is_active(self) -> bool {
-        false
+    /// Returns whether a test has switched the rule off on this thread.
+    pub(crate) fn is_active(self) -> bool {
+        is_active(self.bit())
     }
+}
+
+impl LaterMutation {
+    fn bit(self) -> u64 {
+        1 << (u64::BITS - 1 - self as u32)
+    }
+
+    /// Returns whether a test has switched the rule off on this thread.
+    pub(crate) fn is_active(self) -> bool {
+        is_active(self.bit())
+    }
+}
+
+#[cfg(debug_assertions)]
+fn is_active(bit: u64) -> bool {
+    switch::ACTIVE.get() & bit != 0
+}
+
+/// A release build has no mutations.
+#[cfg(not(debug_assertions))]
+const fn is_active(_bit: u64) -> bool {
+    false
 }
 
 /// Returns the quorum to use if the least safe one is `least`. The result differs from `least` only
@@ -136,7 +170,7 @@ mod switch {
     use std::cell::Cell;
     use std::marker::PhantomData;
 
-    use super::Mutation;
+    use super::{LaterMutation, Mutation};
 
     thread_local! {
         /// One bit for each active mutation.
@@ -152,18 +186,25 @@ mod switch {
     }
 
     impl Mutation {
-        pub(super) fn bit(self) -> u64 {
-            1 << self as u32
-        }
-
         /// Switches the rule off on this thread, until the guard is dropped.
         pub fn activate(self) -> ActiveMutation {
-            let before = ACTIVE.get();
-            ACTIVE.set(before | self.bit());
-            ActiveMutation {
-                before,
-                of_this_thread: PhantomData,
-            }
+            activate(self.bit())
+        }
+    }
+
+    impl LaterMutation {
+        /// Switches the rule off on this thread, until the guard is dropped.
+        pub fn activate(self) -> ActiveMutation {
+            activate(self.bit())
+        }
+    }
+
+    fn activate(bit: u64) -> ActiveMutation {
+        let before = ACTIVE.get();
+        ACTIVE.set(before | bit);
+        ActiveMutation {
+            before,
+            of_this_thread: PhantomData,
         }
     }
 

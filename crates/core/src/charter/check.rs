@@ -6,14 +6,17 @@ use serde::{Deserialize, Serialize};
 
 use super::domains::{concentrated_domain, most_votes};
 use super::{
-    CharterRules, Condition, ConditionName, DomainName, Forge, ForgeError, Member, MemberName,
-    Policy, PolicyError, RefPattern, Removal, Threshold, Version, Workflow, WorkflowError, limits,
+    Approval, ApprovalError, CharterRules, Condition, ConditionName, DomainName, Forge, ForgeError,
+    Member, MemberName, Policy, PolicyError, RefPattern, Removal, Threshold, Version, Workflow,
+    WorkflowError, limits,
 };
 
 /// The fields of a charter as JSON has them, not checked yet.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawCharter {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) approval: Option<Approval>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) forge: Option<Forge>,
     pub(super) members: Vec<Member>,
@@ -127,11 +130,21 @@ impl RawCharter {
         let threshold = self.check_quorum()?;
         self.check_domains(threshold)?;
         self.check_round_timeout()?;
+        self.check_approval(version).map_err(PolicyError::from)?;
         self.check_policy(version)?;
         self.check_forge(version).map_err(PolicyError::from)?;
         self.check_conditions(threshold)?;
         self.check_workflow(version, threshold)?;
         Ok(threshold)
+    }
+
+    fn check_approval(&self, version: Version) -> Result<(), ApprovalError> {
+        match (&self.approval, version.has_approval) {
+            (Some(approval), true) => approval.validate(&self.members, self.forge.as_ref()),
+            (Some(_), false) => Err(ApprovalError::NeedsUpgrade),
+            (None, true) => Err(ApprovalError::Form),
+            (None, false) => Ok(()),
+        }
     }
 
     fn check_policy(&self, version: Version) -> Result<(), PolicyError> {
@@ -153,8 +166,14 @@ impl RawCharter {
     }
 
     fn check_workflow(&self, version: Version, threshold: Threshold) -> Result<(), WorkflowError> {
+        let has_rule = self
+            .approval
+            .as_ref()
+            .is_some_and(|it| it.changes.is_some());
         match (&self.workflow, version.has_workflow) {
-            (Some(workflow), true) => workflow.validate(&self.rules, &self.members, threshold),
+            (Some(workflow), true) => {
+                workflow.validate(&self.rules, &self.members, threshold, has_rule)
+            }
             (Some(_), false) => Err(WorkflowError::NeedsUpgrade),
             (None, true) => Err(WorkflowError::Form),
             (None, false) => Ok(()),

@@ -10,8 +10,8 @@ use super::domains::{concentrated_domain, domain_loads};
 use super::paths::SplitPath;
 use super::pattern_set::covers_any;
 use super::{
-    CharterError, CharterRules, Condition, ConditionName, DomainLoad, FORMAT_VERSION, Forge,
-    Member, MemberName, Policy, RefName, RefPattern, Removal, Threshold, Version, Workflow,
+    Approval, CharterError, CharterRules, Condition, ConditionName, DomainLoad, FORMAT_VERSION,
+    Forge, Member, MemberName, Policy, RefName, RefPattern, Removal, Threshold, Version, Workflow,
 };
 use crate::lines::Merging;
 
@@ -52,7 +52,10 @@ impl TryFrom<RawCharter> for Charter {
         Ok(Self {
             forge: raw.forge.unwrap_or_default(),
             members: raw.members,
-            policy: raw.policy.unwrap_or_default(),
+            policy: Policy {
+                approval: raw.approval.unwrap_or_default(),
+                ..raw.policy.unwrap_or_default()
+            },
             protect: raw.protect,
             removed: raw.removed,
             rules: raw.rules,
@@ -64,11 +67,14 @@ impl TryFrom<RawCharter> for Charter {
 }
 
 impl From<Charter> for RawCharter {
-    fn from(charter: Charter) -> Self {
+    fn from(mut charter: Charter) -> Self {
+        let approval = std::mem::take(&mut charter.policy.approval);
+        let has_approval = charter.version.has_approval || !approval.is_quorum();
         let has_workflow = charter.version.has_workflow || charter.workflow != Workflow::default();
         let has_policy = charter.version.has_policy || charter.policy != Policy::default();
         let has_forge = charter.version.has_forge || charter.forge != Forge::default();
         Self {
+            approval: has_approval.then_some(approval),
             forge: has_forge.then_some(charter.forge),
             members: charter.members,
             policy: has_policy.then_some(charter.policy),
@@ -116,7 +122,7 @@ impl Charter {
 
     /// Returns this charter with another policy, and in a format version that has one.
     pub fn with_policy(self, policy: Policy) -> Result<Self, CharterError> {
-        let version = self.version.max(Version::THREE);
+        let version = self.version.max(Version::THREE).max(policy.least_version());
         RawCharter::from(Self {
             version,
             policy,
@@ -187,6 +193,11 @@ impl Charter {
     pub fn may_override(&self, name: &MemberName) -> bool {
         self.member(name)
             .is_some_and(|member| self.policy.may_override(member))
+    }
+
+    /// Returns whether the member holds the approval rule for changes, or the one for charters.
+    pub fn may_approve(&self, name: &MemberName) -> bool {
+        self.approval_of_changes().has_holder(name) || self.approval_of_charters().has_holder(name)
     }
 
     /// Returns whether the member holds `override` and has no vote, as the person behind a panel does.
@@ -345,6 +356,7 @@ type StoredCharter = (
     Option<Workflow>,
     Option<Policy>,
     Option<Forge>,
+    Option<Approval>,
 );
 
 impl Serialize for Charter {
@@ -362,6 +374,7 @@ impl Serialize for Charter {
             raw.workflow,
             raw.policy,
             raw.forge,
+            raw.approval,
         );
         stored.serialize(serializer)
     }
@@ -372,9 +385,10 @@ impl<'de> Deserialize<'de> for Charter {
         let raw = if deserializer.is_human_readable() {
             RawCharter::deserialize(deserializer)?
         } else {
-            let (members, protect, removed, rules, v, workflow, policy, forge) =
+            let (members, protect, removed, rules, v, workflow, policy, forge, approval) =
                 StoredCharter::deserialize(deserializer)?;
             RawCharter {
+                approval,
                 forge,
                 members,
                 policy,

@@ -1,6 +1,7 @@
 //! The charter: the members with their keys, the protected refs, the thresholds and the rules. A
 //! charter exists only if it has passed its checks. Knows nothing of Git, files, entries or votes.
 
+mod approval;
 mod check;
 mod condition;
 mod document;
@@ -25,6 +26,7 @@ mod threshold;
 mod version;
 mod workflow;
 
+pub use approval::{Approval, ApprovalError, ApprovalRule, ApprovalThreshold};
 pub use check::CharterError;
 pub use condition::{Condition, Holders};
 pub use document::{Charter, ProposedCharter};

@@ -3,13 +3,17 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ForgeError, Holders, Member, PathPattern, limits};
+use super::{Approval, ApprovalError, ForgeError, Holders, Member, PathPattern, Version, limits};
 
 /// How changes land, and who can stop them. The default is what format versions 1 and 2 do.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Policy {
+    /// Whose approvals a proposal needs. In a charter's JSON this is a field of its own. It is here
+    /// so that a program which rebuilds a charter from its parts cannot lose it.
+    #[serde(skip)]
+    pub approval: Approval,
     /// The shape of the history of protected branches.
     pub history: History,
     /// The paths that `lines` of the workflow does not cover, sorted.
@@ -56,6 +60,9 @@ pub enum PolicyError {
     /// What the charter says about the forge is refused.
     #[error(transparent)]
     Forge(#[from] ForgeError),
+    /// The approval rules are refused.
+    #[error(transparent)]
+    Approval(#[from] ApprovalError),
 }
 
 impl Policy {
@@ -63,6 +70,17 @@ impl Policy {
     pub fn may_override(&self, member: &Member) -> bool {
         let holders = self.overriders.as_ref();
         holders.is_some_and(|holders| holders.include(member))
+    }
+
+    /// Returns the lowest format version that can hold this policy.
+    pub fn least_version(&self) -> Version {
+        if !self.approval.is_quorum() {
+            Version::FIVE
+        } else if *self != Self::default() {
+            Version::THREE
+        } else {
+            Version::ONE
+        }
     }
 
     pub(super) fn validate(&self, members: &[Member]) -> Result<(), PolicyError> {

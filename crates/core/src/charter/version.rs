@@ -30,6 +30,10 @@ pub struct Version {
     pub merges_equal_edits: bool,
     /// Whether a charter can leave merging to a forge, and an entry may have statements about that.
     pub has_forge: bool,
+    /// Whether a charter can say who must approve. Otherwise a quorum of the voters must.
+    pub has_approval: bool,
+    /// Whether a proposal may build on one that is not decided.
+    pub has_stacks: bool,
 }
 
 impl Version {
@@ -47,6 +51,8 @@ impl Version {
         lets_anybody_renew: false,
         merges_equal_edits: false,
         has_forge: false,
+        has_approval: false,
+        has_stacks: false,
     };
 
     /// The version that merges lines.
@@ -78,6 +84,14 @@ impl Version {
         ..Self::THREE
     };
 
+    /// The version with approval rules and public stacks.
+    pub const FIVE: Self = Self {
+        number: 5,
+        has_approval: true,
+        has_stacks: true,
+        ..Self::FOUR
+    };
+
     /// The version of new ledgers whose charter needs no later one.
     pub const LATEST: Self = Self::TWO;
 
@@ -85,10 +99,10 @@ impl Version {
     pub const ALL: [Self; 2] = [Self::ONE, Self::TWO];
 
     /// The highest version that this program knows.
-    pub const HIGHEST: Self = Self::FOUR;
+    pub const HIGHEST: Self = Self::FIVE;
 
     /// All versions that this program knows, the oldest first.
-    pub const KNOWN: &[Self] = &[Self::ONE, Self::TWO, Self::THREE, Self::FOUR];
+    pub const KNOWN: &[Self] = &[Self::ONE, Self::TWO, Self::THREE, Self::FOUR, Self::FIVE];
 
     /// Returns the version with this number. Returns `None` if this program does not know it.
     pub fn of(number: u64) -> Option<Self> {

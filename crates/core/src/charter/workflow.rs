@@ -87,11 +87,13 @@ impl Workflow {
             .map(|step| &step.name)
     }
 
+    /// `has_rule` says whether the charter has an approval rule for changes.
     pub(super) fn validate(
         &self,
         rules: &CharterRules,
         members: &[Member],
         threshold: Threshold,
+        has_rule: bool,
     ) -> Result<(), WorkflowError> {
         if self.lines.len() > limits::PATTERNS {
             return Err(WorkflowError::TooManyLines(self.lines.len()));
@@ -110,7 +112,8 @@ impl Workflow {
             && rules
                 .checks
                 .iter()
-                .any(|check| is_merge_check(check, members, threshold));
+                .filter(|check| check.not_author || has_rule)
+                .any(|check| tests_every_merge(check, members, threshold));
         if !self.lines.is_empty() && !may_merge {
             return Err(WorkflowError::NoMergeCheck(threshold.f + 1));
         }
@@ -179,15 +182,12 @@ fn check_names(names: &[ConditionName], rules: &CharterRules) -> Result<(), Work
     Ok(())
 }
 
-/// Returns whether a check looks at every merge, and neither the author nor f voters can pass it.
-fn is_merge_check(check: &Condition, members: &[Member], threshold: Threshold) -> bool {
+/// Returns whether a check looks at every merge, and f voters cannot pass it.
+fn tests_every_merge(check: &Condition, members: &[Member], threshold: Threshold) -> bool {
     let covers_every_path =
         check.paths.is_empty() || check.paths.iter().any(|path| path.as_str() == "**");
     let a_holder_votes = members
         .iter()
         .any(|member| member.vote && check.by.include(member));
-    check.not_author
-        && check.refs.is_empty()
-        && covers_every_path
-        && (!a_holder_votes || check.count > threshold.f)
+    check.refs.is_empty() && covers_every_path && (!a_holder_votes || check.count > threshold.f)
 }

@@ -1,6 +1,6 @@
 //! Acceptance: what a proposal needs before anybody votes for it (`ledger-spec/deciding.md`,
-//! section 2). The quorum must approve it, and so must whoever the charter requires for such a
-//! change. The charter's checks must have passed.
+//! section 2). A quorum or the holders of an approval rule must approve it, and so must whoever the
+//! charter requires for such a change. The charter's checks must have passed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,16 +10,17 @@ use super::casts::Casts;
 use super::stances::Support;
 use super::tally::{Proposal, Tally};
 use super::weakened::version_unless_mutated;
-use crate::charter::{Charter, CheckName, Condition, Member, MemberName};
+use crate::charter::{ApprovalThreshold, Charter, CheckName, Condition, Member, MemberName};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{CharterNode, Content, Place};
+use crate::mutation::LaterMutation;
 
 /// What a condition of acceptance asks for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[cfg_attr(feature = "schemars", derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum ConditionKind {
-    /// Approvals by a quorum.
+    /// Approvals by a quorum, or by the holders of the approval rule that takes its place.
     Quorum,
     /// Approvals by the members that a requirement of the charter names.
     Requirement,
@@ -75,7 +76,21 @@ impl Tally {
         })
     }
 
-    /// Returns the voting members whose approvals of a proposal count under a charter.
+    /// Returns who must approve a proposal under a charter. Returns `None` if one of the two is not
+    /// known.
+    pub fn approval_threshold(
+        &self,
+        charter: EntryId,
+        proposal: EntryId,
+    ) -> Option<ApprovalThreshold<'_>> {
+        Some(
+            self.conditions(charter, self.proposal(proposal)?)?
+                .threshold(),
+        )
+    }
+
+    /// Returns the members whose approvals of a proposal count under a charter, for its quorum or its
+    /// approval rule.
     pub fn approvers(&self, charter: EntryId, proposal: EntryId) -> BTreeSet<&MemberName> {
         let Some(proposal) = self.proposal(proposal) else {
             return BTreeSet::new();
@@ -84,6 +99,23 @@ impl Tally {
             Some(conditions) => conditions.approvers(None),
             None => BTreeSet::new(),
         }
+    }
+
+    /// Returns whether q voters still approve a change, or each part of a batch, and each undecided
+    /// change below it. An override counts as much. An approval rule may accept it with less, but then its code is not trusted with a voter's
+    /// key (`ledger-spec/approvals.md`, "Tests").
+    pub fn is_approved_by_quorum(&self, id: EntryId) -> bool {
+        let charter = self.charter_in_force();
+        let mut changes = self
+            .parts_or_itself(id)
+            .into_iter()
+            .chain(self.undecided_below(id));
+        changes.all(|change| {
+            let conditions = self
+                .proposal(change)
+                .and_then(|it| self.conditions(charter, it));
+            conditions.is_some_and(|it| it.that_stand().has_quorum_of_voters())
+        })
     }
 }
 
@@ -95,6 +127,40 @@ impl<'a> Conditions<'a> {
             must_stand: true,
             ..self
         }
+    }
+
+    /// Returns who must approve the proposal.
+    pub(super) fn threshold(&self) -> ApprovalThreshold<'a> {
+        self.threshold_under(self.electorate)
+    }
+
+    fn threshold_under(&self, charter: &'a Charter) -> ApprovalThreshold<'a> {
+        if self.proposal.slot.subject.is_charter() {
+            charter.approval_of_charters()
+        } else {
+            charter.approval_of_changes()
+        }
+    }
+
+    /// Returns whether a proposal that is no batch meets condition 1 of acceptance.
+    pub(super) fn is_approved(&self, at: Option<Place>) -> bool {
+        self.threshold().is_met_by(self.approvers(at))
+            || !self.overrides(at).is_empty()
+            || (LaterMutation::ApprovalRule.is_active() && self.has_quorum_of_voters())
+    }
+
+    fn has_quorum_of_voters(&self) -> bool {
+        if self.threshold().is_quorum() {
+            return self.threshold().is_met_by(self.approvers(None))
+                || !self.overrides(None).is_empty();
+        }
+        let judges = self.judges();
+        let voters = self
+            .electorate
+            .voters()
+            .filter(|it| judges.contains(&it.name));
+        voters.filter(|it| self.approval_by(it).stands()).count() >= self.electorate.threshold().q
+            || !self.overrides(None).is_empty()
     }
 
     /// Leaves out the members whose last report on a check is about another head.
@@ -134,8 +200,7 @@ impl<'a> Conditions<'a> {
         };
         let mut asked = touched.into_iter();
         self.can_be_met()
-            && (self.approvers(at).len() >= self.electorate.threshold().q
-                || !self.overrides(at).is_empty())
+            && self.is_approved(at)
             && asked.all(|touched| Some(touched.kind) == left_out || self.is_met(touched, at))
             && self.objections().is_empty()
     }
@@ -220,18 +285,19 @@ impl<'a> Conditions<'a> {
         made_under.is_some_and(|node| node.charter.has_the_scopes_of(self.electorate))
     }
 
-    /// Returns the voting members whose approvals are known and count for the quorum. Those of a
-    /// batch are those of the part that has the fewest.
+    /// Returns the members whose approvals are known, and count for the quorum or the approval rule.
+    /// Those of a batch are those of the part that has the least.
     pub fn approvers(&self, at: Option<Place>) -> BTreeSet<&'a MemberName> {
         if self.is_batch() {
             let parts = self.parts().unwrap_or_default();
             let of_parts = parts.iter().map(|part| part.approvers(at));
-            return of_parts.min_by_key(BTreeSet::len).unwrap_or_default();
+            let least = of_parts.min_by_key(|it| self.threshold().weight(it.iter().copied()));
+            return least.unwrap_or_default();
         }
         let mut approvers = BTreeSet::new();
         for member in self.known(self.approvals(), at, None) {
             let stands = !self.must_stand || self.approval_by(member).stands();
-            if stands && self.counts_for_quorum(member) {
+            if stands && self.counts_for_threshold(member) {
                 approvers.insert(&member.name);
             }
         }
@@ -246,10 +312,16 @@ impl<'a> Conditions<'a> {
         self.tally.approval_by(&member.name, self.proposal.id)
     }
 
-    /// Returns whether the member's approval counts for the quorum.
-    pub fn counts_for_quorum(&self, member: &Member) -> bool {
-        let is_own = self.author == Some(&member.domain);
-        member.vote && (self.electorate.rules().own_approval_counts || !is_own)
+    /// Returns whether the member's approval counts for the quorum, or for the approval rule.
+    pub fn counts_for_threshold(&self, member: &Member) -> bool {
+        self.threshold().accepts(member, self.author)
+    }
+
+    /// Returns whether the approval rule leaves out what the member says at `at`, because its fault
+    /// domain proposed the same change before. A quorum never does.
+    pub(super) fn is_earlier_author_for_rule(&self, member: &Member, at: Option<Place>) -> bool {
+        self.threshold().rule().is_some_and(|it| it.not_author)
+            && self.has_proposed_before(member, at)
     }
 
     /// Returns whether the member's approval counts for a requirement that the proposal touches.
@@ -279,8 +351,11 @@ impl<'a> Conditions<'a> {
         member: &Member,
         at: Option<Place>,
     ) -> bool {
-        condition.not_author
-            && version_unless_mutated(self.electorate).knows_earlier_authors
+        condition.not_author && self.has_proposed_before(member, at)
+    }
+
+    fn has_proposed_before(&self, member: &Member, at: Option<Place>) -> bool {
+        version_unless_mutated(self.electorate).knows_earlier_authors
             && self
                 .tally
                 .is_earlier_author(&member.domain, self.proposal, at)
@@ -417,7 +492,7 @@ impl<'a> Conditions<'a> {
 
     /// Returns the members behind the approvals or passes that are known to the statement at `at`.
     /// Leaves out those that were no holders of the condition when they spoke. `None` stands for
-    /// the quorum. Returns each member once, as the charter has it now.
+    /// the quorum or the approval rule. Returns each member once, as the charter has it now.
     fn known(
         &self,
         casts: Vec<CastsFor<'a>>,
@@ -436,7 +511,11 @@ impl<'a> Conditions<'a> {
                     given
                         .casts
                         .is_cast_at(&self.tally.dag, name, at, |place| match condition {
-                            None => then.vote,
+                            None => {
+                                (self.threshold_under(given.charter).is_held_by(then)
+                                    || LaterMutation::RuleUnderBoth.is_active())
+                                    && !self.is_earlier_author_for_rule(now, Some(place))
+                            }
                             Some(condition) => {
                                 condition.by.include(then)
                                     && !self.is_earlier_author(condition, now, Some(place))

@@ -50,7 +50,7 @@ impl Tally {
 
     /// Returns whether a decision is a version of a proposal, or a batch that carries it. `first`
     /// is the first version of the proposal.
-    pub(super) fn brings(&self, decided: EntryId, first: EntryId) -> bool {
+    pub fn brings(&self, decided: EntryId, first: EntryId) -> bool {
         self.first_version(decided) == first || self.parts(decided).binary_search(&first).is_ok()
     }
 

@@ -13,10 +13,9 @@ use crate::charter::{ConditionName, Member, MemberName};
 pub struct ConditionReport {
     /// What the condition asks for.
     pub kind: ConditionKind,
-    /// The name of the requirement or check. `None` for the quorum.
+    /// The name of the requirement or check. `None` for the quorum or the approval rule.
     pub name: Option<ConditionName>,
-    /// How many members are needed. For requirements and checks they must be of as many fault
-    /// domains.
+    /// How many members are needed. Except in a quorum, they must be of as many fault domains.
     pub needed: usize,
     /// The members that approved or reported a pass.
     pub by: BTreeSet<MemberName>,
@@ -59,22 +58,26 @@ impl Conditions<'_> {
     }
 
     fn quorum_report(&self) -> ConditionReport {
+        let threshold = self.threshold();
         let by = owned(self.approvers(None));
+        let members = by.iter().filter_map(|it| self.electorate.member(it));
+        let groups = BTreeSet::from_iter(members.map(|it| threshold.group_of(it)));
         let mut missing = BTreeSet::new();
         for member in self.electorate.members() {
-            let may_approve = self.counts_for_quorum(member) && !self.approval_by(member).is_over();
-            if may_approve && !by.contains(&member.name) {
+            let may_help = self.counts_for_threshold(member)
+                && !self.is_earlier_author_for_rule(member, None)
+                && !self.approval_by(member).is_over();
+            if may_help && !groups.contains(threshold.group_of(member)) {
                 missing.insert(member.name.clone());
             }
         }
-        let needed = self.electorate.threshold().q;
         ConditionReport {
             kind: ConditionKind::Quorum,
             name: None,
-            needed,
+            needed: threshold.needed(),
             missing,
             taken_back: &owned(self.ever_given().approvers(None)) - &by,
-            satisfied: by.len() >= needed || !self.overrides(None).is_empty(),
+            satisfied: threshold.is_met_by(&by) || !self.overrides(None).is_empty(),
             by,
         }
     }
@@ -119,7 +122,7 @@ impl Conditions<'_> {
                     continue;
                 };
                 able.insert(match report.kind {
-                    ConditionKind::Quorum => &member.name,
+                    ConditionKind::Quorum => self.threshold().group_of(member),
                     ConditionKind::Requirement | ConditionKind::Check => &member.domain,
                 });
             }

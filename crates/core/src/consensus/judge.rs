@@ -50,6 +50,7 @@ impl Tally {
         let root = self
             .root(entry.charter, &slot.subject)
             .ok_or(Discount::NotProtected)?;
+        let mut ground = None;
         match content {
             Content::Ref(change) if electorate.forge().branch(&change.name).is_some() => {
                 forge::check_base(change, root)?;
@@ -59,7 +60,13 @@ impl Tally {
                 slot.base = entry.id;
             }
             Content::Ref(change) => {
-                self.check_chain(&slot, root, at)?;
+                match self.check_chain(&slot, root, at) {
+                    Err(Discount::BaseNotDecided) => {
+                        ground = Some(self.check_stacked(electorate, change, root, at)?);
+                        slot.base = entry.id;
+                    }
+                    verdict => verdict?,
+                }
                 self.check_cited_answers(change, at)?;
                 unless_mutated(check_answer_is_cited(electorate, change))?;
                 unless_mutated(self.check_renewal(change, (&slot, root), at))?;
@@ -71,6 +78,10 @@ impl Tally {
         let renewed = content
             .as_ref_change()
             .and_then(|change| self.proposal(change.renews?));
+        let first_slot = Slot {
+            subject: slot.subject.clone(),
+            base: ground.unwrap_or(slot.base),
+        };
         Ok(Proposal {
             id: entry.id,
             proposer: entry.member.clone(),
@@ -79,8 +90,9 @@ impl Tally {
                 .clone(),
             charter: entry.charter,
             root,
-            height: self.height(&slot),
-            changes_before: self.changes_up_to(slot.base),
+            ground,
+            height: self.height(&first_slot),
+            changes_before: self.changes_up_to(first_slot.base),
             slot,
             place: at,
         })
@@ -161,8 +173,8 @@ impl Tally {
         }
     }
 
-    /// Checks what an approval needs beyond a review: it counts for the quorum or for a
-    /// requirement that the proposal touches, or its member holds `override`.
+    /// Checks what an approval needs beyond a review: it counts for the quorum, the approval rule or
+    /// a requirement that the proposal touches, or its member holds `override`.
     pub(super) fn judge_approval(&self, proposal: EntryId, at: Place) -> Result<(), Discount> {
         let entry = self.dag.entry(at.entry);
         let electorate = self.electorate(entry.charter, at)?;
@@ -173,13 +185,13 @@ impl Tally {
         let Some(conditions) = self.conditions(entry.charter, proposed) else {
             return Err(Discount::CharterNotDecided);
         };
-        if conditions.counts_for_quorum(member)
+        if conditions.counts_for_threshold(member)
             || conditions.counts_for_requirement(member)
             || electorate.policy().may_override(member)
         {
             return Ok(());
         }
-        if member.vote {
+        if conditions.threshold().is_held_by(member) {
             Err(Discount::OwnApproval)
         } else {
             Err(Discount::NotAVoter)

@@ -34,6 +34,7 @@ mod renewal;
 mod report;
 mod round_timeout;
 mod slot;
+mod stacks;
 mod stances;
 mod steps;
 mod succession;

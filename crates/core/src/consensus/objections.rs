@@ -35,7 +35,8 @@ pub struct Objection {
     pub overruled_by: BTreeSet<MemberName>,
     /// The other members whose overruling would count.
     pub may_overrule: BTreeSet<MemberName>,
-    /// How many overrulings end the objection. `None` if its member holds `override`.
+    /// How many overrulings end the objection. Under an approval rule, they must come from as many
+    /// fault domains. `None` if its member holds `override`.
     pub needed: Option<usize>,
 }
 
@@ -54,7 +55,9 @@ pub struct Overruling {
 /// The rejections by one member that bear on a first version, each with the first version that it
 /// is about.
 #[derive(Default)]
-struct Rejections {
+struct Rejections<'a> {
+    /// The names under which the member has signed, its present one included.
+    names: BTreeSet<&'a MemberName>,
     /// Those of this proposal, and of its author's other proposals of the same change.
     own: Vec<(EntryId, Place)>,
     /// Those that hold until the member reviews it: of the proposals that it replaces, and of the
@@ -125,7 +128,7 @@ impl Tally {
     }
 
     /// Returns the rejections that bear on a first version, by member.
-    fn rejections_of(&self, first: EntryId) -> BTreeMap<&MemberName, Rejections> {
+    fn rejections_of(&self, first: EntryId) -> BTreeMap<&MemberName, Rejections<'_>> {
         let mut sources = self.with_replaced(first);
         if !Mutation::PassingObjections.is_active() {
             let changes: BTreeSet<_> = sources
@@ -150,7 +153,8 @@ impl Tally {
                     .iter()
                     .filter(|stance| stance.value == Verdict::Reject)
                 {
-                    let Rejections { own, passed } = by_member.entry(member).or_default();
+                    let Rejections { names, own, passed } = by_member.entry(member).or_default();
+                    names.insert(member);
                     let list = if is_own { own } else { passed };
                     list.extend(self.at(stance.rank).map(|place| (source, place)));
                 }
@@ -197,38 +201,67 @@ impl Tally {
     /// Returns the rejection for which a member objects to a first version, overruled or not.
     fn open_rejection(
         &self,
-        member: &MemberName,
         first: EntryId,
-        rejections: &Rejections,
+        rejections: &Rejections<'_>,
     ) -> Option<(EntryId, Place)> {
-        let own = self.latest_open(&rejections.own, &BTreeSet::from([first]));
+        let Rejections { names, own, passed } = rejections;
+        let open = self.latest_open(own, names, &BTreeSet::from([first]));
         // A review is the member's stance on this proposal, whatever it said about others.
-        if own.is_some() || self.reviews_by(member, first).next().is_some() {
-            return own;
+        if open.is_some()
+            || names
+                .iter()
+                .any(|it| self.reviews_by(it, first).next().is_some())
+        {
+            return open;
         }
-        self.latest_open(&rejections.passed, &self.with_replaced(first))
+        self.latest_open(passed, names, &self.with_replaced(first))
     }
 
-    /// Returns the latest rejection that is not answered, on the rejected proposal or on one of
-    /// `answerable_on`. No answer counts once the rejections are final.
+    /// Returns the latest rejection that none of these `names` has answered, on the rejected proposal
+    /// or on one of `answerable_on`. No answer counts once the rejections are final.
     fn latest_open(
         &self,
         rejections: &[(EntryId, Place)],
+        names: &BTreeSet<&MemberName>,
         answerable_on: &BTreeSet<EntryId>,
     ) -> Option<(EntryId, Place)> {
         let open = rejections.iter().filter(|(rejected, place)| {
             let mut proposals = answerable_on.iter().chain([rejected]);
-            are_final(rejections) || !proposals.any(|it| self.is_answered_on(*place, *it))
+            are_final(rejections) || !proposals.any(|it| self.is_answered_on(*place, names, *it))
         });
         open.max_by_key(|(_, place)| self.rank(*place)).copied()
     }
 
-    /// Returns whether the member of a rejection has approved or abstained on a proposal after it.
-    fn is_answered_on(&self, rejection: Place, proposal: EntryId) -> bool {
-        self.reviews_by(&self.dag.entry(rejection.entry).member, proposal)
+    /// Returns whether one of these names has approved or abstained on a proposal after a rejection.
+    fn is_answered_on(
+        &self,
+        rejection: Place,
+        names: &BTreeSet<&MemberName>,
+        proposal: EntryId,
+    ) -> bool {
+        names
+            .iter()
+            .flat_map(|name| self.reviews_by(name, proposal))
             .filter(|stance| stance.value != Verdict::Reject)
             .filter_map(|stance| self.at(stance.rank))
             .any(|answer| self.dag.precedes(rejection, answer))
+    }
+
+    /// Returns a name and those that its member has got with new keys since, up to a charter.
+    fn names_since<'a>(&'a self, charter: EntryId, name: &'a MemberName) -> Vec<&'a MemberName> {
+        let mut lineage = Vec::new();
+        for (_, node) in self.dag.lineage(charter) {
+            lineage.push(&node.charter);
+            if node.charter.member(name).is_some() {
+                break;
+            }
+        }
+        lineage.reverse();
+        let mut names = vec![name];
+        for (before, after) in lineage.iter().zip(lineage.iter().skip(1)) {
+            names.extend(names.last().and_then(|last| after.renamed(before, last)));
+        }
+        names
     }
 }
 
@@ -236,7 +269,7 @@ fn are_final(rejections: &[(EntryId, Place)]) -> bool {
     rejections.len() >= FINAL_REJECTIONS && !Mutation::FinalObjection.is_active()
 }
 
-impl Conditions<'_> {
+impl<'a> Conditions<'a> {
     /// Returns the objections that stand. Rules of validity see none, and a batch has none.
     pub(super) fn objections(&self) -> Vec<Objection> {
         let applies = self.must_stand && self.electorate.policy().objections;
@@ -247,15 +280,14 @@ impl Conditions<'_> {
         {
             return Vec::new();
         }
-        let first = self.tally.first_version(self.proposal.id);
         let mut objections = Vec::new();
-        for (name, rejections) in self.tally.rejections_of(first) {
+        for (name, rejections) in self.rejections() {
             if let Some(member) = self.electorate.member(name)
                 && self.may_object(member)
                 && let Some(objection) = self.objection_by(member, &rejections)
                 && objection
                     .needed
-                    .is_none_or(|needed| objection.overruled_by.len() < needed)
+                    .is_none_or(|needed| self.threshold().weight(&objection.overruled_by) < needed)
             {
                 objections.push(objection);
             }
@@ -263,18 +295,40 @@ impl Conditions<'_> {
         objections
     }
 
+    /// Returns the rejections that bear on the proposal, by member. Under an approval rule they
+    /// follow a member to its new key.
+    fn rejections(&self) -> BTreeMap<&'a MemberName, Rejections<'a>> {
+        let tally = self.tally;
+        let by_signer = tally.rejections_of(tally.first_version(self.proposal.id));
+        if self.threshold().is_quorum() {
+            return by_signer;
+        }
+        let mut by_member: BTreeMap<_, Rejections> = BTreeMap::new();
+        for (signer, rejections) in by_signer {
+            let names = tally.names_since(self.charter, signer);
+            let present = names.last().copied().unwrap_or(signer);
+            let all = by_member.entry(present).or_default();
+            all.names.extend(names);
+            all.own.extend(rejections.own);
+            all.passed.extend(rejections.passed);
+        }
+        by_member
+    }
+
     fn may_object(&self, member: &Member) -> bool {
         let holds_requirement = self.known_touched().iter().any(|touched| {
             touched.kind == ConditionKind::Requirement && touched.condition.by.include(member)
         });
-        member.vote || holds_requirement || self.electorate.policy().may_override(member)
+        self.threshold().is_held_by(member)
+            || holds_requirement
+            || self.electorate.policy().may_override(member)
     }
 
     /// Returns the objection that a member has not ended, overruled or not.
-    fn objection_by(&self, member: &Member, rejections: &Rejections) -> Option<Objection> {
+    fn objection_by(&self, member: &Member, rejections: &Rejections<'_>) -> Option<Objection> {
         let tally = self.tally;
         let first = tally.first_version(self.proposal.id);
-        let latest @ (rejected, place) = tally.open_rejection(&member.name, first, rejections)?;
+        let latest @ (rejected, place) = tally.open_rejection(first, rejections)?;
         // An overruling of an older objection says nothing about what the member finds here.
         let to_know = if Mutation::OverruledForGood.is_active() {
             std::slice::from_ref(&latest)
@@ -287,7 +341,7 @@ impl Conditions<'_> {
         for overruling in tally.overrulings(first) {
             let knows =
                 |(_, rejection): &(_, Place)| tally.dag.precedes(*rejection, overruling.place);
-            if overruling.member == member.name
+            if rejections.names.contains(&overruling.member)
                 && (to_know.iter().any(knows) || Mutation::OverrulingKnows.is_active())
             {
                 overrulings
@@ -296,14 +350,14 @@ impl Conditions<'_> {
                     .push(overruling.place);
             }
         }
+        let needed = self.overrulings_needed(member);
         let (overruled_by, may_overrule) = self
-            .electorate
-            .voters()
-            .filter(|voter| self.may_overrule(voter, member))
-            .map(|voter| voter.name.clone())
-            .partition(|voter| {
-                let places = overrulings.get(voter).map_or(&[][..], Vec::as_slice);
-                tally.has_standing_amendment(voter, first, places)
+            .others_than(member)
+            .filter(|it| needed.is_some() && !self.approval_by(it).is_over())
+            .map(|it| it.name.clone())
+            .partition(|name| {
+                let places = overrulings.get(name).map_or(&[][..], Vec::as_slice);
+                tally.has_standing_amendment(name, first, places)
             });
         Some(Objection {
             member: member.name.clone(),
@@ -313,29 +367,39 @@ impl Conditions<'_> {
             is_final: are_final(&rejections.own),
             overruled_by,
             may_overrule,
-            needed: self.overrulings_needed(member),
+            needed,
         })
     }
 
-    fn may_overrule(&self, voter: &Member, objector: &Member) -> bool {
-        let is_own = self.tally.is_written_by(self.proposal.id, &voter.domain)
-            && !Mutation::OverrulingByOthers.is_active();
-        !is_own
-            && voter.name != objector.name
-            && self.overrulings_needed(objector).is_some()
-            && !self.approval_by(voter).is_over()
+    /// Returns the members whose overrulings of an objector count.
+    fn others_than(&self, objector: &Member) -> impl Iterator<Item = &'a Member> {
+        let threshold = self.threshold();
+        let is_charter = self.proposal.slot.subject.is_charter();
+        let author_counts =
+            (is_charter && !threshold.is_quorum()) || Mutation::OverrulingByOthers.is_active();
+        threshold.holders().filter(move |it| {
+            it.name != objector.name
+                && (author_counts || !self.tally.is_written_by(self.proposal.id, &it.domain))
+        })
     }
 
     fn overrulings_needed(&self, objector: &Member) -> Option<usize> {
         let is_trusted = self.electorate.policy().may_override(objector)
             && !Mutation::OverridersObjection.is_active();
         if is_trusted || Mutation::Overruling.is_active() {
-            None
-        } else if Mutation::OverrulingByMany.is_active() {
-            Some(1)
-        } else {
-            Some(self.electorate.threshold().f + 1)
+            return None;
         }
+        if Mutation::OverrulingByMany.is_active() {
+            return Some(1);
+        }
+        let threshold = self.threshold();
+        let more_than_f = self.electorate.threshold().f + 1;
+        let Some(rule) = threshold.rule() else {
+            return Some(more_than_f);
+        };
+        let others = threshold.weight(self.others_than(objector).map(|it| &it.name));
+        let least = if rule.by.is_none() { more_than_f } else { 1 };
+        Some(rule.count.min(others).max(least))
     }
 }
 

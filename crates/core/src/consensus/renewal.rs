@@ -239,6 +239,9 @@ impl Tally {
     /// Why: otherwise a change that was decided and then reverted could be decided again by old
     /// approvals.
     pub(super) fn is_reached(&self, slot: &Slot, first: &Proposal) -> bool {
+        if first.is_stacked() {
+            return self.is_reached_by_stacked(slot, first);
+        }
         if *slot == first.slot {
             return true;
         }

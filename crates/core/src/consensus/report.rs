@@ -38,7 +38,7 @@ pub enum State {
     /// A rival is decided for the slot, and everybody has approved who must. The author's next
     /// command renews the proposal when its turn comes.
     Queued,
-    /// A rival is decided for the slot.
+    /// A rival is decided for the slot, or the proposal is stacked and cannot be renewed yet.
     Superseded,
 }
 
@@ -114,10 +114,10 @@ pub struct ProposalReport {
     /// The charter under which the numbers below are counted: the one that decided the proposal,
     /// otherwise the one in force.
     pub charter: EntryId,
-    /// The threshold q of this charter.
+    /// How many approvals this charter asks for: q, or the count of its approval rule.
     pub quorum: usize,
-    /// The voting members whose approvals count. Leaves out approvals that were retracted before
-    /// the decision.
+    /// The members whose approvals count towards that number. Leaves out approvals that were
+    /// retracted before the decision.
     pub approvals: BTreeSet<MemberName>,
     /// The conditions of acceptance: the quorum, then the requirements and checks that the change
     /// touches.
@@ -172,23 +172,31 @@ impl Tally {
         opinions
     }
 
-    /// Returns whether so many voting members reject a proposal that a quorum cannot approve it, and
-    /// nobody overrides them.
+    /// Returns whether so many members reject a proposal that a quorum cannot approve it, or its
+    /// approval rule cannot be met, and nobody overrides them.
     pub fn is_rejected(&self, charter: EntryId, proposal: EntryId) -> bool {
-        let Some(node) = self.dag.charter(charter) else {
-            return false;
-        };
-        let mut against = 0;
+        let mut against = BTreeSet::new();
         for (member, review) in self.latest_reviews(proposal) {
-            let rejects = review.value == Verdict::Reject;
-            if node.charter.votes(member)
-                && (rejects || self.approval_by(member, proposal).is_over())
-            {
-                against += 1;
+            if review.value == Verdict::Reject || self.approval_by(member, proposal).is_over() {
+                against.insert(member);
             }
         }
-        let threshold = node.charter.threshold();
-        against + threshold.q > threshold.n && self.overriders(charter, proposal).is_empty()
+        if against.is_empty() {
+            return false;
+        }
+        let Some(conditions) = self
+            .proposal(proposal)
+            .and_then(|it| self.conditions(charter, it))
+        else {
+            return false;
+        };
+        let threshold = conditions.threshold();
+        let others = threshold
+            .holders()
+            .filter(|it| !against.contains(&it.name))
+            .filter(|it| threshold.is_quorum() || conditions.counts_for_threshold(it));
+        !threshold.is_met_by(others.map(|it| &it.name))
+            && self.overriders(charter, proposal).is_empty()
     }
 
     /// Returns whether the author has withdrawn the proposal in any version, whatever became of
@@ -219,7 +227,7 @@ impl Tally {
         if self.is_decided(id) {
             return Some(State::Decided);
         }
-        if self.has_decision(&proposal.slot) {
+        if self.has_lost_slot(proposal) {
             let is_queued = self.current_version(id) == id && self.is_queued(id);
             return Some(if is_queued {
                 State::Queued
@@ -280,6 +288,7 @@ impl Tally {
         } = conditions;
         let id = proposal.id;
         let approvals = conditions.approvers(None).into_iter().cloned().collect();
+        let quorum = conditions.threshold().needed();
         let conditions = conditions.reports();
         let rounds = self.round_reports(&proposal.slot, charter);
         let voters: BTreeSet<_> = electorate.voters().map(|m| m.name.clone()).collect();
@@ -293,7 +302,7 @@ impl Tally {
             id,
             state,
             charter,
-            quorum: electorate.threshold().q,
+            quorum,
             approvals,
             conditions,
             checks: self.check_results(id),

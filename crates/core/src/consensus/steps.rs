@@ -63,7 +63,8 @@ pub fn is_step_open(
 }
 
 impl ProposalReport {
-    /// Returns whether a quorum approves the proposal, or a member overrides it.
+    /// Returns whether a quorum approves the proposal, its approval rule is met, or a member
+    /// overrides it.
     pub fn has_quorum(&self) -> bool {
         let mut conditions = self.conditions.iter();
         conditions.any(|condition| condition.kind == ConditionKind::Quorum && condition.satisfied)
@@ -142,7 +143,7 @@ impl Tally {
     /// Returns the members that should look at a proposal because of an objection:
     /// - its member, if it has rejected another proposal;
     /// - approvers that signed before it;
-    /// - voters that can overrule it, if the quorum does not ask them anyway.
+    /// - members that can overrule it, if the quorum does not ask them anyway.
     fn due_about_objections(
         &self,
         report: &ProposalReport,
@@ -166,8 +167,8 @@ impl Tally {
                 }
             }
             if report.has_quorum() {
-                let voters = objection.may_overrule.into_iter();
-                due.extend(voters.filter(|voter| self.opinion(voter, report.id).is_none()));
+                let others = objection.may_overrule.into_iter();
+                due.extend(others.filter(|it| self.opinion(it, report.id).is_none()));
             }
         }
         due

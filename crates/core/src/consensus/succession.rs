@@ -18,7 +18,8 @@ pub enum NotASuccessor {
     /// It leaves out the last decision about this ref, or names another one or another value. For a
     /// forge branch, it has no item or another `start`.
     OtherDecision(RefName),
-    /// These members keep their votes, and they are a quorum. So they can change the charter.
+    /// These members keep their votes, and they are a quorum. Those who must approve a charter stay
+    /// too. So they can change the charter.
     QuorumRemains(BTreeSet<MemberName>),
 }
 
@@ -85,11 +86,19 @@ impl Tally {
         of_chains.retain(|item| self.period(&item.name).is_none());
         self.check_last_decisions(&of_chains)?;
         let staying = self.voters_that_stay(charter);
-        let in_force = self.dag().charter(self.charter_in_force());
-        match in_force.map(|node| node.charter.threshold().q) {
-            Some(q) if staying.len() >= q => Err(NotASuccessor::QuorumRemains(staying)),
-            _ => Ok(()),
+        let Some(in_force) = self.dag().charter(self.charter_in_force()) else {
+            return Ok(());
+        };
+        let approval = in_force.charter.approval_of_charters();
+        let holders = approval
+            .holders()
+            .filter(|old| charter.members().iter().any(|new| new.key == old.key));
+        if staying.len() >= in_force.charter.threshold().q
+            && approval.is_met_by(holders.map(|it| &it.name))
+        {
+            return Err(NotASuccessor::QuorumRemains(staying));
         }
+        Ok(())
     }
 
     /// Checks that each forge branch has an item and keeps its `start`, so that no gap is dropped.

@@ -114,7 +114,8 @@ impl Tally {
             };
         }
         // The root of a ref is a charter of the lineage, and decided because the vote's charter is.
-        // The root of an answer is its question, which the proposal knows.
+        // The root of an answer is its question, which the proposal knows. A stacked proposal is its
+        // own base, so no vote for it counts.
         if base == proposal.root || proposal.is_for_forge() || self.decided_before(base, at) {
             return Ok(());
         }

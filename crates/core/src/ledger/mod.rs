@@ -69,6 +69,8 @@ pub mod limits {
     /// The decisions between the slot of a proposal and the slot of its renewal. To judge a
     /// renewal, a verifier looks at each of them.
     pub const RENEWAL_DISTANCE: usize = 256;
+    /// The undecided proposals below a stacked one.
+    pub const STACK_DEPTH: usize = 16;
     /// The author digests in the head of a tip.
     pub const AUTHORS: usize = 256;
     /// The largest integer. Every JSON reader represents integers up to this one exactly.

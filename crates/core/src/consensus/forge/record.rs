@@ -165,7 +165,7 @@ impl Tally {
 impl Proposal {
     /// Returns whether the proposal is for a branch that a forge merges. It has a slot of its own.
     pub fn is_for_forge(&self) -> bool {
-        self.slot.base == self.id
+        self.slot.base == self.id && !self.is_stacked()
     }
 }
 

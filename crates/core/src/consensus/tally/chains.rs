@@ -117,11 +117,11 @@ impl Tally {
     /// Returns the decided proposals of the chain before a slot, the latest first.
     ///
     /// The root ends the chain. The root may be a proposal too, but a proposal of a charter. A forge
-    /// proposal is the base of its own slot, and is on no chain.
+    /// proposal or a stacked one is the base of its own slot, and is on no chain.
     pub(in crate::consensus) fn behind(&self, slot: Slot) -> impl Iterator<Item = &Proposal> {
         let last = self.proposal(slot.base);
         std::iter::successors(last, |later| self.proposal(later.slot.base)).take_while(
-            move |decided| decided.slot.subject == slot.subject && !decided.is_for_forge(),
+            move |decided| decided.slot.subject == slot.subject && decided.slot.base != decided.id,
         )
     }
 

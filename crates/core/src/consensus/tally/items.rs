@@ -26,7 +26,9 @@ pub struct Proposal {
     pub slot: Slot,
     /// The charter at which the chain of the slot starts.
     pub root: EntryId,
-    /// How many decisions of the chain come before the slot.
+    /// The base of the ground of a stacked proposal. `None` for all others.
+    pub(crate) ground: Option<EntryId>,
+    /// How many decisions of the chain come before the slot, or before the ground.
     pub height: usize,
     /// How many changes these decisions have brought. A batch brings several.
     pub(crate) changes_before: usize,

@@ -92,7 +92,7 @@ impl Tally {
                 self.unsettled.remove(&id);
             }
             self.update_unfinished(id);
-        } else if self.has_decision(&proposal.slot) {
+        } else if self.has_lost_slot(proposal) {
             let has_ended = self.was_decided(id) || self.is_withdrawn(id);
             if has_ended || self.decisions_since(id) > HORIZON {
                 self.unsettled.remove(&id);
