@@ -147,6 +147,10 @@ pub const SETTINGS: &[Row] = &[
         "true if watchers and `check` confine the commands of the charter, unless quorum.runner is set. A watcher with --confine sets it.",
     ),
     (
+        "quorum.unconfined",
+        "true if a watcher without confinement or a runner also tests changes that fewer than a quorum have approved. Their code can then read its key.",
+    ),
+    (
         "quorum.logLines",
         "How many of the last lines of its output a failed command puts into the ledger. By default 20.",
     ),

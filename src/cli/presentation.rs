@@ -10,7 +10,7 @@ use super::panel::Panel;
 use super::style::Text;
 use super::{panel_health, shell, texts};
 use crate::charter::MemberName;
-use crate::client::approver::is_approver;
+use crate::client::approver::needs_no_watcher;
 use crate::client::overview::Overview;
 use crate::client::{Note, Result, Session};
 use crate::quote;
@@ -30,7 +30,7 @@ pub trait Presentation {
     /// Returns what a member must do after joining.
     fn advice_for_member(&self, repo: Repo, member: &MemberName) -> Result<Option<String>> {
         let session = Session::open(repo, &shell::context())?;
-        if session.has_panel_elsewhere() || is_approver(session.charter()?.1, member) {
+        if session.has_panel_elsewhere() || needs_no_watcher(session.charter()?.1, member) {
             return Ok(None);
         }
         Ok(Some(KEEP_WATCHING.to_owned()))

@@ -252,11 +252,12 @@ impl Compiler<'_> {
         }
     }
 
-    /// Returns how many members approve every change beside its author, because they make a quorum.
+    /// Returns how many members approve every change beside its author, whatever it touches.
     fn members_beside_the_author(&self) -> usize {
         // Two members or more have a quorum of at least two.
         self.in_force.map_or(1, |charter| {
-            charter.threshold().q - usize::from(charter.rules().own_approval_counts)
+            let threshold = charter.approval_of_changes();
+            threshold.needed() - usize::from(!threshold.leaves_out_author())
         })
     }
 

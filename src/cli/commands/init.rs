@@ -12,16 +12,14 @@ use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, people, shell};
-use crate::client::charter::file::{
-    CharterFile, RulesInput, assemble, broken_rule, in_version, parse_pattern,
-};
+use crate::client::charter::file::{CharterFile, RulesInput, assemble, in_version, parse_pattern};
 use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
+use crate::client::charter::policy::note_on_lists;
 use crate::client::charter::policy::parse_kind;
-use crate::client::charter::policy::{inherited_policy, note_on_lists};
 use crate::client::charter::warnings::open_points;
 use crate::client::charter::workflow::parse_paths;
-use crate::client::setup::handover::inherited_forge;
 use crate::client::setup::init::{Founded, Init, init};
+use crate::client::setup::successor::inherit;
 use crate::client::setup::switch_ledger::found_successor;
 use crate::client::{Code, Note, Result, Session, parse_name, pasted_key};
 use crate::quote;
@@ -189,24 +187,16 @@ fn whole_charter(repo: &Repo, args: &InitArgs) -> std::result::Result<Charter, F
         && args.format.is_none()
         && let Ok(session) = Session::open(repo.clone(), &shell::context())
         && let Ok((_, old)) = session.charter()
-        && old.version().has_policy
     {
-        let policy = inherited_policy(old, &charter);
-        charter = charter
-            .with_policy(policy)
-            .map_err(|error| broken_rule(&error))?;
-        let forge = inherited_forge(old, &charter);
-        if !forge.branches.is_empty() {
-            charter = charter
-                .with_forge(forge)
-                .map_err(|error| broken_rule(&error))?;
-        }
+        charter = inherit(old, charter)?;
     }
     charter = with_policy_edits(charter, &edits)?;
     if let Some(asked) = args.format
         && asked < charter.version()
     {
-        let lacking = if charter.version().has_forge {
+        let lacking = if charter.version().has_approval {
+            "rules for approvals"
+        } else if charter.version().has_forge {
             "forge branches or accounts"
         } else {
             "linear history, lines_except, lists, objections or override"

@@ -8,6 +8,7 @@ use crate::cli::{CommandResult, Failure, presentation};
 use crate::client::session::configured_member;
 use crate::client::session::own_key::OwnKey;
 use crate::client::setup::join::{Join, Joined, join};
+use crate::client::setup::join_request::NonVoter;
 use crate::client::setup::join_request::{JoinRequest, RequestNeeds, Wishes, request_to_join};
 use crate::client::{Answer, Code, WriteOptions, parse_name};
 use crate::hint::Hint;
@@ -34,6 +35,9 @@ pub struct JoinArgs {
     /// With --request: ask to be a person who approves, but neither votes nor tests.
     #[arg(long, requires = "request")]
     approver: bool,
+    /// With --request: ask to be a member who only proposes and comments, such as a coding agent.
+    #[arg(long, requires = "request", conflicts_with = "approver")]
+    author: bool,
     #[command(flatten)]
     write: WriteArgs,
 }
@@ -118,9 +122,16 @@ pub fn run(args: JoinArgs) -> CommandResult {
     let mut options = WriteOptions::from(args.write);
     options.key = options.key.as_deref().map(shell::absolute).transpose()?;
     if args.request {
+        let duty = if args.approver {
+            Some(NonVoter::Approver)
+        } else if args.author {
+            Some(NonVoter::Author)
+        } else {
+            None
+        };
         let wishes = Wishes {
             new_key: args.new_key,
-            approver: args.approver,
+            duty,
         };
         return request(&options, wishes);
     }

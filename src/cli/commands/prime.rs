@@ -9,12 +9,13 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell, texts};
+use crate::client::approver::only_proposes;
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::state::next::{TASKS_SHOWN, next};
-use crate::client::runtime::after_review::only_proposes;
 use crate::client::setup::install::configured_remote;
 use crate::client::{Answer, Bounded, NextStep, Session};
 use crate::quote;
+use crate::wording::describe_approvals;
 
 const GUIDE: &str = include_str!("prime.txt");
 
@@ -74,6 +75,9 @@ struct Primer {
     protected: Bounded<String>,
     /// How many members make a quorum.
     quorum: usize,
+    /// Whose approvals a change needs, in words. Absent if it needs those of a quorum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    approvals: Option<String>,
     /// What waits for the member. `None` if it only proposes.
     due: Option<Listed>,
     /// The branches that a forge merges. Absent if there are none.
@@ -113,11 +117,13 @@ pub fn run(args: PrimeArgs) -> CommandResult {
             .add_requests(&requests);
     }
     let protected = charter.protected().iter().map(ToString::to_string);
+    let threshold = charter.approval_of_changes();
     let primer = Primer {
         guide: guide.replace("origin/main", &start_point(&session)?),
         member,
         protected: Bounded::first(protected.collect(), REFS_SHOWN),
         quorum: charter.threshold().q,
+        approvals: threshold.rule().map(|_| describe_approvals(threshold)),
         due,
         forge_branches: session.forge_branches()?,
     };
@@ -132,7 +138,13 @@ fn full_guide(charter: &Charter) -> String {
     } else {
         ""
     };
+    let approved = if charter.approval_of_changes().is_quorum() {
+        "a quorum of members approves"
+    } else {
+        "a change has its approvals"
+    };
     let mut guide = GUIDE
+        .replace("{APPROVED}", approved)
         .replace("{LANDING}", what_a_landing_does(charter))
         .replace("{COMMENT}\n", comment);
     if !charter.rules().checks.is_empty() {
@@ -186,10 +198,13 @@ fn text(primer: &Primer) -> Text {
     } else {
         ""
     };
+    let rule = match &primer.approvals {
+        Some(approvals) => format!("A change needs {approvals}"),
+        None => format!("Quorum: {}", primer.quorum),
+    };
     let head = format!(
-        "{}\n{who}. Quorum: {}. Protected: {}{more}",
+        "{}\n{who}. {rule}. Protected: {}{more}",
         primer.guide,
-        primer.quorum,
         primer.protected.shown.join(", ")
     );
     let due = primer.due.iter().map(|due| next::text(due, next::ROOM));

@@ -13,6 +13,7 @@ use crate::client::changes::reviewing::overruling::ReviewOptions;
 use crate::client::changes::reviewing::review::review_with;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::forge::ForgeEdit;
+use crate::client::charter::propose::FurtherEdits;
 use crate::client::charter::propose::{NextCharter, ProposeCharter, propose_charter_with, submit};
 use crate::client::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
 use crate::client::runtime::sync::sync;
@@ -50,7 +51,14 @@ pub(super) fn amend(
         approve: false,
     };
     decide(site, panel, owner, |writer| {
-        propose_charter_with(writer, &request, forge)
+        propose_charter_with(
+            writer,
+            &request,
+            FurtherEdits {
+                forge,
+                approvals: None,
+            },
+        )
     })
 }
 

@@ -1,5 +1,6 @@
 //! What a change of the charter changes, in words.
 
+use super::approval_rules::approval_rule_changes;
 use super::forge::forge_changes;
 use super::names::{describe_holders, with_and, with_commas};
 use super::policy::policy_changes;
@@ -9,10 +10,11 @@ use std::cmp::Ordering;
 use crate::charter::{Charter, Condition, Member, MemberKind, MemberName};
 
 /// Returns what differs between two charters, one sentence part for each difference. The most
-/// important come first: format version, thresholds, members, policy, protected refs, forge, rules,
+/// important come first: format version, approval rules, thresholds, members, policy, protected refs, forge, rules,
 /// workflow.
 pub fn charter_changes(before: &Charter, after: &Charter) -> Vec<String> {
     let mut changes = Vec::from_iter(version_change(before, after));
+    changes.extend(approval_rule_changes(before, after));
     changes.extend(threshold_changes(before, after));
     changes.extend(member_changes(before, after));
     changes.extend(policy_changes(before, after));

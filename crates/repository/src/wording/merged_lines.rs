@@ -6,7 +6,8 @@ use crate::charter::Charter;
 /// Returns the options that give the team a check like that of `team new --check`.
 pub fn options_of_check(charter: &Charter) -> String {
     let mut options = holders_of_check(charter);
-    if charter.threshold().n > 1 && charter.version().has_policy {
+    let has_rule = !charter.approval_of_changes().is_quorum();
+    if (charter.threshold().n > 1 || has_rule) && charter.version().has_policy {
         options += " --merge-lines";
     }
     options
@@ -15,7 +16,13 @@ pub fn options_of_check(charter: &Charter) -> String {
 fn holders_of_check(charter: &Charter) -> String {
     let mut options = String::new();
     if let Some(voter) = charter.voters().next() {
-        options += &format!(" --kind {}", kind_name(voter.kind));
+        // An agent that only proposes must not pass its own tests.
+        let is_alone = charter.threshold().n == 1 && charter.members().len() > 1;
+        options += &if is_alone {
+            format!(" --member {}", voter.name)
+        } else {
+            format!(" --kind {}", kind_name(voter.kind))
+        };
     }
     let threshold = charter.threshold();
     if threshold.f > 0 {

@@ -2,6 +2,7 @@
 //! how a member broke the rules, and what a new charter changes. Pure functions from codes and data
 //! to text. Knows only the core: neither Git, files, arguments nor the terminal.
 
+mod approval_rules;
 mod approvals;
 mod charter;
 mod discount;
@@ -13,6 +14,7 @@ mod policy;
 mod workflow;
 mod wrap;
 
+pub use approval_rules::describe_approvals;
 pub use approvals::approval_count;
 pub use approvals::{approved_by, override_clause};
 pub use charter::{charter_changes, describe_condition, describe_scope};

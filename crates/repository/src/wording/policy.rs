@@ -1,5 +1,6 @@
 //! The policy of a charter, in words.
 
+use super::approval_rules::describe_approval_rules;
 use crate::charter::{Charter, History, Holders, MemberName, PathPattern, Policy};
 
 use super::names::{describe_holders, with_commas};
@@ -10,7 +11,8 @@ const OVERRIDE: &str = "can replace the approvals of a quorum, and end objection
 
 /// Returns everything that the policy of a charter says, one fact a line.
 pub fn describe_policy(charter: &Charter) -> Vec<String> {
-    let mut facts = plain_facts(charter, &Policy::default());
+    let mut facts = describe_approval_rules(charter);
+    facts.extend(plain_facts(charter, &Policy::default()));
     if charter.policy().objections {
         facts.push(OBJECTIONS.to_owned());
     }

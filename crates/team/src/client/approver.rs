@@ -5,7 +5,8 @@ use crate::charter::{Charter, Condition, Holders, MemberKind, MemberName};
 /// The role of approvers, and the name of the requirement that asks for one of them.
 pub(crate) const APPROVER: &str = "approver";
 
-/// Returns whether a member is a person without a vote, whose role every change needs.
+/// Returns whether a member is a person without a vote, who approves all changes: by a role that
+/// each of them needs, or in place of the quorum.
 pub fn is_approver(charter: &Charter, name: &MemberName) -> bool {
     let Some(member) = charter.member(name) else {
         return false;
@@ -13,7 +14,25 @@ pub fn is_approver(charter: &Charter, name: &MemberName) -> bool {
     let mut requirements = charter.rules().requirements.iter();
     !member.vote
         && member.kind == MemberKind::Human
-        && requirements.any(|it| asks_for_approver(it) && it.by.include(member))
+        && (charter.approval_of_changes().is_held_by(member)
+            || requirements.any(|it| asks_for_approver(it) && it.by.include(member)))
+}
+
+/// Returns whether the charter never asks a member for a vote, an approval or a check.
+pub fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
+    let Some(member) = charter.member(name) else {
+        return false;
+    };
+    let mut conditions = charter.rules().conditions();
+    !member.vote
+        && !charter.may_approve(name)
+        && !charter.may_override(name)
+        && !conditions.any(|condition| condition.by.include(member))
+}
+
+/// Returns whether a member only approves or proposes, so that nobody waits for her machine.
+pub fn needs_no_watcher(charter: &Charter, name: &MemberName) -> bool {
+    is_approver(charter, name) || only_proposes(charter, name)
 }
 
 /// Returns the approvers of a charter.

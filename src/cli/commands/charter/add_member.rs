@@ -24,9 +24,13 @@ pub struct AddMemberArgs {
     /// What the member is: human, agent or ci [default: agent].
     #[arg(long, value_name = "KIND", value_parser = ["human", "agent", "ci"], hide_possible_values = true)]
     kind: Option<String>,
-    /// Add a person who approves, but neither votes nor tests. Each change then needs one approver.
+    /// Add a person who approves, but neither votes nor tests. Each change then needs one approver,
+    /// or as many as `charter set --approvals` says.
     #[arg(long, conflicts_with_all = ["kind", "no_role"])]
     approver: bool,
+    /// Add a member who only proposes and comments, such as a coding agent.
+    #[arg(long, conflicts_with_all = ["approver", "role"])]
+    author: bool,
     /// The member does not vote.
     #[arg(long)]
     no_vote: bool,
@@ -74,7 +78,7 @@ pub fn run(args: AddMemberArgs) -> CommandResult {
         kind: args.kind.as_deref().map_or(MemberKind::Agent, kind_of),
         name,
         roles: parse_names(&args.role)?,
-        vote: !args.no_vote,
+        vote: !args.no_vote && !args.author,
     };
     let title = CharterEdit::AddMember(member.clone()).title();
     let mut note = None;
@@ -82,7 +86,7 @@ pub fn run(args: AddMemberArgs) -> CommandResult {
         if args.approver {
             return add_approvers(charter, vec![member]);
         }
-        if args.kind.is_none() && has_people(charter) {
+        if args.kind.is_none() && !args.author && has_people(charter) {
             note = Some(format!(
                 "This adds {} as an agent. A person needs --kind human, or --approver if she only \
                  approves.",

@@ -4,6 +4,8 @@ use super::propose::{DraftArgs, propose_after_fetch};
 use crate::charter::{Charter, Condition, Holders, MemberKind, MemberName};
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, Failure};
+use crate::client::charter::approvals::Approvals;
+use crate::client::charter::approvers::requirements_for;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::ConditionTable;
 use crate::client::charter::merged_lines::default_lines;
@@ -24,6 +26,15 @@ pub struct EditArgs {
     title: Option<String>,
     #[command(flatten)]
     draft: DraftArgs,
+    #[arg(skip)]
+    approvals: Option<Approvals>,
+}
+
+impl EditArgs {
+    /// Also sets how many approvals a change needs.
+    pub fn with_approvals(self, approvals: Option<Approvals>) -> Self {
+        Self { approvals, ..self }
+    }
 }
 
 /// Who satisfies a requirement or check, and for which changes.
@@ -83,9 +94,16 @@ pub fn propose_derived(
     args: EditArgs,
     derive: impl FnOnce(&Charter) -> Result<CharterEdit, Error>,
 ) -> CommandResult {
-    let quorum = args.quorum;
-    propose_after_fetch(args.title.unwrap_or(title), args.draft, |charter| {
-        let edit = derive(charter)?;
+    let EditArgs {
+        quorum, approvals, ..
+    } = args;
+    let title = args.title.unwrap_or(title);
+    propose_after_fetch(title, args.draft, approvals, |charter| {
+        let mut edit = derive(charter)?;
+        if let Some(approvals) = approvals {
+            edit =
+                CharterEdit::Several([vec![edit], requirements_for(charter, approvals)?].concat());
+        }
         Ok(NextCharter::Edited { edit, quorum })
     })
 }

@@ -11,10 +11,12 @@ use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::patch::indented;
 use crate::cli::{CommandResult, Failure};
 use crate::client::changes::proposing::propose::Proposed;
+use crate::client::charter::approvals::Approvals;
 use crate::client::charter::file::CharterFile;
 use crate::client::charter::merged_lines::repeats_default;
+use crate::client::charter::propose::FurtherEdits;
 use crate::client::charter::propose::{
-    CharterPlan, NextCharter, ProposeCharter, plan_charter, propose_charter,
+    CharterPlan, NextCharter, ProposeCharter, plan_charter_with, propose_charter_with,
 };
 use crate::client::{Answer, Error, Writer};
 
@@ -77,29 +79,38 @@ pub(super) fn read_next(path: &Path) -> Result<NextCharter, Failure> {
 
 /// Proposes a charter, or only shows what it would change.
 pub(super) fn propose_next(next: NextCharter, title: String, args: DraftArgs) -> CommandResult {
-    propose_after_fetch(title, args, |_| Ok(next))
+    propose_after_fetch(title, args, None, |_| Ok(next))
 }
 
 /// The same, where `next` derives the charter from the one that is in force after the fetch.
 pub(super) fn propose_after_fetch(
     title: String,
     args: DraftArgs,
+    approvals: Option<Approvals>,
     next: impl FnOnce(&Charter) -> Result<NextCharter, Error>,
 ) -> CommandResult {
+    let further = FurtherEdits {
+        approvals,
+        ..FurtherEdits::default()
+    };
     let context = shell::context();
     let session = shell::open_session(&context)?;
     if args.dry_run {
         let in_force = session.charter()?.1;
         let planned = next(in_force)?;
-        if asks_for_default(&planned, in_force) {
+        if approvals.is_none() && asks_for_default(&planned, in_force) {
             return nothing_to_change(in_force, MERGES_LINES);
         }
-        return reply(plan_charter(&session, &planned)?, plan_text, never);
+        return reply(
+            plan_charter_with(&session, &planned, further)?,
+            plan_text,
+            never,
+        );
     }
     let mut writer = Writer::open(session, &context, &args.write.into())?;
     let in_force = writer.session().charter()?.1;
     let planned = next(in_force)?;
-    if asks_for_default(&planned, in_force) {
+    if approvals.is_none() && asks_for_default(&planned, in_force) {
         return nothing_to_change(in_force, MERGES_LINES);
     }
     let request = ProposeCharter {
@@ -108,7 +119,7 @@ pub(super) fn propose_after_fetch(
         text: args.description,
         approve: !args.no_approve,
     };
-    let answer = propose_charter(&mut writer, &request)?;
+    let answer = propose_charter_with(&mut writer, &request, further)?;
     reply(answer, proposed_text, never)
 }
 

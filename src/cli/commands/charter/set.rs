@@ -6,6 +6,7 @@ use crate::charter::History;
 use crate::cli::CommandResult;
 use crate::cli::commands::policy_args::parse_history;
 use crate::cli::table::Examples;
+use crate::client::charter::approvals::Approvals;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::policy::parse_holders;
 use crate::client::charter::workflow::{parse_names, parse_paths};
@@ -13,10 +14,13 @@ use crate::client::charter::workflow::{parse_names, parse_paths};
 /// Propose to change rules.
 ///
 /// --history linear, --merge-lines, --lines-except, --lists, --objections and --override need format
-/// version 3.
+/// version 3, and --approvals needs version 5.
 #[derive(Debug, clap::Args)]
-#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "round_timeout", "quorum", "merge_lines", "lines", "review_after", "history", "lines_except", "lists", "objections", "overriders", "no_override"])]
+#[group(id = "rules", required = true, multiple = true, args = ["approvals", "own_approval", "carry_over", "concentrated_domains", "round_timeout", "quorum", "merge_lines", "lines", "review_after", "history", "lines_except", "lists", "objections", "overriders", "no_override"])]
 pub struct SetArgs {
+    /// How many approvals a change needs, as in `git quorum team new`.
+    #[arg(long, value_name = "N|quorum")]
+    approvals: Option<Approvals>,
     /// Whether approvals from the author's own fault domain count.
     #[arg(long, value_name = "true|false", hide_possible_values = true)]
     own_approval: Option<bool>,
@@ -65,6 +69,10 @@ pub struct SetArgs {
 
 pub const EXAMPLES: Examples = &[
     (
+        "git quorum charter set --approvals 1",
+        "One approval is enough for a change: an approver's, or without approvers a voter's.",
+    ),
+    (
         "git quorum charter set --own-approval false --round-timeout 30",
         "Change two rules at once.",
     ),
@@ -100,5 +108,9 @@ pub fn run(args: SetArgs) -> CommandResult {
     } else if args.no_override {
         edits.push(CharterEdit::Override(None));
     }
-    propose_with_lines(edits, args.merge_lines, args.edit)
+    propose_with_lines(
+        edits,
+        args.merge_lines,
+        args.edit.with_approvals(args.approvals),
+    )
 }

@@ -38,13 +38,17 @@ pub const EXAMPLES: Examples = &[
         "git quorum charter upgrade --format 3",
         "Propose the next step towards version 3, which has linear history and objections.",
     ),
+    (
+        "git quorum charter upgrade --format 5",
+        "Propose the next step towards version 5, which has --approvals and public stacks.",
+    ),
 ];
 
 pub fn run(args: UpgradeArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
-    if began_in_default(&session, args.format) {
-        let reason = format!("The ledger began in format version {}", args.format.number);
+    if let Some(first) = began_in_default(&session, args.format) {
+        let reason = format!("The ledger began in format version {}", first.number);
         return nothing_to_change(session.charter()?.1, &reason);
     }
     if args.draft.dry_run {

@@ -5,29 +5,32 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::instructions::{steps, summary};
 use super::member_args::Members;
 use super::test_advice::advice_on_tests;
-use crate::analysis::absences::{describe_absences, describe_machines, may_be_away};
-use crate::charter::{Charter, MemberName, RefName, Threshold};
+use crate::analysis::absences::may_be_away;
+use crate::charter::MemberName;
+use crate::charter::Version;
+use crate::cli::commands::init::parse_version;
 use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
+use crate::cli::confining;
 use crate::cli::output::NextLine;
 use crate::cli::reply::{never, reply};
+use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
-use crate::client::approver::{approvers, is_approver};
+use crate::client::charter::approvals::Approvals;
 use crate::client::charter::file::parse_pattern;
 use crate::client::charter::policy::parse_kind;
 use crate::client::charter::warnings::open_points;
 use crate::client::charter::workflow::parse_paths;
 use crate::client::runtime::jobs::describe_exposure;
 use crate::client::session::own_key::OwnKey;
+use crate::client::session::test_settings::{CONFINE_KEY, UNCONFINED_TESTS, runner};
 use crate::client::setup::team::{NewTeam, Team, TeamOptions, new_team_with};
 use crate::client::{Code, Note, Result, Session};
 use crate::hint::{Hint, Rank};
-use crate::quote;
-use crate::repo::Repo;
-use crate::wording::{counted, with_and, with_or};
 
 /// Create a team: its ledger, its hooks, and keys for the members on this machine.
 ///
@@ -36,8 +39,13 @@ use crate::wording::{counted, with_and, with_or};
 /// belongs to that member. Otherwise each member on this machine gets a worktree. New keys go to
 /// the directory of the sign state, and have no passphrase.
 ///
-/// Members vote after the last approval, so a quorum of their watchers must be running then. For
-/// people who are not always online, use --approver beside four voters that are.
+/// By default, a quorum of the voters must approve each change. With --approvals N, it needs N
+/// approvers, or N voters if there are no approvers. The author's own approval counts only if the
+/// team has exactly N approvers. Approvers then also decide about the rules, and one rejection stops a
+/// change. So the voters only test and vote, and one machine can do that alone.
+///
+/// Members vote after the last approval, so a quorum of their watchers must be running then. People
+/// who are not always online should be approvers.
 ///
 /// With --check, two changes of one file keep their approvals if their lines merge and the tests
 /// pass. That leaves out the files that steer CI, agents and reviews, such as CODEOWNERS.
@@ -45,8 +53,8 @@ use crate::wording::{counted, with_and, with_or};
 /// paths are merged.
 ///
 /// Then protect the branch, and keep `git quorum team watch` running. On your own server, run
-/// `git --git-dir=. quorum install --server` in the bare repository. On a hosted forge, let only a
-/// landing account push, which runs `git quorum watch --land`. A team in worktrees also works without
+/// `git --git-dir=. quorum install --server` in the bare repository. On a hosted forge, let only one
+/// account push, which runs a watcher. A team in worktrees also works without
 /// a server.
 ///
 /// After a failure, run the same command again: it keeps what exists. To restore a deleted
@@ -63,9 +71,21 @@ pub struct NewArgs {
     #[arg(long, value_name = "NAME", conflicts_with = "kind")]
     human: Vec<String>,
     /// A person who approves, but neither votes nor tests, and so needs no watcher: NAME or NAME=KEY.
-    /// Each change then needs one approver, and her own proposal counts. Repeat for each.
+    /// Without --approvals, each change needs one approver beside the quorum, and her own proposal
+    /// counts. Repeat for each.
     #[arg(long, value_name = "NAME")]
     approver: Vec<String>,
+    /// A member who only proposes and comments, such as a coding agent: NAME or NAME=KEY. Repeat for
+    /// each.
+    #[arg(long, value_name = "NAME")]
+    author: Vec<String>,
+    /// How many approvals a change needs [default: quorum].
+    #[arg(long, value_name = "N|quorum")]
+    approvals: Option<Approvals>,
+    /// The format version of the ledger. Programs before 0.9.0 need 3, which has neither --approvals
+    /// nor public stacks [default: 5].
+    #[arg(long, value_name = "VERSION", value_parser = parse_version)]
+    format: Option<Version>,
     /// Create clones instead of worktrees, for containers.
     #[arg(long)]
     clones: bool,
@@ -87,6 +107,10 @@ pub struct NewArgs {
 }
 
 pub const EXAMPLES: Examples = &[
+    (
+        "git quorum team new box --approver ann=ann.pub --approver ben=ben.pub \\\n    --author coder=coder.pub --approvals 1 --check 'make test'",
+        "The tests must pass, and one other person must approve. This machine tests and votes.",
+    ),
     (
         "git quorum team new alice bob=bob.pub carol=carol.pub dave=dave.pub --kind human",
         "You are alice, and the others keep their own keys.",
@@ -135,7 +159,28 @@ pub fn run(args: NewArgs) -> CommandResult {
         return Err(Failure::of_code(Code::Usage, message)
             .hint("leave out `true`, or `--objections false`"));
     }
+    check_format(&args)?;
     make_team(args).map_err(blame_arguments)
+}
+
+/// Refuses a format version that cannot hold the team, before any key is made.
+fn check_format(args: &NewArgs) -> std::result::Result<(), Failure> {
+    let (message, hint) = match args.format {
+        Some(format) if !format.has_policy => (
+            "A team needs format version 3 or a later one.",
+            "write --format 3; `git quorum init` creates older ledgers",
+        ),
+        Some(format)
+            if !format.has_approval && matches!(args.approvals, Some(Approvals::Count(_))) =>
+        {
+            (
+                "--approvals needs format version 5.",
+                "leave out --format or --approvals",
+            )
+        }
+        _ => return Ok(()),
+    };
+    Err(Failure::of_code(Code::Usage, message).hint(hint))
 }
 
 fn make_team(args: NewArgs) -> CommandResult {
@@ -143,6 +188,12 @@ fn make_team(args: NewArgs) -> CommandResult {
     let context = shell::context();
     let mut members = Members::parse(&args.names)?;
     let approvers = members.include(&args.approver)?;
+    let authors = members.include(&args.author)?;
+    if let Some(both) = authors.iter().find(|it| approvers.contains(it)) {
+        let message = format!("{both} is named with --approver and with --author.");
+        let hint = "leave out --author: an approver can propose changes too";
+        return Err(Failure::of_code(Code::Usage, message).hint(hint));
+    }
     members.find_own(OwnKey::requested(&repo)?.map(|it| it.public));
     let humans = members.named(&args.human)?;
     let request = NewTeam {
@@ -159,6 +210,9 @@ fn make_team(args: NewArgs) -> CommandResult {
         kind: parse_kind(&args.kind),
         humans,
         approvers,
+        authors,
+        approvals: args.approvals,
+        format: args.format,
         protect: args
             .protect
             .iter()
@@ -182,7 +236,8 @@ fn make_team(args: NewArgs) -> CommandResult {
             .map(Note::ToDo),
     );
     let steps = steps(
-        &answer.view,
+        &answer.view.team,
+        &answer.view.elsewhere,
         charter,
         &session.repo,
         answer.notes.contains(&Note::NeedsGate),
@@ -193,7 +248,7 @@ fn make_team(args: NewArgs) -> CommandResult {
             .notes
             .retain(|note| !matches!(note, Note::NeedsGate | Note::NoPolicy | Note::NoLines(_)));
     }
-    let reply = reply(answer, |made| text(&made.team, charter, &steps), never)?;
+    let reply = reply(answer, |made| summary(&made.team, charter, &steps), never)?;
     Ok(reply.showing_next(NextLine::InText))
 }
 
@@ -212,7 +267,7 @@ fn caveats(team: &Team, session: &Session) -> Result<Vec<String>> {
     let mut caveats = Vec::from_iter(advice_on_tests(team, session)?);
     caveats.extend(open_points(session.charter()?.1));
     if team.checks {
-        caveats.push(describe_exposure(&session.repo, None)?);
+        caveats.push(protect_keys_from_tests(team, session)?);
     }
     if team.founded.pushed_to.is_none() {
         let caveat = "There is no server. The hooks of this repository stop accidents, but not a \
@@ -222,101 +277,22 @@ fn caveats(team: &Team, session: &Session) -> Result<Vec<String>> {
     Ok(caveats)
 }
 
-fn text(team: &Team, charter: &Charter, steps: &[String]) -> String {
-    let protected = charter.protected().iter();
-    let refs = with_and(protected.map(|it| RefName::shorten(it.as_str())));
-    let tests = if team.checks {
-        ", and must pass the tests"
-    } else {
-        ""
-    };
-    let Threshold { n, q, .. } = charter.threshold();
-    let people = approvers(charter);
-    let needed = if people.is_empty() {
-        counted(n, "member")
-    } else {
-        format!("{} and of {}", counted(n, "voter"), with_or(people))
-    };
-    let mut lines = vec![
-        format!(
-            "The team is ready. A change to {refs} needs the approval of {q} of {needed}{tests}."
-        ),
-        describe_absences(charter),
-        format!("ledger {}", team.founded.ledger),
-        format!("keys in {}", quote::path(&team.keys)),
-    ];
-    if team.hooks {
-        lines.push("hooks installed in this clone".to_owned());
+/// Makes the watchers confine their tests if fewer than a quorum approve a change. Says what tests can
+/// reach.
+fn protect_keys_from_tests(team: &Team, session: &Session) -> Result<String> {
+    let repo = &session.repo;
+    if session.charter()?.1.approval_of_changes().is_quorum() || runner(repo)?.is_some() {
+        return describe_exposure(repo, None);
     }
-    lines.push(describe_machines(charter));
-    lines.push("To put the team to work:".to_owned());
-    for (number, step) in (1..).zip(steps) {
-        lines.push(format!("  {number}. {step}"));
-    }
-    lines.join("\n")
-}
-
-/// Names the two ways to protect a branch.
-fn protection(team: &Team) -> String {
-    let ledger = team.founded.ledger;
-    [
-        "Make the server refuse other changes. On your own server, run in its repository:",
-        "  git --git-dir=. quorum install --server",
-        "On a hosted forge, let only one landing account push to protected branches, and add",
-        "--no-land to each `team watch`. Run in that account's clone:",
-        &format!("  git quorum watch --land --genesis {ledger} --background"),
-    ]
-    .join("\n     ")
-}
-
-fn steps(made: &MadeTeam, charter: &Charter, repo: &Repo, needs_gate: bool) -> Vec<String> {
-    let mut steps = Vec::new();
-    if needs_gate {
-        steps.push(protection(&made.team));
-    }
-    let ledger = made.team.founded.ledger;
-    let (people, voters): (Vec<_>, Vec<_>) = made
-        .elsewhere
-        .iter()
-        .partition(|it| is_approver(charter, it));
-    if !voters.is_empty() {
-        let confine = if made.team.checks { " --confine" } else { "" };
-        steps.push(format!(
-            "Send this command to {}:\n       git quorum team watch --genesis {ledger}{confine} --background",
-            with_and(voters)
+    let Ok(confinement) = confining::if_asked(true, &host(false)?, repo, None) else {
+        return Ok(format!(
+            "This machine cannot confine tests. {UNCONFINED_TESTS}"
         ));
-    }
-    if !people.is_empty() {
-        steps.push(format!(
-            "Approvers need no watcher. Send this command to {}:\n       git quorum join --genesis {ledger}",
-            with_and(people)
-        ));
-    }
-    let mut watch =
-        "Keep `git quorum team watch` running here. It lands approved changes".to_owned();
-    if let [own] = made.team.members.as_slice()
-        && own.folder == repo.work_dir()
-    {
-        if !is_approver(charter, &own.name) {
-            steps.push(watch + ".");
+    };
+    for member in &team.members {
+        if let Some(tree) = repo.working_tree_at(&member.folder)? {
+            tree.set_config(CONFINE_KEY, "true")?;
         }
-        steps.push(format!(
-            "You are {} in this clone. Commit on a branch, and run: git quorum propose --wait",
-            own.name
-        ));
-        return steps;
     }
-    let checks = if made.team.checks { " --checks" } else { "" };
-    watch += ", by running:";
-    let members = made.team.members.iter();
-    for member in members.filter(|it| !is_approver(charter, &it.name)) {
-        let directory = quote::shell_path(&member.folder);
-        watch += &format!("\n       git -C {directory} quorum watch --land{checks}");
-    }
-    steps.push(watch);
-    steps.push(
-        "Each member works in its own directory, where `git quorum prime` says what to do."
-            .to_owned(),
-    );
-    steps
+    describe_exposure(repo, confinement.as_ref())
 }

@@ -18,8 +18,10 @@ use crate::cli::{CommandResult, Reply, shell};
 use crate::client::changes::state::proposal_step::LANDING_ACCOUNT_KEY;
 use crate::client::runtime::shared_polls::SharedPolls;
 use crate::client::runtime::watch::WatchedEvent;
+use crate::client::session::test_settings::{UNCONFINED_TESTS, waits_for_quorum};
 use crate::client::session::watch_report::record_end;
 use crate::client::{Code, Result, Session};
+use crate::host::Host;
 use crate::interrupt;
 use crate::repo::Repo;
 pub(super) use background::Summary;
@@ -130,9 +132,8 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
     }
     let is_team = command == WatchCommand::TeamWatch;
     let mut exposure = None;
-    if (is_team || (options.checks && options.background)) && !shell::is_json() && has_checks(repo)?
-    {
-        exposure = Some(options.checker(&shell, repo)?.exposure(repo)?);
+    if (is_team || (options.checks && options.background)) && !shell::is_json() {
+        exposure = exposure_of_tests(&options, &shell, repo)?;
     }
     if options.background {
         return background::start(command, &options, repo, &subjects, exposure);
@@ -166,9 +167,18 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
     Reply::new(&watched, text)
 }
 
-fn has_checks(repo: &Repo) -> Result<bool> {
+/// Says what tests can reach, or why none will run. `None` if the charter has no check.
+fn exposure_of_tests(options: &WatchOptions, host: &Host, repo: &Repo) -> Result<Option<String>> {
     let session = Session::open(repo.clone(), &shell::context())?;
-    Ok(!session.charter()?.1.rules().checks.is_empty())
+    let (_, charter) = session.charter()?;
+    if charter.rules().checks.is_empty() {
+        return Ok(None);
+    }
+    let checker = options.checker(host, repo)?;
+    if !charter.approval_of_changes().is_quorum() && waits_for_quorum(repo)? {
+        return Ok(Some(UNCONFINED_TESTS.to_owned()));
+    }
+    checker.exposure(repo).map(Some)
 }
 
 /// Makes a signal the usual end of the command.

@@ -12,6 +12,7 @@ use crate::client::changes::forge::ending_approvals::{ended_by_charter, ended_by
 use crate::client::changes::messages::notice_format::{Notice, TeamSettings};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
+use crate::client::charter::propose::FurtherEdits;
 use crate::client::charter::propose::{ProposeCharter, propose_charter_with};
 use crate::client::session::machines::{Machine, witnesses};
 use crate::client::{
@@ -134,9 +135,16 @@ impl Amendment {
             text: String::new(),
             approve: false,
         };
-        let proposal = propose_charter_with(&mut writer, &request, &self.forge_edits)?
-            .view
-            .id;
+        let proposal = propose_charter_with(
+            &mut writer,
+            &request,
+            FurtherEdits {
+                forge: &self.forge_edits,
+                approvals: None,
+            },
+        )?
+        .view
+        .id;
         // Before the override, so that whoever knows the decision also knows its settings.
         sign_settings(&mut writer, proposal, &self.settings)?;
         override_charter(&mut writer, proposal, "The owner has changed the machines.")?;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::charter::ApprovalThreshold;
 use crate::charter::{Charter, Condition, Member, MemberName, RefPattern, Threshold};
 use crate::wording::{and_more, counted, describe_scope};
 
@@ -54,16 +55,34 @@ pub fn describe_absences(charter: &Charter) -> String {
         narrower.truncate(NAMED);
         text += &format!(" Some changes allow fewer: {}{more}.", narrower.join("; "));
     }
+    if !charter.policy().approval.is_quorum() {
+        text += &format!(" {}", describe_absences_of_holders(charter));
+    }
     text
+}
+
+fn describe_absences_of_holders(charter: &Charter) -> String {
+    let spare = |threshold| match fewest_to_block_approval(charter, threshold).saturating_sub(1) {
+        0 => "none".to_owned(),
+        count => count.to_string(),
+    };
+    format!(
+        "Of those who approve, {} may be away without holding up anybody, and {} may lose a key \
+         without a recovery.",
+        spare(charter.approval_of_changes()),
+        spare(charter.approval_of_charters())
+    )
 }
 
 /// Says which machines must run. They are also needed after their members have approved.
 pub fn describe_machines(charter: &Charter) -> String {
     let Threshold { n, q, .. } = charter.threshold();
-    let mut text = format!(
-        "Votes follow the last approval, so a change lands only while {q} of {} can sync.",
-        counted(n, "voter")
-    );
+    let who = match charter.voters().next() {
+        Some(voter) if n == 1 && charter.members().len() > 1 => voter.name.to_string(),
+        _ => format!("{q} of {}", counted(n, "voter")),
+    };
+    let mut text =
+        format!("Votes follow the last approval, so a change lands only while {who} can sync.");
     if charter.policy().overriders.is_some() {
         text += " An override replaces approvals, but not those votes.";
     }
@@ -77,11 +96,21 @@ fn is_for_every_change(charter: &Charter, condition: &Condition) -> bool {
         && (condition.refs.is_empty() || charter.protected().iter().all(is_covered))
 }
 
-/// Whoever can approve can also vote, so the approvals are the tighter limit.
+/// Returns the fewest absences that leave a change without its approvals or its votes.
 fn fewest_to_block_quorum(charter: &Charter) -> usize {
-    fewest_absences(charter, charter.threshold().q, |author, member| {
-        let counts = charter.rules().own_approval_counts || member.domain != author.domain;
-        (member.vote && counts).then_some(&member.name)
+    let to_block_votes = fewest_absences(charter, charter.threshold().q, |_, member| {
+        member.vote.then_some(&member.name)
+    });
+    to_block_votes.min(fewest_to_block_approval(
+        charter,
+        charter.approval_of_changes(),
+    ))
+}
+
+fn fewest_to_block_approval<'a>(charter: &'a Charter, threshold: ApprovalThreshold<'a>) -> usize {
+    fewest_absences(charter, threshold.needed(), |author, member| {
+        let counts = threshold.accepts(member, Some(&author.domain));
+        counts.then_some(threshold.group_of(member))
     })
 }
 

@@ -79,6 +79,7 @@ impl<'a> Flow<'a> {
     /// Derives the steps from the rules and the workflow of a charter.
     pub fn of(charter: &'a Charter) -> Self {
         let rules = charter.rules();
+        let approval = charter.approval_of_changes();
         let names = charter.members().iter().map(|member| &member.name);
         let mut steps = vec![FlowStep {
             overriders: names
@@ -87,7 +88,9 @@ impl<'a> Flow<'a> {
                 .collect(),
             objections: charter.policy().objections,
             after: texts(&charter.workflow().review_after),
-            not_author: !rules.own_approval_counts,
+            by: approval.holders().map(|it| it.name.clone()).collect(),
+            needed: approval.needed(),
+            not_author: approval.leaves_out_author(),
             ..quorum_step(charter, REVIEWS, StepKind::Reviews)
         }];
         for check in &rules.checks {

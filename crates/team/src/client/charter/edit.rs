@@ -1,10 +1,12 @@
 //! Changes of the charter, one at a time: a member more or less, another key, a protected ref, a
 //! rule. Turns the charter in force into the next one. Knows no files and no command line.
 
+use super::approvals::{Approvals, is_by_approvers};
 use super::file::{RulesInput, assemble_in, broken_rule};
 use super::forge::with_forge;
 use super::policy::covers_example;
 use super::workflow::{drop_step, edit_step};
+use crate::charter::ApprovalError;
 use crate::charter::{
     Charter, CharterError, Condition, Forge, History, Holders, Member, MemberName, PathPattern,
     Policy, PolicyError, PublicKey, RefPattern, Removal, Threshold, Workflow, WorkflowError,
@@ -78,6 +80,15 @@ pub enum CharterEdit {
     Override(Option<Holders>),
 }
 
+/// The thresholds of the next charter.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Thresholds {
+    /// `None` keeps a quorum that is larger than the smallest one, and otherwise takes the smallest.
+    pub quorum: Option<usize>,
+    /// `None` keeps the approval rules. If `--approvals` wrote them, they follow the approvers.
+    pub approvals: Option<Approvals>,
+}
+
 /// The parts of a charter while they change.
 struct CharterParts {
     members: Vec<Member>,
@@ -123,6 +134,20 @@ impl CharterEdit {
         quorum: Option<usize>,
         removed: impl FnOnce(&[Member]) -> Vec<Removal>,
     ) -> Result<Charter> {
+        let thresholds = Thresholds {
+            quorum,
+            approvals: None,
+        };
+        self.apply_with(charter, thresholds, removed)
+    }
+
+    /// The same as [`CharterEdit::apply`], and also sets how many approvals a change needs.
+    pub(crate) fn apply_with(
+        &self,
+        charter: &Charter,
+        thresholds: Thresholds,
+        removed: impl FnOnce(&[Member]) -> Vec<Removal>,
+    ) -> Result<Charter> {
         let mut draft = CharterParts {
             members: charter.members().to_vec(),
             protect: charter.protected().to_vec(),
@@ -132,7 +157,14 @@ impl CharterEdit {
             forge: charter.forge().clone(),
         };
         draft.change(self)?;
-        draft.rules.quorum = quorum.or(draft.rules.quorum);
+        draft.rules.quorum = thresholds.quorum.or(draft.rules.quorum);
+        if let Some(approvals) = thresholds.approvals.or_else(|| Approvals::of(charter)) {
+            draft.policy.approval = approvals.rules_for(&draft.members);
+            // Otherwise an author could ask the next approver after each rejection.
+            draft.policy.objections |= is_by_approvers(&draft.policy.approval)
+                && !is_by_approvers(&charter.policy().approval)
+                && !self.includes(|it| matches!(it, Self::Objections(_)));
+        }
         let removed = removed(&draft.members);
         let carries_over = draft.rules.carry_over;
         let moves_override = draft.policy.overriders != charter.policy().overriders;
@@ -149,6 +181,12 @@ impl CharterEdit {
                 CharterError::Policy(PolicyError::NoOverrider) if !moves_override => Hint::after(
                     "first give it to another member, or end it",
                     "git quorum charter set --no-override",
+                ),
+                CharterError::Policy(PolicyError::Approval(ApprovalError::TooFewHolders {
+                    ..
+                })) if thresholds.approvals.is_none() => Hint::after(
+                    "first add somebody who approves, or ask for fewer approvals",
+                    "git quorum charter set --approvals N",
                 ),
                 CharterError::Unsatisfiable { name, .. } if moves_override => Hint::after(
                     "so few holders suffice only while they hold `override`; first",
@@ -215,14 +253,10 @@ impl CharterParts {
                     name: name.clone(),
                     ..old
                 });
-                let conditions = self.rules.requirements.iter_mut();
-                for condition in conditions.chain(&mut self.rules.checks) {
-                    if condition.by == Holders::Member(member.clone()) {
-                        condition.by = Holders::Member(name.clone());
+                for holders in self.all_holders() {
+                    if *holders == Holders::Member(member.clone()) {
+                        *holders = Holders::Member(name.clone());
                     }
-                }
-                if self.policy.overriders == Some(Holders::Member(member.clone())) {
-                    self.policy.overriders = Some(Holders::Member(name.clone()));
                 }
                 for listed in &mut self.forge.accounts {
                     if listed.member == *member {
@@ -299,6 +333,21 @@ impl CharterParts {
             }
         }
         Ok(())
+    }
+
+    /// Returns the holders of each requirement, check and approval rule, and of `override`.
+    fn all_holders(&mut self) -> impl Iterator<Item = &mut Holders> {
+        let conditions = self
+            .rules
+            .requirements
+            .iter_mut()
+            .chain(&mut self.rules.checks);
+        let approval = &mut self.policy.approval;
+        let rules = approval.changes.iter_mut().chain(&mut approval.charter);
+        conditions
+            .map(|it| &mut it.by)
+            .chain(rules.filter_map(|it| it.by.as_mut()))
+            .chain(&mut self.policy.overriders)
     }
 
     fn take_member(&mut self, name: &MemberName) -> Result<Member> {

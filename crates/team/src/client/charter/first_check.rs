@@ -37,7 +37,7 @@ pub fn with_tests(charter: &Charter, command: &str, lines: Vec<PathPattern>) -> 
     }
     let count = charter.threshold().f + 1;
     let not_author = domains.len() > count;
-    if !not_author && !lines.is_empty() {
+    if !not_author && !lines.is_empty() && charter.approval_of_changes().is_quorum() {
         let message = format!(
             "Somebody other than the author must test merged lines. That needs {} fault domains, \
              and this team has {}.",
@@ -99,10 +99,10 @@ pub fn with_policy_edits(charter: Charter, edits: &[CharterEdit]) -> Result<Char
     Ok(edited)
 }
 
-/// Returns a first charter with the defaults of `team new`: format version 3, and merged lines if the
-/// team can test them and the charter names no paths of its own.
-pub(crate) fn with_team_defaults(charter: Charter) -> Result<Charter> {
-    let base = in_version(charter, Version::THREE)?;
+/// Returns a first charter with the defaults of `team new`: this format version, and merged lines if
+/// the team can test them and the charter names no paths of its own.
+pub(crate) fn with_team_defaults(charter: Charter, version: Version) -> Result<Charter> {
+    let base = in_version(charter, version)?;
     if !may_choose_lines(&base) {
         return Ok(base);
     }
@@ -118,7 +118,12 @@ fn may_choose_lines(charter: &Charter) -> bool {
 
 fn may_merge_lines(charter: &Charter) -> bool {
     let rules = charter.rules();
-    rules.carry_over && rules.checks.iter().any(|check| check.not_author)
+    let has_rule = !charter.approval_of_changes().is_quorum();
+    rules.carry_over
+        && rules
+            .checks
+            .iter()
+            .any(|check| check.not_author || has_rule)
 }
 
 /// How many directories a note suggests.

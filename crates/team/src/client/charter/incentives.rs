@@ -57,9 +57,18 @@ pub fn incentives(
     measure: bool,
 ) -> Result<Answer<Incentives>> {
     let (_, charter) = session.charter()?;
-    let names = Vec::from_iter(charter.voters().map(|voter| voter.name.clone()));
-    let quorum = charter.threshold().q;
-    let own_approval_counts = charter.rules().own_approval_counts;
+    let threshold = charter.approval_of_changes();
+    let names = Vec::from_iter(threshold.holders().map(|it| it.name.clone()));
+    let least = if threshold.is_quorum() {
+        Threshold::of(names.len()).q
+    } else {
+        1
+    };
+    let rule = Rule {
+        needed: threshold.needed(),
+        least,
+        own_approval_counts: !threshold.leaves_out_author(),
+    };
     let measured = if measure {
         Some(counts(&review_records(&session.loaded, |_, _| true)))
     } else {
@@ -69,7 +78,7 @@ pub fn incentives(
     if charter.policy().objections || charter.policy().overriders.is_some() {
         notes.push(Note::GameWithoutPolicy);
     }
-    Ok(solve(&names, quorum, own_approval_counts, given, measured)?.notes(notes))
+    Ok(solve(&names, rule, given, measured)?.notes(notes))
 }
 
 /// Solves the game of a team of this size with the usual rules. Its members are `m1`, `m2`, and so on.
@@ -79,13 +88,26 @@ pub fn incentives_of_size(members: usize, given: &GivenNumbers) -> Result<Answer
     }
     let names = (1..=members).map(|number| parse_name(&format!("m{number}")));
     let names = names.collect::<Result<Vec<_>>>()?;
-    solve(&names, Threshold::of(members).q, true, given, None)
+    let quorum = Threshold::of(members).q;
+    let rule = Rule {
+        needed: quorum,
+        least: quorum,
+        own_approval_counts: true,
+    };
+    solve(&names, rule, given, None)
+}
+
+/// How many approvals a change needs in a game.
+struct Rule {
+    needed: usize,
+    /// The lowest number that such a charter may ask for.
+    least: usize,
+    own_approval_counts: bool,
 }
 
 fn solve(
     names: &[MemberName],
-    quorum: usize,
-    own_approval_counts: bool,
+    rule: Rule,
     given: &GivenNumbers,
     measured: Option<Counts>,
 ) -> Result<Answer<Incentives>> {
@@ -99,21 +121,21 @@ fn solve(
     };
     let game = Game {
         players: players(names, finds, given)?,
-        quorum: given.quorum.unwrap_or(quorum),
-        own_approval_counts,
+        quorum: given.quorum.unwrap_or(rule.needed),
+        own_approval_counts: rule.own_approval_counts,
         bad: given.bad.unwrap_or(bad),
         cost: given.cost,
         harm: given.harm,
         spot_checks: given.spot_checks.unwrap_or(spot_checks),
         penalty: given.penalty,
     };
-    let least = Threshold::of(names.len());
-    if least.with_quorum(game.quorum).is_none() {
-        let message = format!("No charter of {} has a quorum of {}.", least.n, game.quorum);
-        let next = format!("give a quorum from {} to {}", least.q, least.n);
+    let count = names.len();
+    if !(rule.least..=count).contains(&game.quorum) {
+        let message = format!("No charter of {count} has a quorum of {}.", game.quorum);
+        let next = format!("give a quorum from {} to {count}", rule.least);
         return Err(Error::new(Code::Usage, message).hint(next));
     }
-    let solution = game.solve().ok_or_else(|| wrong_size(least.n))?;
+    let solution = game.solve().ok_or_else(|| wrong_size(count))?;
     Ok(Answer::yes(Incentives {
         game,
         measured,

@@ -1,7 +1,7 @@
 //! Merged lines as a default: the paths that a new team merges, and how later changes of the charter
 //! stay possible although `lines` depends on a check (ADR 0040).
 
-use super::edit::CharterEdit;
+use super::edit::{CharterEdit, Thresholds};
 use super::guarded_files::{self, patterns, was_added_later};
 use crate::charter::{Charter, Condition, Member, PathPattern, Removal};
 use crate::client::error::Result;
@@ -74,10 +74,10 @@ pub(super) struct Adjusted {
 pub(super) fn apply_and_adjust(
     edit: &CharterEdit,
     before: &Charter,
-    quorum: Option<usize>,
+    thresholds: Thresholds,
     removed: impl Fn(&[Member]) -> Vec<Removal>,
 ) -> Result<Adjusted> {
-    let refusal = match edit.apply(before, quorum, &removed) {
+    let refusal = match edit.apply_with(before, thresholds, &removed) {
         Ok(charter) => {
             return Ok(Adjusted {
                 charter,
@@ -89,8 +89,9 @@ pub(super) fn apply_and_adjust(
     if before.workflow().lines.is_empty() || edit.includes(asks_for_lines) {
         return Err(refusal);
     }
-    let together_with =
-        |further| CharterEdit::Several(vec![edit.clone(), further]).apply(before, quorum, &removed);
+    let together_with = |further| {
+        CharterEdit::Several(vec![edit.clone(), further]).apply_with(before, thresholds, &removed)
+    };
     let without_lines = together_with(CharterEdit::Lines(Vec::new()))?;
     let count = without_lines.threshold().f + 1;
     for check in &without_lines.rules().checks {

@@ -2,6 +2,7 @@
 
 #[cfg(test)]
 mod absences_tests;
+pub mod approvals;
 pub mod approvers;
 pub mod edit;
 pub mod file;

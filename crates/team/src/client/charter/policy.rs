@@ -57,12 +57,3 @@ pub fn note_on_lists(before: &[PathPattern], charter: &Charter) -> Option<Note> 
     }
     Some(Note::ListsInLines(added))
 }
-
-/// Returns the policy of `old` for a charter that succeeds it. `override` ends if no holder is left.
-pub fn inherited_policy(old: &Charter, new: &Charter) -> Policy {
-    let mut policy = old.policy().clone();
-    if !new.members().iter().any(|it| policy.may_override(it)) {
-        policy.overriders = None;
-    }
-    policy
-}

@@ -6,7 +6,8 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::edit::CharterEdit;
+use super::approvals::{Approvals, limits_of_rules};
+use super::edit::{CharterEdit, Thresholds};
 use super::file::{CharterFile, in_version};
 use super::flow::refuse_dead_steps;
 use super::forge::{ForgeEdit, ending_rules, unreviewed_branches, with_forge_edits};
@@ -29,7 +30,7 @@ use crate::client::{Code, NextStep, Note};
 use crate::consensus::own_tips;
 use crate::id::EntryId;
 use crate::ledger::{CharterProposal, Statement};
-use crate::wording::charter_changes;
+use crate::wording::{charter_changes, with_and};
 
 /// The next charter, as the caller describes it.
 #[derive(Debug)]
@@ -89,19 +90,28 @@ pub struct ProposeCharter {
     pub approve: bool,
 }
 
-/// Says what the next charter would change. Signs nothing.
-pub fn plan_charter(session: &Session, next: &NextCharter) -> Result<Answer<CharterPlan>> {
-    plan_charter_with(session, next, &[])
+/// Changes of the next charter for which [`CharterEdit`] has no variant.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct FurtherEdits<'a> {
+    /// Changes of the forge branches and accounts. They need format version 4.
+    pub forge: &'a [ForgeEdit],
+    /// How many approvals a change needs, beside an edit. A number needs format version 5.
+    pub approvals: Option<Approvals>,
 }
 
-/// The same as [`plan_charter`], with further changes of the forge branches and accounts.
-pub(crate) fn plan_charter_with(
+/// Says what the next charter would change. Signs nothing.
+pub fn plan_charter(session: &Session, next: &NextCharter) -> Result<Answer<CharterPlan>> {
+    plan_charter_with(session, next, FurtherEdits::default())
+}
+
+/// The same as [`plan_charter`], with further changes.
+pub fn plan_charter_with(
     session: &Session,
     next: &NextCharter,
-    forge: &[ForgeEdit],
+    further: FurtherEdits<'_>,
 ) -> Result<Answer<CharterPlan>> {
     let (_, in_force) = session.charter()?;
-    let Adjusted { charter, note } = next_charter(session, next, forge)?;
+    let Adjusted { charter, note } = next_charter(session, next, further)?;
     let plan = CharterPlan::between(in_force, &charter);
     let notes = notes_about(session, next, &charter)?;
     Ok(Answer::yes(plan).notes(note).notes(notes))
@@ -119,6 +129,8 @@ fn notes_about(session: &Session, asked: &NextCharter, next: &Charter) -> Result
     notes.extend(unreviewed_branches(&added, next));
     notes.extend(unguarded_requirements(in_force, next));
     notes.extend(notes_on_unused_roles(in_force, next));
+    notes.extend(notes_on_approval_rules(in_force, next));
+    notes.extend(note_on_released_changes(session, in_force, next));
     notes.extend(ending_rules(&session.loaded.tally, next));
     for line in ended_by_charter(&session.loaded.tally, in_force) {
         notes.push(Note::ToDo(format!("The new charter {line}")));
@@ -135,12 +147,64 @@ fn notes_about(session: &Session, asked: &NextCharter, next: &Charter) -> Result
     Ok(notes)
 }
 
+/// Says what a team must know if the next charter has other approval rules.
+fn notes_on_approval_rules(in_force: &Charter, next: &Charter) -> Vec<Note> {
+    let mut notes = Vec::new();
+    if in_force.policy().approval != next.policy().approval {
+        notes.extend(limits_of_rules(next));
+    }
+    let begins =
+        in_force.approval_of_changes().is_quorum() && !next.approval_of_changes().is_quorum();
+    if begins && !next.rules().checks.is_empty() {
+        notes.push(
+            "With fewer approvals than a quorum's, a watcher runs tests only if they cannot reach its \
+             key. So each tester needs quorum.runner, or: git quorum team watch --confine --background"
+                .to_owned(),
+        );
+    }
+    notes.into_iter().map(Note::ToDo).collect()
+}
+
+/// Names the open changes whose objections end, because the next charter removes their members.
+fn note_on_released_changes(session: &Session, in_force: &Charter, next: &Charter) -> Option<Note> {
+    let tally = &session.loaded.tally;
+    let follows_keys = !next.approval_of_changes().is_quorum();
+    let mut released = Vec::new();
+    for proposal in tally.unsettled() {
+        let id = proposal.id;
+        if tally.first_version(id) != id || tally.ref_change(id).is_none() || tally.is_withdrawn(id)
+        {
+            continue;
+        }
+        let objections = tally.objections(id);
+        let all_leave = objections.iter().all(|it| {
+            next.member(&it.member).is_none()
+                && !(follows_keys && next.renamed(in_force, &it.member).is_some())
+        });
+        if all_leave && !objections.is_empty() {
+            released.push(id.short());
+        }
+    }
+    if released.is_empty() {
+        return None;
+    }
+    Some(Note::ToDo(format!(
+        "This ends the only objections to {}. Reject what must not land.",
+        with_and(released)
+    )))
+}
+
 /// Returns a note for each new or changed requirement whose holders have no say in the charter.
 fn unguarded_requirements(in_force: &Charter, next: &Charter) -> Vec<Note> {
     let all = &next.rules().requirements;
     let mut notes = Vec::new();
     for rule in all {
-        let is_guarded = all.iter().any(|guard| guard.charter && guard.by == rule.by);
+        let approves_charters = next
+            .approval_of_charters()
+            .rule()
+            .and_then(|it| it.by.as_ref());
+        let is_guarded = approves_charters == Some(&rule.by)
+            || all.iter().any(|guard| guard.charter && guard.by == rule.by);
         if !is_guarded && !in_force.rules().requirements.contains(rule) {
             let holders = next.members().iter().filter(|it| rule.by.include(it));
             let domains: BTreeSet<_> = holders.map(|member| &member.domain).collect();
@@ -161,7 +225,11 @@ fn unguarded_requirements(in_force: &Charter, next: &Charter) -> Vec<Note> {
 }
 
 /// Builds the next charter. Fails if it is the one in force.
-fn next_charter(session: &Session, next: &NextCharter, forge: &[ForgeEdit]) -> Result<Adjusted> {
+fn next_charter(
+    session: &Session,
+    next: &NextCharter,
+    further: FurtherEdits<'_>,
+) -> Result<Adjusted> {
     let (id, in_force) = session.charter()?;
     if let NextCharter::File { file, .. } = next
         && let Some(old) = file.follows
@@ -182,9 +250,18 @@ fn next_charter(session: &Session, next: &NextCharter, forge: &[ForgeEdit]) -> R
             charter: file.charter(folder, removed)?,
             note: None,
         },
-        NextCharter::Edited { edit, quorum } => apply_and_adjust(edit, in_force, *quorum, removed)?,
+        NextCharter::Edited { edit, quorum } => {
+            let thresholds = Thresholds {
+                quorum: *quorum,
+                approvals: further.approvals,
+            };
+            apply_and_adjust(edit, in_force, thresholds, removed)?
+        }
     };
-    let charter = in_version(with_forge_edits(edited.charter, forge)?, in_force.version())?;
+    let charter = in_version(
+        with_forge_edits(edited.charter, further.forge)?,
+        in_force.version(),
+    )?;
     if charter == *in_force {
         let message = "The proposed charter equals the one in force.";
         return Err(Error::new(Code::NothingToPropose, message).next(NextStep::ShowCharter));
@@ -199,20 +276,19 @@ fn next_charter(session: &Session, next: &NextCharter, forge: &[ForgeEdit]) -> R
 /// Proposes the next charter, approves the proposal, and pushes. The same proposal again adds
 /// nothing.
 pub fn propose_charter(writer: &mut Writer, request: &ProposeCharter) -> Result<Answer<Proposed>> {
-    propose_charter_with(writer, request, &[])
+    propose_charter_with(writer, request, FurtherEdits::default())
 }
 
-/// The same as [`propose_charter`], with further changes of the forge branches and accounts. The
-/// ledger must have format version 4.
+/// The same as [`propose_charter`], with further changes.
 pub fn propose_charter_with(
     writer: &mut Writer,
     request: &ProposeCharter,
-    forge: &[ForgeEdit],
+    further: FurtherEdits<'_>,
 ) -> Result<Answer<Proposed>> {
     check_title(&request.title)?;
     let session = writer.session();
     let (base, in_force) = session.charter()?;
-    let Adjusted { charter, note } = next_charter(session, &request.next, forge)?;
+    let Adjusted { charter, note } = next_charter(session, &request.next, further)?;
     let changes = charter_changes(in_force, &charter);
     let notes = notes_about(session, &request.next, &charter)?;
     let proposal = writer.masked(CharterProposal {

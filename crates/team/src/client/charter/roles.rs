@@ -7,7 +7,7 @@ use crate::client::{Code, Error, NextStep, Note, Result};
 use crate::hint::Hint;
 
 /// Returns the roles for a new voter: those of checks that all voters hold. A role that also gives
-/// `override` or meets a requirement is never given unasked.
+/// `override`, or a say in approvals, is never given unasked.
 pub fn roles_of_new_voter(charter: &Charter) -> Vec<RoleName> {
     let rules = charter.rules();
     let mut roles = Vec::new();
@@ -15,6 +15,7 @@ pub fn roles_of_new_voter(charter: &Charter) -> Vec<RoleName> {
         if let Holders::Role(role) = &check.by
             && charter.voters().all(|voter| check.by.include(voter))
             && charter.policy().overriders.as_ref() != Some(&check.by)
+            && !holds_approval_rule(charter, &check.by)
             && rules.requirements.iter().all(|it| it.by != check.by)
         {
             roles.push(role.clone());
@@ -23,13 +24,20 @@ pub fn roles_of_new_voter(charter: &Charter) -> Vec<RoleName> {
     roles
 }
 
-/// Returns whether a role means anything: a requirement, a check or `override` names it, or it marks
-/// a machine.
+/// Returns whether a role means anything: a rule, a check or `override` names it, or it marks a
+/// machine.
 pub fn is_role_used(charter: &Charter, role: &RoleName) -> bool {
     let holders = Holders::Role(role.clone());
     charter.rules().conditions().any(|it| it.by == holders)
+        || holds_approval_rule(charter, &holders)
         || charter.policy().overriders == Some(holders)
         || role.as_str() == MACHINE_ROLE
+}
+
+fn holds_approval_rule(charter: &Charter, holders: &Holders) -> bool {
+    let approval = &charter.policy().approval;
+    let mut rules = approval.changes.iter().chain(&approval.charter);
+    rules.any(|it| it.by.as_ref() == Some(holders))
 }
 
 /// Returns a note for each role that the next charter gives to a member, and that no rule uses.

@@ -36,6 +36,8 @@ const KEYS: [(&str, &[&str]); 5] = [
             "lists",
             "objections",
             "override",
+            "approval",
+            "charter_approval",
         ],
     ),
     (

@@ -16,9 +16,8 @@ use crate::quote;
 use crate::store::{GateProbe, probe_gate};
 use crate::wording::charter_changes;
 
-/// The highest version that a hint suggests. Version 4 adds nothing to direct mode, and older
-/// programs cannot read it.
-const SUGGESTED: Version = Version::THREE;
+/// The versions that a hint suggests. Version 4 adds nothing to direct mode.
+const SUGGESTED: [Version; 2] = [Version::THREE, Version::FIVE];
 
 /// An upgrade to propose.
 #[derive(Debug, Clone)]
@@ -71,12 +70,12 @@ pub fn propose_upgrade_towards(
     Ok(submit(writer, proposal, changes, request.approve)?.notes(follows))
 }
 
-/// Returns whether `goal` is the version that `team new` creates, and the ledger began in it. Scripts
-/// for earlier releases upgrade a new team to that version.
-pub fn began_in_default(session: &Session, goal: Version) -> bool {
-    let dag = session.loaded.tally.dag();
-    let first = dag.charter(dag.ledger());
-    goal == Version::THREE && first.is_some_and(|it| it.charter.version() == goal)
+/// Returns the version in which a ledger began, if `team new` creates that one and it has all of
+/// `goal`. Scripts for earlier releases upgrade a new team to version 3 or 4.
+pub fn began_in_default(session: &Session, goal: Version) -> Option<Version> {
+    let first = session.loaded.first_charter()?.version();
+    let is_default = [Version::THREE, Version::FIVE].contains(&first);
+    (is_default && (Version::THREE..=first).contains(&goal)).then_some(first)
 }
 
 /// Returns the charter of the next upgrade on the way to `goal`.
@@ -93,13 +92,12 @@ fn next_step(in_force: &Charter, goal: Version) -> Result<Charter> {
     } else {
         format!("{has}, the latest that this program knows.")
     };
-    let hint = if version < SUGGESTED {
-        Hint::after(
-            &format!("for version {}, run", SUGGESTED.number),
-            command(SUGGESTED),
-        )
-    } else {
-        Hint::words("`git quorum charter show` shows its rules")
+    let hint = match SUGGESTED.into_iter().find(|it| version < *it) {
+        Some(later) => Hint::after(
+            &format!("for version {}, run", later.number),
+            command(later),
+        ),
+        None => Hint::words("`git quorum charter show` shows its rules"),
     };
     Err(Error::new(Code::NothingToPropose, message).hint(hint))
 }

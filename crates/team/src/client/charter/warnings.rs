@@ -1,5 +1,6 @@
 //! Warnings about the members and rules of a charter. Reads a charter and nothing else.
 
+use super::approvals::limits_of_rules;
 use super::approvers::limits_of_approvers;
 use super::merged_lines::{has_default_exceptions, has_every_path};
 use super::policy::covers_example;
@@ -33,7 +34,8 @@ pub fn charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
 
 /// Says what a first charter leaves open.
 pub fn open_points(charter: &Charter) -> Vec<String> {
-    let mut points = limits_of_approvers(charter);
+    let mut points = limits_of_rules(charter);
+    points.extend(limits_of_approvers(charter));
     let protected = charter.protected();
     if !protected.iter().any(|it| it.matches("refs/tags/*")) {
         let has_tags = protected
@@ -44,7 +46,7 @@ pub fn open_points(charter: &Charter) -> Vec<String> {
             "Anybody can still move {tags}. To change that: git quorum charter protect 'refs/tags/*'"
         ));
     }
-    if charter.policy().overriders.is_none() {
+    if charter.policy().overriders.is_none() && charter.approval_of_changes().is_quorum() {
         let point =
             "Nobody holds `override`, so nothing lands without a quorum, not even a hotfix.";
         points.push(point.to_owned());
@@ -125,7 +127,8 @@ fn policy_warnings(charter: &Charter) -> Vec<CharterWarning> {
 /// Returns the voters that a quorum can do without, and whose objections nobody can end.
 fn vetoes(charter: &Charter) -> Vec<MemberName> {
     let (policy, threshold) = (charter.policy(), charter.threshold());
-    if !policy.objections || policy.overriders.is_some() || threshold.q == threshold.n {
+    let has_rule = !charter.approval_of_changes().is_quorum();
+    if !policy.objections || policy.overriders.is_some() || threshold.q == threshold.n || has_rule {
         return Vec::new();
     }
     let mut members = Vec::new();

@@ -199,14 +199,15 @@ fn fate(tally: &Tally, proposal: &Proposal) -> (DesignState, Option<EntryId>) {
     }
 }
 
-/// Returns whether a voting member or a holder of `override` rejects a proposal.
+/// Returns whether a member who may approve it, or a holder of `override` rejects a proposal.
 fn has_rejection(tally: &Tally, id: EntryId) -> bool {
     let Some(charter) = charter_in_force(tally) else {
         return false;
     };
     tally.opinions(id).iter().any(|it| {
         it.verdict == Verdict::Reject
-            && (charter.votes(&it.member) || charter.may_override(&it.member))
+            && (charter.approval_of_changes().has_holder(&it.member)
+                || charter.may_override(&it.member))
     })
 }
 

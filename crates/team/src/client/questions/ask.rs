@@ -105,7 +105,7 @@ pub fn plan_answer(session: &Session, request: &ProposeAnswer) -> Result<Answer<
         title: asked.title.clone(),
         supersedes,
         outdated,
-        q: session.charter()?.1.threshold().q,
+        q: session.charter()?.1.approval_of_changes().needed(),
     };
     Ok(Answer::yes(plan).notes(session.notes.clone()))
 }

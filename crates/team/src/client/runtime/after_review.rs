@@ -2,7 +2,8 @@
 
 use super::inbox::identify;
 use super::inbox_memory::InboxMemory;
-use crate::charter::{Charter, MemberName};
+use crate::charter::MemberName;
+use crate::client::approver::only_proposes;
 use crate::client::changes::state::next::{Task, TaskKind};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, is_watching};
@@ -79,15 +80,4 @@ fn last_comment(session: &Session, task: &Task, member: &MemberName) -> Option<E
         .filter(|it| it.member == *member)
         .max_by_key(|it| it.seq)?;
     session.loaded.tally.dag().find(last.id)
-}
-
-/// Returns whether the charter never asks a member for a vote, an approval or a check.
-pub fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
-    let Some(member) = charter.member(name) else {
-        return false;
-    };
-    let mut conditions = charter.rules().conditions();
-    !charter.votes(name)
-        && !charter.may_override(name)
-        && !conditions.any(|condition| condition.by.include(member))
 }

@@ -207,7 +207,10 @@ pub fn check_may_judge(session: &Session, member: &MemberName) -> Result<()> {
     let (_, charter) = session.charter()?;
     let mut conditions = charter.rules().conditions();
     let has_say = charter.member(member).is_some_and(|own| {
-        own.vote || charter.may_override(member) || conditions.any(|it| it.by.include(own))
+        own.vote
+            || charter.may_approve(member)
+            || charter.may_override(member)
+            || conditions.any(|it| it.by.include(own))
     });
     if has_say {
         return Ok(());

@@ -9,10 +9,41 @@ use super::watch_mark::{file_of, has_checked};
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, replace};
+use crate::consensus::Tally;
+use crate::id::EntryId;
 use crate::repo::{RUNNER, Repo};
 
 /// The setting that says that watchers and `check` confine the commands of the charter.
 pub const CONFINE_KEY: &str = "quorum.confine";
+
+/// The setting with which an operator lets code reach her key that fewer than a quorum have approved.
+pub const UNCONFINED_KEY: &str = "quorum.unconfined";
+
+/// What keeps a watcher from running such code, and what its operator can do.
+pub const UNCONFINED_TESTS: &str = "Fewer than a quorum approve a change here, so the watcher runs no \
+    tests that could read its key. Start it with --confine, or set quorum.runner. If the machine has \
+    nothing else to protect and you trust each approval with that key: git config quorum.unconfined true";
+
+/// Returns whether the code of a proposal may run with neither confinement nor a runner
+/// (`ledger-spec/approvals.md`, "Tests"). Under the quorum, that is a question of approvals alone.
+pub(crate) fn may_reach_keys(repo: &Repo, tally: &Tally, id: EntryId) -> Result<bool> {
+    let threshold = tally.approval_threshold(tally.charter_in_force(), id);
+    Ok(threshold.is_some_and(|it| it.is_quorum())
+        || tally.is_approved_by_quorum(id)
+        || repo.is_on(UNCONFINED_KEY)?)
+}
+
+/// Returns whether a clone's watcher runs only code that a quorum approves, whatever the approval rule
+/// asks for.
+pub fn waits_for_quorum(repo: &Repo) -> Result<bool> {
+    Ok(runner(repo)?.is_none() && !repo.is_on(CONFINE_KEY)? && !repo.is_on(UNCONFINED_KEY)?)
+}
+
+/// Returns whether the settings of a clone keep its watcher from testing an approved proposal. If they
+/// cannot be read, they do.
+pub(crate) fn lacks_protection_for(repo: &Repo, tally: &Tally, id: EntryId) -> bool {
+    !matches!(may_reach_keys(repo, tally, id), Ok(true)) && waits_for_quorum(repo).unwrap_or(true)
+}
 
 /// The shell command that keeps proposed code away from the user's files. `None` if none is set.
 pub fn runner(repo: &Repo) -> Result<Option<String>> {

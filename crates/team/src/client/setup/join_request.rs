@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::keygen::keygen;
 use crate::charter::{Charter, MemberKind, MemberName, PublicKey};
-use crate::client::approver::is_approver;
+use crate::client::approver::needs_no_watcher;
 use crate::client::charter::approvers::has_people;
 use crate::client::session::identity::replacement;
 use crate::client::session::own_key::{
@@ -26,7 +26,7 @@ use crate::store::fetch_genesis;
 pub struct JoinRequest {
     /// What a member runs if the team exists.
     pub command: String,
-    /// The argument for `git quorum team new`: NAME=KEY, or --approver=NAME=KEY.
+    /// The argument for `git quorum team new`: NAME=KEY, perhaps after --approver= or --author=.
     pub argument: String,
     /// The key file, which stays on this machine.
     pub key: PathBuf,
@@ -51,8 +51,27 @@ pub enum RequestNeeds {
 pub struct Wishes {
     /// Whether a key that the charter lists will not do.
     pub new_key: bool,
-    /// Whether she wants to approve without a vote.
-    pub approver: bool,
+    /// What she wants to do instead of voting.
+    pub duty: Option<NonVoter>,
+}
+
+/// What a member without a vote does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NonVoter {
+    /// She is a person who approves.
+    Approver,
+    /// It only proposes and comments.
+    Author,
+}
+
+impl NonVoter {
+    /// Returns the option of `team new` and `charter add-member` for such a member.
+    fn option(self) -> &'static str {
+        match self {
+            Self::Approver => "--approver",
+            Self::Author => "--author",
+        }
+    }
 }
 
 impl JoinRequest {
@@ -66,12 +85,14 @@ impl JoinRequest {
         let mut command = format!("git quorum charter add-member {name} '{public}'");
         if charter.is_some_and(|it| it.member(name).is_some()) {
             command = format!("git quorum charter rotate {name} '{public}'");
-        } else if wishes.approver {
-            command += " --approver";
+        } else if let Some(duty) = wishes.duty {
+            command += &format!(" {}", duty.option());
         } else if charter.is_some_and(has_only_people) {
             command += " --kind human";
         }
-        let option = if wishes.approver { "--approver=" } else { "" };
+        let option = wishes
+            .duty
+            .map_or(String::new(), |it| format!("{}=", it.option()));
         Self {
             command,
             // One word needs no quotes, and no mail program breaks it.
@@ -129,16 +150,17 @@ pub fn request_to_join(
         )));
     }
     if let Some(charter) = charter
-        && !wishes.approver
+        && wishes.duty.is_none()
         && charter.member(name).is_none()
         && has_people(charter)
         && !has_only_people(charter)
     {
-        let advice = "The line asks for an agent. If you are a person, append --kind human to it. \
-                      To approve without a vote or a watcher, repeat this command with --approver.";
+        let advice = "The line asks for an agent that votes. If you are a person, append --kind \
+                      human to it. To approve without a vote or a watcher, repeat this command with \
+                      --approver, and to only propose changes, with --author.";
         notes.push(Note::ToDo(advice.to_owned()));
     }
-    let next = if wishes.approver || charter.is_some_and(|it| is_approver(it, name)) {
+    let next = if wishes.duty.is_some() || charter.is_some_and(|it| needs_no_watcher(it, name)) {
         let words = "when the team has your key, and a member has sent you the ledger id";
         Some(NextStep::words(format!(
             "{words}: git quorum join --genesis ID"

@@ -9,5 +9,6 @@ pub mod join_request;
 pub mod keygen;
 pub mod settings;
 pub mod spot_checks;
+pub mod successor;
 pub mod switch_ledger;
 pub mod team;

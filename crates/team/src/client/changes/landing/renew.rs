@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::charter::MemberName;
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::giving_way::{holds_no_slot, is_set_apart};
 use crate::client::changes::messages::notice_format::Notice;
@@ -224,11 +225,22 @@ fn time_until<W: Merges, R: Remote<W>>(
     slot: &Slot,
     turns: usize,
 ) -> Result<Option<Duration>> {
-    if writer.test_queue.has_all_votes {
+    if writer.test_queue.has_all_votes || is_sole_voter(writer.workspace().tally(), writer.member())
+    {
         return Ok(None);
     }
     let left = writer.wait_in_queue(slot, TimerEvent::Vacant, turns)?;
     Ok(Some(left).filter(|left| !left.is_zero()))
+}
+
+/// Returns whether a member tests and votes alone for others who approve. They run no watchers, so it
+/// would wait in vain for their turns.
+fn is_sole_voter(tally: &Tally, member: &MemberName) -> bool {
+    charter_in_force(tally).is_some_and(|charter| {
+        charter.threshold().n == 1
+            && charter.votes(member)
+            && !charter.approval_of_changes().is_quorum()
+    })
 }
 
 /// Returns the member's own among these first versions, in the order in which it made them.

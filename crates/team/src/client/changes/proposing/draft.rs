@@ -109,10 +109,13 @@ pub fn append_proposal<W: Workspace, R: Remote<W>>(
 pub(crate) fn approve(writer: &mut Writer, id: EntryId) -> Result<()> {
     let (charter, electorate) = writer.session().charter()?;
     let tally = &writer.session().loaded.tally;
-    let counts = electorate.rules().own_approval_counts
-        && (electorate.votes(writer.member())
-            || (is_approver(electorate, writer.member())
-                && is_required(tally, id, writer.member())));
+    let is_holder = tally
+        .approval_threshold(charter, id)
+        .is_some_and(|it| it.has_holder(writer.member()) && !it.leaves_out_author());
+    let counts = is_holder
+        || (electorate.rules().own_approval_counts
+            && is_approver(electorate, writer.member())
+            && is_required(tally, id, writer.member()));
     let has_approved = tally.approvers(charter, id).contains(writer.member());
     if !counts || has_approved || tally.is_decided(id) {
         return Ok(());

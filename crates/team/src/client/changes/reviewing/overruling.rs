@@ -107,7 +107,9 @@ fn is_overruling_due(
             format!("{objector} holds `override`, and cannot be overruled")
         }
         Some(_) => {
-            "Only voters whose fault domain did not propose the change can overrule".to_owned()
+            "Only members who may approve the change, and whose fault domain did not propose it, can \
+             overrule"
+                .to_owned()
         }
         None => {
             // Others may have ended the objection a moment ago. Then the approval is enough.

@@ -7,7 +7,9 @@ use crate::charter::MemberName;
 use crate::client::NextStep;
 use crate::client::note::Note;
 use crate::client::session::Session;
-use crate::client::session::test_settings::{confines_tests, tests_only_approved};
+use crate::client::session::test_settings::{
+    UNCONFINED_TESTS, confines_tests, lacks_protection_for, tests_only_approved,
+};
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
 use crate::id::EntryId;
 
@@ -46,9 +48,10 @@ impl Session {
 
     /// Returns whether the member's watcher would refuse to run the code of a proposal.
     pub(super) fn is_unsafe_to_run(&self, view: &ProposalView, member: &MemberName) -> bool {
-        let report = self.loaded.tally.report(view.id);
+        let tally = &self.loaded.tally;
+        let is_approved = tally.report(view.id).is_some_and(|it| it.has_quorum());
         view.to.is_some()
-            && !report.is_some_and(|it| it.has_quorum())
+            && (!is_approved || lacks_protection_for(&self.repo, tally, view.id))
             && tests_only_approved(&self.repo, member)
     }
 
@@ -58,7 +61,7 @@ impl Session {
             && !self.loaded.tally.is_reviewed(view.id)
     }
 
-    /// Says why a member is not asked for a check that the reviews of a change wait for. `None` if no
+    /// Says why a member is not asked for a check that a change or its reviews wait for. `None` if no
     /// change waits like that.
     pub(crate) fn note_on_unsafe_checks(
         &self,
@@ -68,9 +71,15 @@ impl Session {
         let stuck = open.iter().find(|view| {
             let mut checks = view.open_steps.checks_of(member);
             checks.any(|it| it.has_command)
-                && self.blocks_reviews(view)
+                && (self.blocks_reviews(view) || self.loaded.tally.is_reviewed(view.id))
                 && self.is_unsafe_to_run(view, member)
         })?;
+        if self.loaded.tally.is_reviewed(stuck.id) {
+            let id = stuck.change_id.short();
+            return Some(Note::ToDo(format!(
+                "{id} waits for a check by {member}. {UNCONFINED_TESTS}"
+            )));
+        }
         Some(Note::ToDo(format!(
             "{} needs a check before its reviews, but the watcher of {member} runs no code that a \
              quorum has not approved. For that it needs quorum.runner, or --confine on Linux 7.1 or \

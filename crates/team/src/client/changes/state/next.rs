@@ -364,11 +364,12 @@ impl Session {
         tasks
     }
 
-    /// The questions that a voting member should know of, beside those that it is to answer.
+    /// The questions that a member who approves answers should know of, beside those that it is to
+    /// answer.
     fn question_tasks(&self, member: &MemberName) -> Vec<Task> {
         if !self
             .charter()
-            .is_ok_and(|(_, charter)| charter.votes(member))
+            .is_ok_and(|(_, charter)| charter.approval_of_changes().has_holder(member))
         {
             return Vec::new();
         }

@@ -172,7 +172,7 @@ impl Progress {
             notes: Vec::new(),
             may_get_findings: stage == Stage::Objection
                 && !deciding.is_elsewhere()
-                && has_silent_voter(session, deciding)?,
+                && has_silent_reviewer(session, deciding)?,
             is_repeatable: stage == Stage::Outdated && is_repeatable(session, &proposal),
             proposal: proposal.clone(),
             built_on: built_on.clone(),
@@ -351,11 +351,12 @@ fn why_person(session: &Session, view: &ProposalView) -> Result<Option<String>> 
     })
 }
 
-fn has_silent_voter(session: &Session, view: &ProposalView) -> Result<bool> {
+fn has_silent_reviewer(session: &Session, view: &ProposalView) -> Result<bool> {
     let (tally, id) = (&session.loaded.tally, view.change_id);
     let held = held_approvals(tally, id);
-    let mut voters = session.charter()?.1.voters().map(|it| &it.name);
-    Ok(voters
+    let threshold = session.charter()?.1.approval_of_changes();
+    let mut holders = threshold.holders().map(|it| &it.name);
+    Ok(holders
         .any(|it| *it != view.proposer && !held.contains(it) && tally.opinion(it, id).is_none()))
 }
 

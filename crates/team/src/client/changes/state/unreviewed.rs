@@ -61,11 +61,13 @@ pub(crate) fn follows_unapproved_changes(tally: &Tally, id: EntryId) -> bool {
     })
 }
 
-/// Refuses a further proposal of a voting member that has too many unreviewed ones.
+/// Refuses a further proposal of a member that has too many unreviewed ones. The agents of a panel share
+/// a member without a vote, and have no limit.
 pub(crate) fn check_may_add_proposal(writer: &Writer) -> Result<()> {
     let session = writer.session();
     let member = writer.member();
-    if !session.charter()?.1.votes(member) {
+    let (_, charter) = session.charter()?;
+    if !charter.votes(member) && charter.approval_of_changes().is_quorum() {
         return Ok(());
     }
     let limit = number_in_settings(&session.repo, LIMIT_SETTING, DEFAULT_LIMIT)?;

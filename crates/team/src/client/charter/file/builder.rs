@@ -1,5 +1,6 @@
 //! Builds a charter from its parts: sorts lists, fills in defaults, and explains broken rules.
 
+use crate::charter::ApprovalError;
 use crate::charter::{
     Charter, CharterError, CharterRules, Condition, ForgeError, Member, Policy, PolicyError,
     RefNameError, RefPattern, Removal, Threshold, Version, Workflow, WorkflowError,
@@ -135,6 +136,16 @@ fn hint_for(error: &CharterError) -> Option<Hint> {
             "upgrade the ledger first",
             "git quorum charter upgrade --format 3",
         ),
+        CharterError::Policy(PolicyError::Approval(ApprovalError::NeedsUpgrade)) => Hint::after(
+            "upgrade the ledger first",
+            "git quorum charter upgrade --format 5",
+        ),
+        CharterError::Policy(PolicyError::Approval(ApprovalError::TooFewHolders { .. })) => {
+            Hint::words("ask for fewer approvals, or add somebody who approves, as with --approver")
+        }
+        CharterError::Policy(PolicyError::Approval(ApprovalError::ForgeBranch)) => {
+            Hint::words("let the forge's own rules say which people must approve a pull request")
+        }
         CharterError::Policy(PolicyError::NoOverrider) => {
             Hint::words("give `override` to a member, or to a role or kind that a member has")
         }

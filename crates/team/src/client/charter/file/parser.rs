@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::builder::{RulesInput, assemble_in, broken_rule, parse_pattern};
 use super::forge::{BranchTable, add_accounts};
+use crate::charter::{Approval, ApprovalError, ApprovalRule};
 use crate::charter::{
     Charter, CharterError, Condition, Forge, History, Holders, Member, MemberKind, Policy,
     PolicyError, Removal, Step, Version, Workflow, WorkflowError, limits,
@@ -66,6 +67,24 @@ struct RulesTable {
     objections: bool,
     #[serde(rename = "override")]
     overriders: Option<Holders>,
+    approval: Option<ApprovalTable>,
+    charter_approval: Option<ApprovalTable>,
+}
+
+/// An approval rule, as people write it.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ApprovalTable {
+    by: Option<Holders>,
+    count: Option<usize>,
+    #[serde(default)]
+    not_author: bool,
+}
+
+impl ApprovalTable {
+    fn rule(&self) -> ApprovalRule {
+        ApprovalRule::new(self.by.clone(), self.count.unwrap_or(1), self.not_author)
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -320,13 +339,10 @@ impl CharterFile {
         let removed = removed(&members);
         let mut forge = self.accounts(&members)?;
         let (workflow, policy) = (self.workflow()?, self.policy()?);
-        let version = if policy != Policy::default() {
-            Version::THREE
-        } else if workflow != Workflow::default() {
-            Version::TWO
-        } else {
-            Version::ONE
-        };
+        let mut version = policy.least_version();
+        if workflow != Workflow::default() {
+            version = version.max(Version::TWO);
+        }
         let charter = assemble_in(
             version,
             (members, protect, removed),
@@ -355,6 +371,10 @@ impl CharterFile {
         let paths =
             |key, texts| parse_paths(texts).map_err(|error| self.source.in_rules(key, error));
         let mut policy = Policy::default();
+        policy.approval = Approval::new(
+            table.approval.as_ref().map(ApprovalTable::rule),
+            table.charter_approval.as_ref().map(ApprovalTable::rule),
+        );
         policy.history = table.history;
         policy.lines_except = paths("lines_except", &table.lines_except)?;
         policy.lists = paths("lists", &table.lists)?;
@@ -390,6 +410,17 @@ impl CharterFile {
         let cause = match broken {
             CharterError::Workflow(cause) => cause,
             CharterError::Policy(PolicyError::TooManyPatterns(key, _)) => {
+                return self.source.in_rules(key, error);
+            }
+            CharterError::Policy(PolicyError::Approval(cause)) => {
+                let key = match cause {
+                    ApprovalError::NotAuthorOfCharter
+                    | ApprovalError::TooFewHolders {
+                        subject: "the charter",
+                        ..
+                    } => "charter_approval",
+                    _ => "approval",
+                };
                 return self.source.in_rules(key, error);
             }
             CharterError::Policy(PolicyError::NoOverrider) => {

@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value, value};
 
+use crate::charter::ApprovalRule;
 use crate::charter::{
     Charter, Condition, Forge, ForgeBranch, History, Holders, Member, Policy, RefPattern, Step,
     Threshold,
@@ -116,8 +117,26 @@ fn insert_policy(rules: &mut Table, policy: &Policy) {
     insert_unless_empty(rules, "lines_except", &policy.lines_except);
     insert_unless_empty(rules, "lists", &policy.lists);
     if let Some(overriders) = &policy.overriders {
-        rules.insert("override", holders(overriders));
+        rules.insert("override", value(holders(overriders)));
     }
+    for (key, rule) in [
+        ("approval", &policy.approval.changes),
+        ("charter_approval", &policy.approval.charter),
+    ] {
+        if let Some(rule) = rule {
+            rules.insert(key, value(approval_table(rule)));
+        }
+    }
+}
+
+fn approval_table(rule: &ApprovalRule) -> InlineTable {
+    let mut table = Table::new();
+    if let Some(by) = &rule.by {
+        table.insert("by", value(holders(by)));
+    }
+    table.insert("count", integer(rule.count));
+    insert_if_true(&mut table, "not_author", rule.not_author);
+    table.into_inline_table()
 }
 
 fn branch_table(branch: &ForgeBranch) -> Table {
@@ -146,7 +165,7 @@ fn member_table(member: &Member, forge: &Forge) -> Table {
 fn condition_table(condition: &Condition, step: Option<&Step>) -> Table {
     let mut table = Table::new();
     table.insert("name", string(&condition.name).into());
-    table.insert("by", holders(&condition.by));
+    table.insert("by", value(holders(&condition.by)));
     table.insert("count", integer(condition.count));
     insert_if_true(&mut table, "not_author", condition.not_author);
     insert_if_true(&mut table, "charter", condition.charter);
@@ -162,13 +181,13 @@ fn condition_table(condition: &Condition, step: Option<&Step>) -> Table {
     table
 }
 
-fn holders(holders: &Holders) -> Item {
+fn holders(holders: &Holders) -> InlineTable {
     let field = match holders {
         Holders::Kind(kind) => ("kind", kind_name(*kind)),
         Holders::Member(name) => ("member", name.as_str()),
         Holders::Role(role) => ("role", role.as_str()),
     };
-    value(InlineTable::from_iter([field]))
+    InlineTable::from_iter([field])
 }
 
 fn insert_if_true(table: &mut Table, key: &str, flag: bool) {

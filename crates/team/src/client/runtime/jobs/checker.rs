@@ -23,6 +23,7 @@ use crate::client::changes::checks::no_result::announce_no_result;
 use crate::client::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
+use crate::client::session::test_settings::may_reach_keys;
 use crate::client::session::watch_mark::{CheckOf, mark_given_up};
 use crate::client::session::watch_report::RunningCheck;
 use crate::client::session::writer::Writer;
@@ -348,6 +349,13 @@ struct Machine<'a> {
 impl Tester for Machine<'_> {
     fn runs_unapproved(&self) -> bool {
         self.checker.runs_unapproved && self.is_isolated
+    }
+
+    fn may_run(&self, proposal: EntryId) -> Result<bool> {
+        let Session { repo, loaded, .. } = self.session;
+        Ok(self.is_isolated
+            || self.checker.confinement.is_some()
+            || may_reach_keys(repo, &loaded.tally, proposal)?)
     }
 
     fn is_machine_busy(&self) -> bool {

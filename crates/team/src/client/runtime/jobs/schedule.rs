@@ -65,6 +65,11 @@ pub trait Tester {
     /// Whether code that no quorum approves may run.
     fn runs_unapproved(&self) -> bool;
 
+    /// Whether this machine protects its keys well enough for the approvals that a proposal has.
+    fn may_run(&self, _proposal: EntryId) -> Result<bool> {
+        Ok(true)
+    }
+
     /// Whether another member tests an approved change on this machine.
     fn is_machine_busy(&self) -> bool;
 
@@ -198,6 +203,7 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
             if retry.tester != *self.writer.member()
                 || is_closed_now(tally, id)
                 || !(tester.runs_unapproved() || is_approved(tally, id))
+                || !tester.may_run(id)?
             {
                 continue;
             }
@@ -244,7 +250,7 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
             } else {
                 continue;
             };
-            if is_worth_a_run(tally, member, report.id) {
+            if is_worth_a_run(tally, member, report.id) && tester.may_run(report.id)? {
                 self.is_waiting = true;
                 if tester.verify(report.id)? {
                     list.push(report);

@@ -15,8 +15,11 @@ use crate::audit::account::notebook::Notebook;
 use crate::charter::{
     Charter, Member, MemberKind, MemberName, PathPattern, PublicKey, RefPattern, Version,
 };
+use crate::client::charter::approvals::Approvals;
 use crate::client::charter::approvers::add_approvers;
+use crate::client::charter::approvers::requirements_for;
 use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::edit::Thresholds;
 use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
 use crate::client::charter::first_check::{
     note_on_lines, with_policy_edits, with_team_defaults, with_tests,
@@ -40,6 +43,7 @@ use crate::id::{EntryId, LedgerNonce, Oid};
 use crate::quote;
 use crate::repo::{Repo, RepoError};
 use crate::store::find_ledgers;
+use crate::store::{Trust, load};
 
 /// The settings that a member's clone takes over. A worktree shares all settings.
 const COPIED: &[&str] = &[
@@ -155,6 +159,12 @@ pub struct TeamOptions {
     pub humans: Vec<MemberName>,
     /// The members that approve, but neither vote nor test.
     pub approvers: Vec<MemberName>,
+    /// The members that only propose and comment.
+    pub authors: Vec<MemberName>,
+    /// How many approvals a change needs. `None` means those of a quorum.
+    pub approvals: Option<Approvals>,
+    /// The format version of a ledger with the defaults. `None` means the highest one.
+    pub format: Option<Version>,
     /// Further refs to protect.
     pub protect: Vec<RefPattern>,
     /// Changes of the first charter's policy.
@@ -164,6 +174,12 @@ pub struct TeamOptions {
     pub has_defaults: bool,
     /// The program that the hooks call. `None` installs no hooks.
     pub program: Option<PathBuf>,
+}
+
+impl TeamOptions {
+    fn votes(&self, name: &MemberName) -> bool {
+        !self.approvers.contains(name) && !self.authors.contains(name)
+    }
 }
 
 /// A member that keeps its private key to itself.
@@ -196,7 +212,7 @@ pub fn new_team_with(
     let first = plan
         .members
         .iter()
-        .min_by_key(|it| (options.approvers.contains(&it.name), &it.name));
+        .min_by_key(|it| (!options.votes(&it.name), &it.name));
     let Some(founder) = first else {
         let message = "A member must sign the new ledger, and none has its key here.";
         let hint = "name yourself without a key, as in `git quorum team new alice bob=KEY`";
@@ -366,7 +382,7 @@ impl<'a> TeamPlan<'a> {
         check_whole(repo)?;
         let remote = choose_remote(repo, None)?;
         let mut repaired = None;
-        if options.policy.is_empty() && options.protect.is_empty() {
+        if options.policy.is_empty() && options.protect.is_empty() && options.approvals.is_none() {
             repaired = team_to_repair(repo, context, request)?;
         }
         let mut protect =
@@ -432,7 +448,7 @@ impl<'a> TeamPlan<'a> {
             nonce: self.request.nonce,
         };
         if self.takes_defaults(&first)? {
-            first.charter = with_team_defaults(first.charter)?;
+            first.charter = with_team_defaults(first.charter, self.format()?)?;
         }
         let mut advice = Vec::from_iter(note_on_lines(self.repo, &first.charter)?);
         advice.extend(note_on_lists(&self.request.lines, &first.charter));
@@ -459,6 +475,22 @@ impl<'a> TeamPlan<'a> {
             [ledger] => Ok(!matches_request(self.repo, *ledger, plain)?),
             _ => Ok(self.options.has_defaults),
         }
+    }
+
+    /// Returns the format version of a ledger with the defaults. A repeated request accepts the one that
+    /// an earlier release has created.
+    fn format(&self) -> Result<Version> {
+        if let Some(asked) = self.options.format {
+            return Ok(asked);
+        }
+        if let [ledger] = find_ledgers(self.repo)?.as_slice()
+            && let Some(first) = load(self.repo, *ledger, Trust::Cache)?.first_charter()
+            && first.version() == Version::THREE
+            && self.options.approvals.is_none()
+        {
+            return Ok(Version::THREE);
+        }
+        Ok(Version::HIGHEST)
     }
 
     /// Describes the ledger of a team that exists, under its charter in force.
@@ -560,7 +592,7 @@ impl<'a> TeamPlan<'a> {
     }
 
     fn make_keys_and_charter(&self) -> Result<Charter> {
-        let voter = |name: &MemberName, key| Member {
+        let member_with = |name: &MemberName, key| Member {
             domain: name.clone(),
             key,
             kind: if self.options.humans.contains(name) {
@@ -570,36 +602,45 @@ impl<'a> TeamPlan<'a> {
             },
             name: name.clone(),
             roles: Vec::new(),
-            vote: true,
+            vote: self.options.votes(name),
         };
         let mut members = Vec::new();
         for member in &self.members {
             if !member.key.exists() {
                 keygen(member.key_directory(), &member.name)?;
             }
-            members.push(voter(&member.name, public_key(&member.key)?));
+            members.push(member_with(&member.name, public_key(&member.key)?));
         }
         members.extend(
             self.options
                 .elsewhere
                 .iter()
-                .map(|it| voter(&it.name, it.key)),
+                .map(|it| member_with(&it.name, it.key)),
         );
-        let (approvers, voters): (Vec<_>, Vec<_>) = members
+        let (approvers, others): (Vec<_>, Vec<_>) = members
             .into_iter()
             .partition(|it| self.options.approvers.contains(&it.name));
         let plain = assemble(
-            voters,
+            others,
             self.protect.clone(),
             Vec::new(),
             RulesInput::default(),
         )?;
         let mut charter = in_version(plain, Version::LATEST)?;
-        if let Some(command) = &self.request.check {
-            charter = with_tests(&charter, command, self.request.lines.clone())?;
-        }
         if !approvers.is_empty() {
             charter = add_approvers(&charter, approvers)?.apply(&charter, None, |_| Vec::new())?;
+        }
+        if let Some(approvals @ Approvals::Count(_)) = self.options.approvals {
+            let base = in_version(charter, Version::FIVE)?;
+            let thresholds = Thresholds {
+                quorum: None,
+                approvals: Some(approvals),
+            };
+            let edit = CharterEdit::Several(requirements_for(&base, approvals)?);
+            charter = edit.apply_with(&base, thresholds, |_| Vec::new())?;
+        }
+        if let Some(command) = &self.request.check {
+            charter = with_tests(&charter, command, self.request.lines.clone())?;
         }
         with_policy_edits(charter, &self.options.policy)
     }
