@@ -170,7 +170,7 @@ fn check_owner(scene: &Scene<'_>, owner: &MemberName, tip: EntryIndex) -> Result
     Err(Refusal::new(RefusalCode::MemberRemoved, reason, help))
 }
 
-/// Whether an entry is a valid proposal about a ref that can still be decided.
+/// Whether an entry is a valid proposal about a ref that can still be decided in its own slot.
 ///
 /// Only valid proposals count: another one can never be decided, and a ref for it would stay for
 /// ever. A withdrawn one does not count: a member that lost the commit must be able to withdraw and
@@ -181,7 +181,7 @@ fn needs_review(scene: &Scene<'_>, entry: &Entry) -> bool {
     };
     scene.tally.ref_change(entry.id).is_some()
         && !is_exempt_from_ref(scene.tally, entry.id)
-        && !scene.tally.has_decision(&proposal.slot)
+        && !scene.tally.has_lost_slot(proposal)
 }
 
 /// Refuses a proposal whose commit is neither on the server nor in the push, since nobody could

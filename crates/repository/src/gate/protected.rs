@@ -7,7 +7,7 @@ use super::refusal::{Refusal, RefusalCode};
 use super::scene::{RefChain, Scene, proposed, proposed_again, short_value, status_command};
 use crate::charter::RefName;
 use crate::consensus::landing::{RefMove, landed_count, path};
-use crate::consensus::{Chain, State};
+use crate::consensus::{Chain, Proposal, State};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 
@@ -133,7 +133,7 @@ pub(super) fn explain_state(scene: &Scene<'_>, id: EntryId, state: State) -> Ref
         State::Open if is_stopped && scene.rejecters(id).is_some() => {
             return final_rejection(scene, id);
         }
-        State::Superseded | State::Queued => return superseded(scene, id, state),
+        State::Superseded | State::Queued => return lost_slot(scene, id, state),
         State::Decided => format!(
             "{} was decided before the ref's present chain of decisions began",
             scene.titled(id)
@@ -206,6 +206,32 @@ fn hidden_reason(scene: &Scene<'_>, id: EntryId) -> Option<String> {
             scene.failed_checks(id)?
         )),
     }
+}
+
+fn lost_slot(scene: &Scene<'_>, id: EntryId, state: State) -> Refusal {
+    if scene.tally.proposal(id).is_some_and(Proposal::is_stacked) {
+        stacked(scene, id)
+    } else {
+        superseded(scene, id, state)
+    }
+}
+
+fn stacked(scene: &Scene<'_>, id: EntryId) -> Refusal {
+    let tally = scene.tally;
+    let reason = hidden_reason(scene, id).unwrap_or_else(|| {
+        format!(
+            "{} is stacked on another change, so it lands as a new commit",
+            scene.titled(id)
+        )
+    });
+    let help = if let Some(decision) = tally.decisions_bringing(id).next() {
+        format!("decision {} has that commit", decision.short())
+    } else if let Some(lowest) = tally.undecided_below(id).last() {
+        format!("{} is below it, and is not decided", scene.titled(lowest))
+    } else {
+        "it can land only when a member's tool renews it".to_owned()
+    };
+    Refusal::new(RefusalCode::NotDecided, reason, help).then(status_command(id))
 }
 
 fn superseded(scene: &Scene<'_>, id: EntryId, state: State) -> Refusal {

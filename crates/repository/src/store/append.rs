@@ -11,7 +11,7 @@ use tracing::info;
 
 use super::read::loaded::Loaded;
 use super::refs::kept_refs::keeper_of;
-use super::refs::proposal_refs::is_given_up;
+use super::refs::proposal_refs::{is_dropped, undecided_below};
 use super::refs::upgrade::{lane_end, lane_of, lane_refs};
 use crate::charter::{MemberName, PublicKey};
 use crate::consensus::{UnpublishedBranch, leads_to, own_tips};
@@ -256,8 +256,8 @@ impl Appender {
     /// A proposal that can still be decided gets its ref unless the remote shows it (`is_shown`).
     /// Without this ref, a gate refuses the lane. The ref can be missing after a crash or in a
     /// restored clone. A proposal that lost gets its ref in any case, because the remote may drop
-    /// it. The ref goes when the member withdraws the proposal, so that nobody fetches the commit
-    /// from this clone.
+    /// it. The ref goes when the proposal or one below it is withdrawn, so that nobody fetches that
+    /// commit from this clone.
     pub fn restore_proposal_refs(
         &self,
         repo: &Repo,
@@ -290,9 +290,11 @@ impl Appender {
             }
             let name = loaded.refs.proposal(proposal.id);
             let here = loaded.tips.get(&name);
-            let is_open = !tally.has_decision(&proposal.slot);
+            let is_open = !tally.has_lost_slot(proposal);
             let has_lost = !is_open && !tally.is_decided(proposal.id);
-            if (has_lost && tally.is_withdrawn(proposal.id)) || is_given_up(tally, proposal.id) {
+            if is_dropped(tally, proposal)
+                || undecided_below(tally, proposal).any(|it| is_dropped(tally, it))
+            {
                 if let Some(oid) = here {
                     edits.push(RefEdit::delete(name, *oid));
                 }

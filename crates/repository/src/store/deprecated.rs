@@ -60,11 +60,11 @@ pub fn meets_later_change(
 ) -> Result<bool, RepoError> {
     let files = objects.changed_files(change.from, change.to)?;
     let mut since = ChangedSince::until(base, (tally, objects));
-    let Some(later) = since.changes(change)? else {
+    let Some(passed) = since.changes(change, None)? else {
         return Ok(!files.is_empty());
     };
     let own = ChangedPaths::of(files);
-    Ok(later.iter().any(|paths| own.meets_any(paths)))
+    Ok(passed.since.iter().any(|paths| own.meets_any(paths)))
 }
 
 /// Pushes the genesis, the member's lane and its proposals, together with `updates`.

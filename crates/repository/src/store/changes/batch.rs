@@ -3,7 +3,6 @@
 
 use super::carrier::Carrier;
 use super::changed_paths::ChangedPaths;
-use super::renewal::RenewalCommit;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, limits};
@@ -44,7 +43,7 @@ fn first_fitting(
             && let Some(to) = change.to
             && objects.contains(to)?
             && fitting.len() < most
-            && carrier.take(change)?
+            && carrier.take(*id)?
         {
             fitting.push(*id);
         }
@@ -83,7 +82,7 @@ pub(super) fn is_true_batch(
     carrier: &mut Carrier<'_>,
     batch: &RefProposal,
 ) -> Result<bool, RepoError> {
-    let Carrier { tally, objects, .. } = *carrier;
+    let objects = carrier.objects;
     let (Some(from), Some(to)) = (batch.from, batch.to) else {
         return Ok(false);
     };
@@ -92,21 +91,18 @@ pub(super) fn is_true_batch(
     let mut steps = Vec::new();
     let mut last = to;
     for id in batch.carries.iter().rev() {
-        let Some(part) = tally.ref_change(*id) else {
-            return Ok(false);
-        };
         let parents = objects.parents(last)?;
         let Some(before) = parents.first().copied() else {
             return Ok(false);
         };
-        let is_merge = match RenewalCommit::under(carrier.charter, objects, (*id, part), before)? {
+        let is_merge = match carrier.commit_for(*id, before)? {
             Some(commit) => commit.is(objects, last)?,
             None => false,
         };
         if !is_merge {
             return Ok(false);
         }
-        steps.push((part, before, last));
+        steps.push((*id, before, last));
         last = before;
     }
     if last != from {

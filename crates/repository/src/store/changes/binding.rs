@@ -5,7 +5,6 @@ use std::fmt;
 
 use super::batch::is_true_batch;
 use super::carrier::Carrier;
-use super::renewal::RenewalCommit;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
@@ -200,13 +199,12 @@ fn is_true_renewal(
     proposal: &RefProposal,
     digest: Digest,
 ) -> Result<bool, RepoError> {
-    let Carrier { tally, objects, .. } = *carrier;
-    let (Some(first), Some(from), Some(to)) = (tally.ref_change(id), proposal.from, proposal.to)
-    else {
+    let objects = carrier.objects;
+    let (Some(from), Some(to)) = (proposal.from, proposal.to) else {
         return Ok(false);
     };
-    match RenewalCommit::under(carrier.charter, objects, (id, first), from)? {
-        Some(commit) => Ok(commit.is(objects, to)? && carrier.confirm(first, from, to, digest)?),
+    match carrier.commit_for(id, from)? {
+        Some(commit) => Ok(commit.is(objects, to)? && carrier.confirm(id, from, to, digest)?),
         None => Ok(false),
     }
 }

@@ -4,12 +4,16 @@
 //! Tools make renewals and batches with this code. Tools, gates and verifiers check them with it.
 //! Only [`Carrier::store`] writes objects.
 
+use std::ptr;
+
 use super::changed_paths::{ChangedPaths, ChangedSince};
+use super::edits_of_others;
 use super::file_merge::FileMerger;
 use super::file_plan::{FileConflict, FilePlan, Rules};
+use super::passed::decision_of_lower;
 use super::renewal::RenewalCommit;
 use crate::charter::Charter;
-use crate::consensus::Tally;
+use crate::consensus::{Proposal, Tally};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::{Carried, ChangedFile, Links, Objects, RepoError, lock_command};
@@ -79,7 +83,7 @@ impl<'a> Carrier<'a> {
     ) -> Result<Vec<String>, RepoError> {
         let mut paths = Vec::new();
         for change in changes {
-            let plan = self.plan(change)?;
+            let plan = self.plan(change, self.stacked_with(change))?;
             paths.extend(self.unsafe_paths(change, &plan)?);
             self.apply(change, plan);
         }
@@ -104,12 +108,12 @@ impl<'a> Carrier<'a> {
 
     /// Returns why a change cannot be carried. The list is empty if it can.
     pub fn conflicts(mut self, change: &RefProposal) -> Result<Vec<FileConflict>, RepoError> {
-        Ok(self.plan(change)?.conflicts)
+        Ok(self.plan(change, self.stacked_with(change))?.conflicts)
     }
 
-    /// Returns how a change fits on the ref.
+    /// Returns how a change fits on the ref. A stacked one conflicts until its lower change is decided.
     pub fn fit(mut self, change: &RefProposal) -> Result<Fit, RepoError> {
-        let plan = self.plan(change)?;
+        let plan = self.plan(change, self.stacked_with(change))?;
         Ok(if !plan.conflicts.is_empty() {
             Fit::Conflicts
         } else if plan.has_nothing_left() {
@@ -119,10 +123,13 @@ impl<'a> Carrier<'a> {
         })
     }
 
-    /// Carries a change in memory. Returns `false` if it conflicts.
-    pub(in crate::store) fn take(&mut self, change: &RefProposal) -> Result<bool, RepoError> {
-        let plan = self.plan(change)?;
-        if !plan.is_permitted() {
+    /// Carries a proposal in memory. Returns `false` if it conflicts, or hides what it touches.
+    pub(in crate::store) fn take(&mut self, id: EntryId) -> Result<bool, RepoError> {
+        let Some(change) = self.tally.ref_change(id) else {
+            return Ok(false);
+        };
+        let plan = self.plan(change, self.stacked(id))?;
+        if !plan.is_permitted() || self.hides_conditions(id, change)? {
             return Ok(false);
         }
         self.apply(change, plan);
@@ -135,15 +142,17 @@ impl<'a> Carrier<'a> {
         let Some(change) = self.tally.ref_change(id) else {
             return Ok(None);
         };
-        let Some(commit) = RenewalCommit::under(self.charter, self.objects, (id, change), onto)?
-        else {
+        let Some(commit) = self.commit_for(id, onto)? else {
             return Ok(None);
         };
         if self.is_guarded && !commit.is_valid_for_git() {
             return Ok(None);
         }
-        let plan = self.plan(change)?;
-        if !plan.is_permitted() || !self.has_approved_files(change)? {
+        let plan = self.plan(change, self.stacked(id))?;
+        if !plan.is_permitted()
+            || !self.has_approved_files(change)?
+            || self.hides_conditions(id, change)?
+        {
             return Ok(None);
         }
         for merged in plan.merged.values() {
@@ -156,17 +165,39 @@ impl<'a> Carrier<'a> {
         Ok(stored)
     }
 
-    /// Carries a change in memory. Returns whether exactly this leads from the commit `before` to
+    /// Returns the commit that renews a proposal on `onto`, apart from its files. Returns `None` if
+    /// the rules permit none.
+    pub(super) fn commit_for(
+        &self,
+        id: EntryId,
+        onto: Oid,
+    ) -> Result<Option<RenewalCommit>, RepoError> {
+        let Some(change) = self.tally.ref_change(id) else {
+            return Ok(None);
+        };
+        let picked_after = match self.stacked(id) {
+            Some(stacked) => {
+                decision_of_lower(self.tally, stacked, self.base).and_then(|it| it.change.to)
+            }
+            None => change.from,
+        };
+        RenewalCommit::under(self.charter, self.objects, id, change, picked_after, onto)
+    }
+
+    /// Carries a proposal in memory. Returns whether exactly this leads from the commit `before` to
     /// `after`. `digest` is the change digest of the two.
     pub(in crate::store) fn confirm(
         &mut self,
-        change: &RefProposal,
+        id: EntryId,
         before: Oid,
         after: Oid,
         digest: Digest,
     ) -> Result<bool, RepoError> {
-        let plan = self.plan(change)?;
-        if !plan.is_permitted() {
+        let Some(change) = self.tally.ref_change(id) else {
+            return Ok(false);
+        };
+        let plan = self.plan(change, self.stacked(id))?;
+        if !plan.is_permitted() || self.hides_conditions(id, change)? {
             return Ok(false);
         }
         if self.charter.version().determines_trees
@@ -187,6 +218,21 @@ impl<'a> Carrier<'a> {
     /// Returns whether the commits of a first version have the change that members approved.
     fn has_approved_files(&self, change: &RefProposal) -> Result<bool, RepoError> {
         Ok(self.objects.change_digest(change.from, change.to)? == change.change)
+    }
+
+    /// Returns whether a first version leaves out of `touches` something that its paths touch under its
+    /// own charter (`ledger-spec/approvals.md`, section 2).
+    fn hides_conditions(&self, id: EntryId, change: &RefProposal) -> Result<bool, RepoError> {
+        if !self.charter.version().has_approval {
+            return Ok(false);
+        }
+        let proposal = self.tally.proposal(id);
+        let Some(node) = proposal.and_then(|it| self.tally.dag().charter(it.charter)) else {
+            return Ok(true);
+        };
+        let paths = || self.objects.changed_paths(change.from, change.to);
+        let touched = node.charter.touched(&change.name, paths)?;
+        Ok(touched.iter().any(|name| !change.touches.contains(name)))
     }
 
     /// Returns whether `after` has the tree that [`Carrier::store`] makes on `before`. A list of
@@ -226,17 +272,47 @@ impl<'a> Carrier<'a> {
         self.cost = plan.cost;
     }
 
-    fn plan(&mut self, change: &RefProposal) -> Result<FilePlan, RepoError> {
+    /// Returns a proposal if it is stacked.
+    fn stacked(&self, id: EntryId) -> Option<&'a Proposal> {
+        self.tally.proposal(id).filter(|it| it.is_stacked())
+    }
+
+    /// Returns the stacked proposal whose statement the tally has lent out as `change`.
+    ///
+    /// Compares addresses, because another member can sign an equal statement on another ground.
+    fn stacked_with(&self, change: &RefProposal) -> Option<&'a Proposal> {
+        let tally = self.tally;
+        let has_statement = |id| tally.ref_change(id).is_some_and(|it| ptr::eq(it, change));
+        tally
+            .proposals_of(change.to)
+            .find(|it| it.is_stacked() && has_statement(it.id))
+    }
+
+    fn plan(
+        &mut self,
+        change: &RefProposal,
+        stacked: Option<&Proposal>,
+    ) -> Result<FilePlan, RepoError> {
         let own = self.objects.changed_files(change.from, change.to)?;
         let mut plan = FilePlan::after(self.cost);
-        let Some(mut later) = self.since.changes(change)? else {
+        let Some(mut passed) = self.since.changes(change, stacked)? else {
             for file in own {
                 plan.add_conflict(file.path, Vec::new());
             }
             return Ok(plan);
         };
-        later.extend(&self.carried);
-        plan.add_files(own, &later, Rules::Of(self.charter), &mut self.merger)?;
+        passed.since.extend(&self.carried);
+        let merger = &mut self.merger;
+        plan.add_files(own.clone(), &passed.since, Rules::Of(self.charter), merger)?;
+        if plan.conflicts.is_empty() {
+            edits_of_others::add_conflicts(
+                &mut plan,
+                &own,
+                &passed.by_others,
+                self.charter,
+                merger,
+            )?;
+        }
         if self.is_guarded {
             for path in self.unsafe_paths(change, &plan)? {
                 plan.add_conflict(path.into_bytes(), Vec::new());

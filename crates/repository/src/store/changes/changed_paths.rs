@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
+use super::passed::{Move, Passed};
 use crate::charter::{Charter, Workflow};
-use crate::consensus::Tally;
+use crate::consensus::{Proposal, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::{ChangedFile, Objects, RepoError, fold, lock_command};
@@ -116,15 +117,22 @@ impl ChangedPaths {
 }
 
 /// What changed in a ref since proposals were made, up to one decision (`ledger-spec/change.md`,
-/// "Renewals"). Looks at each decision once.
+/// "Renewals"). Looks at each move once.
 pub(in crate::store) struct ChangedSince<'a> {
     tally: &'a Tally,
     objects: &'a Objects,
     /// The last decision.
     base: EntryId,
-    by_decision: BTreeMap<EntryId, ChangedPaths>,
-    /// What differs from each value that a proposal started from. Most proposals share one.
-    by_start: BTreeMap<Option<Oid>, ChangedPaths>,
+    by_move: BTreeMap<Move, ChangedPaths>,
+}
+
+/// The paths of the moves that a first version has passed.
+pub(in crate::store) struct PassedPaths<'a> {
+    /// What changed since: by each decision in order, and then in all. A path can have changed and
+    /// changed back.
+    pub since: Vec<&'a ChangedPaths>,
+    /// What others changed before the lower change of a stacked proposal landed.
+    pub by_others: Vec<&'a ChangedPaths>,
 }
 
 impl<'a> ChangedSince<'a> {
@@ -133,74 +141,41 @@ impl<'a> ChangedSince<'a> {
             tally,
             objects,
             base,
-            by_decision: BTreeMap::new(),
-            by_start: BTreeMap::new(),
+            by_move: BTreeMap::new(),
         }
     }
 
-    /// Returns what changed since a proposal: by each decision in order, and then in all. A path
-    /// can have changed and changed back. Returns `None` if all paths count as changed.
+    /// Returns what changed since a change. `stacked` is its proposal, if that is stacked. Returns
+    /// `None` if all paths count as changed.
     pub fn changes(
         &mut self,
         change: &RefProposal,
-    ) -> Result<Option<Vec<&ChangedPaths>>, RepoError> {
-        let Some(decisions) = self.decisions_since(change) else {
+        stacked: Option<&Proposal>,
+    ) -> Result<Option<PassedPaths<'_>>, RepoError> {
+        let passed = match stacked {
+            Some(stacked) => Passed::by_stacked(self.tally, self.objects, stacked, self.base)?,
+            None => Passed::by_ordinary(self.tally, change, self.base),
+        };
+        let Some(mut passed) = passed else {
             return Ok(None);
         };
-        for id in &decisions {
-            if let Some(decided) = self.tally.ref_change(*id) {
-                look(
-                    &mut self.by_decision,
-                    *id,
-                    self.objects,
-                    (decided.from, decided.to),
-                )?;
+        passed.since.push(Move {
+            from: change.from,
+            to: self.tally.ref_change(self.base).and_then(|base| base.to),
+        });
+        for step in passed.since.iter().chain(&passed.by_others) {
+            if let Entry::Vacant(new) = self.by_move.entry(*step) {
+                new.insert(ChangedPaths::between(self.objects, step.from, step.to)?);
             }
         }
-        let to = self.tally.ref_change(self.base).and_then(|base| base.to);
-        let in_all = look(
-            &mut self.by_start,
-            change.from,
-            self.objects,
-            (change.from, to),
-        )?;
-        let each = decisions
-            .iter()
-            .rev()
-            .filter_map(|id| self.by_decision.get(id));
-        Ok(Some(each.chain([in_all]).collect()))
+        Ok(Some(PassedPaths {
+            since: self.paths_of(&passed.since),
+            by_others: self.paths_of(&passed.by_others),
+        }))
     }
 
-    /// Returns the decisions from the slot of a proposal on, the last one first. Returns `None` if one
-    /// of them is a rewrite, or if the ref was moved around the gate in between.
-    fn decisions_since(&self, change: &RefProposal) -> Option<Vec<EntryId>> {
-        let mut decisions = Vec::new();
-        let mut at = self.base;
-        let mut next_from = None;
-        while at != change.base {
-            let decided = self.tally.ref_change(at)?;
-            let has_gap = next_from.is_some_and(|from| decided.to != from);
-            if decided.rewrite || has_gap {
-                return None;
-            }
-            decisions.push(at);
-            next_from = Some(decided.from);
-            at = decided.base;
-        }
-        Some(decisions)
-    }
-}
-
-/// Returns the known paths of a key, or computes them from a pair of commits.
-fn look<'m, K: Ord + Copy>(
-    known: &'m mut BTreeMap<K, ChangedPaths>,
-    key: K,
-    objects: &Objects,
-    (from, to): (Option<Oid>, Option<Oid>),
-) -> Result<&'m ChangedPaths, RepoError> {
-    match known.entry(key) {
-        Entry::Occupied(found) => Ok(found.into_mut()),
-        Entry::Vacant(new) => Ok(new.insert(ChangedPaths::between(objects, from, to)?)),
+    fn paths_of(&self, moves: &[Move]) -> Vec<&ChangedPaths> {
+        moves.iter().filter_map(|it| self.by_move.get(it)).collect()
     }
 }
 

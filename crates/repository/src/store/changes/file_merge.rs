@@ -90,19 +90,7 @@ impl<'a> FileMerger<'a> {
         let Some(mode) = versions.mode() else {
             return Ok(FileMerge::Impossible);
         };
-        let distinct: BTreeSet<_> = versions.all().map(|file| file.oid).collect();
-        // Sizes come first: a few pushed bytes can unpack to a huge file.
-        let mut cost = 0;
-        for oid in &distinct {
-            let size = self.size(*oid)?;
-            if size > lines::FILE_BYTES || *total + cost + size > lines::TOTAL_BYTES {
-                return Ok(FileMerge::Impossible);
-            }
-            cost += size;
-        }
-        *total += cost;
-        self.budget.spend(cost);
-        if self.budget.is_exceeded() {
+        if !self.pay_for_contents(versions.all(), total)? {
             return Ok(FileMerge::Impossible);
         }
 
@@ -133,6 +121,49 @@ impl<'a> FileMerger<'a> {
             }
             Err(conflicts) => FileMerge::Lines(conflicts),
         })
+    }
+
+    /// Returns the contents of four files, and adds their cost to `total`, as a merge does. Returns
+    /// `None` if kinds, sizes or NUL bytes rule out a merge.
+    pub fn read_four(
+        &mut self,
+        files: [TreeFile; 4],
+        total: &mut usize,
+    ) -> Result<Option<[Rc<[u8]>; 4]>, RepoError> {
+        if !files.iter().all(|file| file.is_regular())
+            || !self.pay_for_contents(files.iter(), total)?
+        {
+            return Ok(None);
+        }
+        let mut contents: [Rc<[u8]>; 4] = Default::default();
+        for (content, file) in contents.iter_mut().zip(files) {
+            *content = self.read(file.oid)?;
+            if !lines::is_mergeable(content) {
+                return Ok(None);
+            }
+        }
+        Ok(Some(contents))
+    }
+
+    /// Adds the sizes of the different contents to `total`. Returns `false` if that exceeds a limit.
+    ///
+    /// Sizes come before contents, because a few pushed bytes can unpack to a huge file.
+    fn pay_for_contents<'f>(
+        &mut self,
+        files: impl Iterator<Item = &'f TreeFile>,
+        total: &mut usize,
+    ) -> Result<bool, RepoError> {
+        let mut cost = 0;
+        for oid in BTreeSet::from_iter(files.map(|file| file.oid)) {
+            let size = self.size(oid)?;
+            if size > lines::FILE_BYTES || *total + cost + size > lines::TOTAL_BYTES {
+                return Ok(false);
+            }
+            cost += size;
+        }
+        *total += cost;
+        self.budget.spend(cost);
+        Ok(!self.budget.is_exceeded())
     }
 
     /// Adds the sizes of files to `total`, as a merge does. Returns `false` if that exceeds a limit.

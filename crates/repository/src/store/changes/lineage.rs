@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::{History, RefName};
-use crate::consensus::Subject;
+use crate::consensus::{Proposal, Subject};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::objects::stacks::Stacks;
@@ -15,6 +15,9 @@ use crate::store::read::loaded::Loaded;
 
 /// How many slots of a ref are searched for withdrawn changes that a proposal contains.
 const SLOTS_SEARCHED: usize = 256;
+
+/// How many commits of a proposal are searched for stacked changes.
+const COMMITS_SEARCHED: usize = 256;
 
 /// With how many other changes a proposal is merged, to see whether it has their edits.
 const MERGES_TRIED: usize = 4;
@@ -58,23 +61,29 @@ impl Loaded {
     }
 
     /// Returns the first versions of the undecided changes whose commits a proposal has and `base`
-    /// lacks. Leaves out its own versions and parts. Empty if its commits are not here.
+    /// lacks. Leaves out its own versions and parts, and the changes on which it is stacked. Empty if
+    /// its commits are not here.
     pub fn changes_inside(&self, id: EntryId, base: Option<Oid>) -> BTreeSet<EntryId> {
         let tally = &self.tally;
         let Some(to) = tally.ref_change(id).and_then(|change| change.to) else {
             return BTreeSet::new();
         };
-        let back = std::iter::successors(tally.proposal(id), |it| tally.proposal(it.slot.base));
+        let back = std::iter::successors(tally.proposal(id), |it| {
+            tally.proposal(it.first_slot().base)
+        });
         // A forge proposal is the base of its own slot, and has no rivals.
         let recent = back
             .take_while(|it| !it.is_for_forge())
             .take(SLOTS_SEARCHED)
-            .flat_map(|it| tally.rivals(&it.slot));
+            .flat_map(|it| Vec::from_iter(tally.rivals(&it.first_slot())));
+        let below = Vec::from_iter(tally.changes_below(id));
         let mut others = BTreeMap::new();
-        for other in recent.chain(tally.unsettled()) {
+        let stacked = self.stacked_inside(to, base);
+        for other in recent.chain(tally.unsettled()).chain(stacked) {
             let first = tally.first_version(other.id);
             let is_own = first == tally.first_version(id) || tally.parts(id).contains(&first);
             if !is_own
+                && !below.contains(&first)
                 && !tally.was_decided(first)
                 && let Some(change) = tally.ref_change(other.id)
             {
@@ -91,6 +100,22 @@ impl Loaded {
             }
         }
         changes
+    }
+
+    /// Returns the stacked proposals of the latest commits that `to` has and `base` lacks. A withdrawn
+    /// one is in no slot of the ref, so only its commit leads to it.
+    fn stacked_inside(&self, to: Oid, base: Option<Oid>) -> Vec<&Proposal> {
+        if self.charter().is_none_or(|it| !it.version().has_stacks) {
+            return Vec::new();
+        }
+        let (commits, _) = Ancestry::new(self.objects())
+            .latest_new(to, base, COMMITS_SEARCHED)
+            .unwrap_or_default();
+        commits
+            .into_iter()
+            .flat_map(|commit| self.tally.proposals_of(Some(commit)))
+            .filter(|it| it.is_stacked())
+            .collect()
     }
 
     /// Returns the first versions among `others` whose edits a proposal makes too. Looks only under

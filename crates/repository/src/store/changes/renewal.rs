@@ -43,11 +43,22 @@ impl RenewalCommit {
         first: &RefProposal,
         from: Oid,
     ) -> Result<Option<Self>, RepoError> {
-        let (Some(start), Some(change)) = (first.from, first.to) else {
+        Self::merge(objects, id, first, first.from, from)
+    }
+
+    /// The same as [`RenewalCommit::new`], but the value must descend from `ancestor`.
+    fn merge(
+        objects: &Objects,
+        id: EntryId,
+        first: &RefProposal,
+        ancestor: Option<Oid>,
+        from: Oid,
+    ) -> Result<Option<Self>, RepoError> {
+        let (Some(start), Some(change), Some(ancestor)) = (first.from, first.to, ancestor) else {
             return Ok(None);
         };
         let are_commits = objects.peel(from)? == from && objects.peel(change)? == change;
-        if !are_commits || !objects.is_ancestor(start, from)? {
+        if !are_commits || !objects.is_ancestor(ancestor, from)? {
             return Ok(None);
         }
         // The time must not depend on who makes the commit.
@@ -68,16 +79,26 @@ impl RenewalCommit {
     }
 
     /// The same as [`RenewalCommit::new`], but returns a cherry-pick where the charter asks for one.
-    pub(crate) fn under(
+    ///
+    /// A cherry-pick must descend from `picked_after`: the start of the first version, or the commit
+    /// that has brought the lower change of a stacked one.
+    pub(super) fn under(
         charter: &Charter,
         objects: &Objects,
-        (id, first): (EntryId, &RefProposal),
+        id: EntryId,
+        first: &RefProposal,
+        picked_after: Option<Oid>,
         from: Oid,
     ) -> Result<Option<Self>, RepoError> {
-        let Some(mut commit) = Self::new(objects, id, first, from)? else {
+        let author = cherry_pick_author(charter, objects, first)?;
+        let ancestor = match author {
+            Some(_) => picked_after,
+            None => first.from,
+        };
+        let Some(mut commit) = Self::merge(objects, id, first, ancestor, from)? else {
             return Ok(None);
         };
-        commit.author = cherry_pick_author(charter, objects, first)?;
+        commit.author = author;
         if commit.author.is_some() {
             commit.seconds = commit
                 .seconds
@@ -162,7 +183,7 @@ fn cherry_pick_author(
     else {
         return Ok(None);
     };
-    if objects.parents(to)? != [from] {
+    if objects.peel(to)? != to || objects.parents(to)? != [from] {
         return Ok(None);
     }
     well_formed_author(objects, to)

@@ -29,7 +29,13 @@ impl Loaded {
         // Another process may have done this since the ledger was read.
         let refs = repo.list(&[self.refs.prefix()])?;
         let mut moving = BTreeMap::new();
-        for name in proposals.iter().map(|id| self.refs.proposal(*id)) {
+        for id in proposals {
+            // A withdrawn commit is meant to go, and those that are stacked on it would keep it.
+            let mut below = self.tally.undecided_below(*id);
+            if below.any(|lower| self.tally.is_withdrawn(lower)) {
+                continue;
+            }
+            let name = self.refs.proposal(*id);
             // An annotated tag cannot be a parent, and keeps its ref.
             if let Some(&value) = refs.get(&name)
                 && let Some((ObjectKind::Commit, _)) = self.objects.read_header(value)?
@@ -64,8 +70,8 @@ impl Loaded {
         refs >= COMMITS_PER_LINK
     }
 
-    /// Takes a dormant change out of the archive, before its author withdraws it. It may hold a
-    /// secret. Does nothing for other proposals.
+    /// Takes a dormant change and those stacked on it out of the archive, before its author withdraws
+    /// it. It may hold a secret. Does nothing for other proposals.
     pub(in crate::store) fn unarchive(&self, id: EntryId) -> Result<(), RefError> {
         let tally = &self.tally;
         if tally.is_unsettled(id) || tally.was_decided(id) {
@@ -77,10 +83,15 @@ impl Loaded {
         };
         let Chain { root, mut commits } = self.read_chain(old)?;
         let count = commits.len();
-        let is_gone = |other| {
-            tally.first_version(other) == tally.first_version(id) || tally.is_withdrawn(other)
-        };
-        for commit in tally.versions(id).filter_map(|it| tally.ref_change(it)?.to) {
+        let first = tally.first_version(id);
+        let mut leaving = Vec::from_iter(tally.versions(id));
+        for upper in tally.dormant() {
+            if tally.undecided_below(upper.id).any(|lower| lower == first) {
+                leaving.push(upper.id);
+            }
+        }
+        let is_gone = |other| leaving.contains(&other) || tally.is_withdrawn(other);
+        for commit in leaving.iter().filter_map(|it| tally.ref_change(*it)?.to) {
             if tally
                 .proposals_of(Some(commit))
                 .all(|it| is_gone(it.id) && !tally.is_decided(it.id))

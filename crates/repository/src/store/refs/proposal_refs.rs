@@ -11,7 +11,7 @@ use crate::ledger::limits;
 pub enum Purpose {
     /// Its slot has no decision, or several.
     Deciding,
-    /// It is a first version that lost its slot. A renewal or batch can still bring it.
+    /// It is a first version that lost its slot, or is stacked. A renewal or batch can still bring it.
     Renewing,
     /// This decision brings it. The ref goes when the decision has landed.
     Landing(EntryId),
@@ -24,6 +24,25 @@ pub enum Purpose {
 
 /// Returns why a server holds the ref of a proposal.
 pub fn purpose_of_ref(tally: &Tally, proposal: &Proposal) -> Purpose {
+    // The ref of a stacked proposal reaches the commits below it, and one may hold a secret.
+    if undecided_below(tally, proposal).any(|lower| own_purpose(tally, lower) == Purpose::Spent) {
+        return Purpose::Spent;
+    }
+    own_purpose(tally, proposal)
+}
+
+/// Returns the proposals below a stacked one that no decision brings.
+pub(in crate::store) fn undecided_below<'a>(
+    tally: &'a Tally,
+    proposal: &Proposal,
+) -> impl Iterator<Item = &'a Proposal> + use<'a> {
+    tally
+        .undecided_below(proposal.id)
+        .filter_map(|id| tally.proposal(id))
+}
+
+/// The same as [`purpose_of_ref`], whatever has become of the proposals below.
+fn own_purpose(tally: &Tally, proposal: &Proposal) -> Purpose {
     let id = proposal.id;
     if proposal.is_for_forge() {
         return purpose_for_forge(tally, proposal);
@@ -31,6 +50,7 @@ pub fn purpose_of_ref(tally: &Tally, proposal: &Proposal) -> Purpose {
     match tally.decided_in(&proposal.slot).as_slice() {
         [winner] if *winner == id => return Purpose::Landing(id),
         [_] => {}
+        _ if proposal.is_stacked() => {}
         _ => return Purpose::Deciding,
     }
     let change = tally.ref_change(id);
@@ -64,16 +84,17 @@ pub fn holds_first_versions(tally: &Tally) -> bool {
     version.lets_anybody_renew
 }
 
-/// Returns whether a later decision can bring a first version that lost its slot.
+/// Returns whether a later decision can bring a first version that lost its slot, or is stacked.
 fn can_still_come(tally: &Tally, first: &Proposal) -> bool {
     let Some(open) = tally.next_slot(&first.slot.subject) else {
         return false;
     };
-    let is_in_reach = tally.proposal(open.base).is_some_and(|last| {
-        last.slot.subject == first.slot.subject
-            && last.root == first.root
-            && last.height < first.height + limits::RENEWAL_DISTANCE
-    });
+    let is_in_reach = open == first.first_slot()
+        || tally.proposal(open.base).is_some_and(|last| {
+            last.slot.subject == first.slot.subject
+                && last.root == first.root
+                && last.height < first.height + limits::RENEWAL_DISTANCE
+        });
     // A quorum may have voted for a renewal or batch before it knew the withdrawal.
     let is_picked = |rival: &Proposal| picked_versions(tally, rival.id).contains(&first.id);
     is_in_reach && (!tally.is_withdrawn(first.id) || tally.rivals(&open).any(is_picked))
@@ -149,4 +170,12 @@ pub(in crate::store) fn is_given_up(tally: &Tally, id: EntryId) -> bool {
             Some(State::Approved) => tally.is_abandoned(id),
             _ => true,
         }
+}
+
+/// Returns whether a clone gives up the ref of a proposal: it is withdrawn, and has lost its slot or
+/// is given up.
+pub(in crate::store) fn is_dropped(tally: &Tally, proposal: &Proposal) -> bool {
+    let id = proposal.id;
+    let has_lost = tally.has_lost_slot(proposal) && !tally.is_decided(id);
+    (has_lost && tally.is_withdrawn(id)) || is_given_up(tally, id)
 }

@@ -11,7 +11,7 @@ use crate::ledger::{EntryIndex, LaneRef};
 use crate::repo::RepoError;
 use crate::store::read::loaded::Loaded;
 use crate::store::refs::proposal_refs::{
-    Purpose, holds_first_versions, is_given_up, picked_versions, purpose_of_ref,
+    Purpose, holds_first_versions, is_given_up, picked_versions, purpose_of_ref, undecided_below,
 };
 use crate::store::refs::upgrade::{Upgrade, lane_in, lane_refs, versions_of};
 
@@ -47,19 +47,26 @@ pub(super) fn own_refs_to_push(
     lacking
 }
 
-/// Returns whether a proposal can still be decided, itself or through a renewal or batch.
+/// Returns whether a proposal and those below it can still be decided. Its ref publishes the commits of
+/// all of them.
 pub(super) fn is_pending(tally: &Tally, proposal: &Proposal) -> bool {
+    can_be_decided(tally, proposal)
+        && undecided_below(tally, proposal).all(|lower| can_be_decided(tally, lower))
+}
+
+/// Returns whether a proposal can still be decided, itself or through a renewal or batch.
+fn can_be_decided(tally: &Tally, proposal: &Proposal) -> bool {
     if proposal.is_for_forge() {
         return purpose_of_ref(tally, proposal) == Purpose::Deciding;
     }
-    let can_be_decided = tally.decided_in(&proposal.slot).is_empty()
+    let has_a_way = !tally.has_lost_slot(proposal)
         || (holds_first_versions(tally)
             && purpose_of_ref(tally, proposal) == Purpose::Renewing
             && !tally.is_withdrawn(proposal.id)
             // Members may have rejected it for a secret, which an operator has removed since.
             && !tally.is_rejected(tally.charter_in_force(), proposal.id)
             && !tally.objections(proposal.id).iter().any(|it| it.is_about_this_change));
-    can_be_decided && !is_given_up(tally, proposal.id)
+    has_a_way && !is_given_up(tally, proposal.id)
 }
 
 /// Returns the refs of first versions that the remote lacks to check a renewal or batch.

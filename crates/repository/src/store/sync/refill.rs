@@ -125,6 +125,7 @@ impl Refill<'_> {
                 continue;
             };
             if !dag.reaches(proposal.place.entry, end)
+                || proposal.is_stacked()
                 || tally.shows_decision(end, &proposal.slot)
                 || (is_exempt_from_ref(tally, id) && tally.shows_withdrawal(end, id))
             {

@@ -89,7 +89,7 @@ impl MemberPush<'_> {
         if !whole.is_refused_by_host() {
             return Ok(whole);
         }
-        let mut proposals = self.take_proposals(&mut lanes);
+        let proposals = self.take_proposals(&mut lanes);
         if proposals.is_empty() {
             return Ok(whole);
         }
@@ -97,9 +97,15 @@ impl MemberPush<'_> {
         match self.push(lanes.clone(), updates)? {
             PushOutcome::Done => self.push_each(&proposals, &whole, has_other_refs),
             outcome if outcome.is_proposal_missing() => {
-                // A gate does not ask for the refs of earlier first versions.
-                proposals.retain(|proposal| self.is_own_and_has_not_lost(proposal.id));
-                self.push_through_gate(&proposals, &lanes, updates, whole)
+                // A gate does not ask for the refs of earlier first versions, or of stacked ones.
+                let (asked, mut stacked): (Vec<_>, Vec<_>) = proposals
+                    .into_iter()
+                    .partition(|it| self.is_own_and_has_not_lost(it.id));
+                stacked.retain(|it| self.loaded.tally.lower_change(it.id).is_some());
+                match self.push_through_gate(&asked, &lanes, updates, whole.clone())? {
+                    PushOutcome::Done => self.push_each(&stacked, &whole, true),
+                    outcome => Ok(outcome),
+                }
             }
             outcome @ PushOutcome::Behind { .. } => Ok(outcome),
             PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_) => Ok(whole),
@@ -181,7 +187,7 @@ impl MemberPush<'_> {
         let tally = &self.loaded.tally;
         tally.proposal(id).is_some_and(|proposal| {
             proposal.proposer == *self.member
-                && (tally.is_decided(id) || !tally.has_decision(&proposal.slot))
+                && (tally.is_decided(id) || !tally.has_lost_slot(proposal))
         })
     }
 
