@@ -118,6 +118,7 @@ check_earlier() {
     build_program
     tests/released/beside-sightings "$earlier" "$program"
     tests/released/in-a-new-team "$earlier" "$program"
+    tests/released/in-a-later-format "$earlier" "$program"
     tests/released/with-approvers "$earlier" "$program"
 }
 

@@ -168,7 +168,7 @@ fn check_format(args: &NewArgs) -> std::result::Result<(), Failure> {
     let (message, hint) = match args.format {
         Some(format) if !format.has_policy => (
             "A team needs format version 3 or a later one.",
-            "write --format 3; `git quorum init` creates older ledgers",
+            "write --format 3, or leave it out",
         ),
         Some(format)
             if !format.has_approval && matches!(args.approvals, Some(Approvals::Count(_))) =>

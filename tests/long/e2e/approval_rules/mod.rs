@@ -1,0 +1,6 @@
+//! Teams that say who must approve (`ledger-spec/approvals.md`).
+
+mod checks;
+mod people;
+mod set_up;
+mod year;
