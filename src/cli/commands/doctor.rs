@@ -12,7 +12,8 @@ use crate::cli::reply::{reply, warn_of_debug_build, with_hint};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, confining, panel, presentation, shell};
 use crate::client::session::identity::note_on_owner_keys;
-use crate::client::setup::doctor::{conclude, doctor};
+use crate::client::setup::doctor::{conclude, doctor, is_landing_account};
+use crate::client::setup::server_view::{ServerKind, ServerView};
 use crate::client::{Code, Error, Session};
 use crate::doctor::{Diagnosis, RepositoryKind, Status};
 use crate::hint::Hint;
@@ -26,6 +27,9 @@ use crate::hint::Hint;
 /// each ref is locked during its test. If others push to it at that moment, their push fails. Run
 /// it as the user that receives pushes. Exit status 7: a required protection is missing or
 /// could not be tested, or the panel is failing. A panel that you have stopped is not failing.
+///
+/// In a team's clone, it also says whether the host has refused a landing of this clone, or has
+/// accepted one without a gate. A clone that only lands needs no hooks.
 ///
 /// In pull-request mode, it also tries each read of the forge's API with the panel's token, and
 /// shows whether the forge requires the status "git-quorum".
@@ -86,6 +90,17 @@ pub fn run(args: DoctorArgs) -> CommandResult {
             notes.extend(panel.note_on_update());
         } else if session.has_panel_elsewhere() {
             setting = Setting::PanelElsewhere;
+        } else if setting == Setting::Clone
+            && let Some(server) = ServerView::of(&session)?
+        {
+            let has_hooks = diagnosis.findings.iter().any(|it| it.check == "installed");
+            setting = match server.kind {
+                _ if !has_hooks && is_landing_account(&session.repo)? => Setting::LandingAccount,
+                ServerKind::Own => Setting::Clone,
+                ServerKind::Hosted => Setting::Hosted,
+                ServerKind::Unknown => Setting::UnknownServer,
+            };
+            diagnosis.findings.extend(server.findings);
         }
         notes.extend(session.notes_on_watchers());
         if let Ok((_, charter)) = session.charter() {
@@ -116,6 +131,9 @@ fn hint_if_sound(diagnosis: &Diagnosis, setting: Setting) -> Option<Hint> {
     let step = match setting {
         _ if !diagnosis.is_sound() => return None,
         Setting::Clone => "in the server's repository, run: git --git-dir=. quorum doctor",
+        Setting::Hosted | Setting::LandingAccount | Setting::UnknownServer => {
+            "to check what the server has let in: git quorum verify"
+        }
         Setting::PanelElsewhere => "on the panel's machine, run: git quorum doctor",
         Setting::Panel => {
             let health = diagnosis

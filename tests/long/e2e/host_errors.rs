@@ -102,7 +102,10 @@ fn a_landing_that_meets_an_error_of_the_server_is_not_left_to_a_landing_account(
         plan(&team, "xxxx", "Internal Server Error");
         let failure = envelope(seat, &["land"]);
         assert_eq!(failure["retry"], "later", "{failure}");
-        assert!(!failure.to_string().contains("landingAccount"), "{failure}");
+        assert!(
+            !failure.to_string().contains("landing account"),
+            "{failure}"
+        );
     }
     plan(&team, "x", "busy");
     assert_eq!(envelope(&observer, &["land"])["ok"], true);

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use git_quorum_forge::testing::Gitea;
 use serde_json::{Value, json};
-use testutils::fixtures::team::{Watcher, soon};
+use testutils::fixtures::team::soon;
 use testutils::session::page;
 use testutils::world::{Seat, Team, World};
 
@@ -121,40 +121,6 @@ fn members_are_not_told_to_land_and_the_account_deletes_landed_proposals() {
     assert!(account.git(&["ls-remote", "origin"]).contains("/proposal/"));
     account.ok(&["watch", "--land", "--once"]);
     assert!(!account.git(&["ls-remote", "origin"]).contains("/proposal/"));
-}
-
-#[test]
-fn a_refused_member_hears_of_the_landing_account_once_and_then_leaves_landing_to_it() {
-    let (team, account) = with_account();
-    let alice = &team.seats[0];
-    let reserve = r#"grep -q refs/heads/main && [ -z "$IS_ACCOUNT" ] || exit 0
-        echo >>~/refusals; echo protected branch; exit 1"#;
-    team.world.script("server.git/hooks/pre-receive", reserve);
-    let account = account.with("IS_ACCOUNT", "yes");
-    let watcher = Watcher::start(alice, &[]);
-    for (title, recoveries) in [("one", 1), ("two", 2)] {
-        alice.propose(title);
-        let has_failed = || watcher.output().matches("failed, and is").count() == recoveries;
-        soon(has_failed, || watcher.output());
-        account.ok(&["land"]);
-        let has_recovered = || watcher.output().matches("works again").count() == recoveries;
-        soon(has_recovered, || watcher.output());
-    }
-    let output = watcher.output();
-    assert_eq!(
-        output.matches("quorum.landingAccount").count(),
-        1,
-        "{output}"
-    );
-    drop(watcher);
-
-    alice.works(": >~/refusals");
-    let proposal = alice.propose("three");
-    for options in ["--no-land", "", "--land"] {
-        alice.works(&format!("git quorum team watch --once {options}"));
-    }
-    assert_eq!(alice.state(&proposal), "decided");
-    assert_eq!(alice.works("cat ~/refusals"), "");
 }
 
 #[test]

@@ -29,6 +29,7 @@ mod forge_branches;
 mod git_options;
 mod hints;
 mod host_errors;
+mod hosted;
 mod inbox;
 mod inputs;
 mod kept_refs;

@@ -27,6 +27,25 @@ const INSTALL: &str = "git quorum install";
 
 /// Examines a clone that syncs with this remote. `None` means that it has no remote.
 pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, RepoError> {
+    examine(repo, remote, Hooks::Tested)
+}
+
+/// Examines a clone that only lands. Nobody works there, so it needs no hooks.
+pub fn examine_landing_account(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, RepoError> {
+    match is_installed(repo) {
+        Ok(false) => examine(repo, remote, Hooks::NotNeeded),
+        _ => examine(repo, remote, Hooks::Tested),
+    }
+}
+
+/// What an examination does about the hooks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Hooks {
+    Tested,
+    NotNeeded,
+}
+
+fn examine(repo: &Repo, remote: Option<&str>, hooks: Hooks) -> Result<Diagnosis, RepoError> {
     let mut findings = Findings::default();
     // The hooks work in a shallow clone too. Only certifying needs the whole history.
     examine_repository(repo, Weight::Advised, &mut findings)?;
@@ -53,8 +72,10 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
     if is_unfetched {
         findings.missing("ledger", "the pinned ledger is not in this clone", mend);
     }
-    report_silenced(&ForeignHooks::of(repo)?, INSTALL, &mut findings);
-    examine_installation(repo, &mut findings);
+    if hooks == Hooks::Tested {
+        report_silenced(&ForeignHooks::of(repo)?, INSTALL, &mut findings);
+        examine_installation(repo, &mut findings);
+    }
     if is_used_by_jj(repo) {
         findings.add(
             "jj",
@@ -65,7 +86,7 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
         );
     }
     if !is_unfetched && let Some(ledger) = pinned {
-        examine_ledger(repo, ledger, remote, &mut findings)?;
+        examine_ledger(repo, ledger, remote, hooks, &mut findings)?;
     }
     examine_sharing(repo, &mut findings)?;
     Ok(Diagnosis {
@@ -150,6 +171,7 @@ fn examine_ledger(
     repo: &Repo,
     ledger: EntryId,
     remote: Option<&str>,
+    hooks: Hooks,
     findings: &mut Findings,
 ) -> Result<(), RepoError> {
     let sync = "git quorum sync";
@@ -166,6 +188,12 @@ fn examine_ledger(
         findings.not_tested("ledger", "the charter in force is not known", sync);
         return Ok(());
     };
+    if hooks == Hooks::NotNeeded {
+        if let Some(remote) = remote {
+            report_unbacked(&loaded, remote, findings);
+        }
+        return Ok(());
+    }
     let tests = CloneTests {
         repo,
         charter,

@@ -65,9 +65,9 @@ pub use sync::exchange::{
 };
 pub use sync::kept::{KeptRemote, KeptRemotes, Resettled, resettle};
 pub use sync::lane_events::{LaneEvent, LaneRegression, lane_regressions};
-pub use sync::probe::{GateProbe, probe_gate};
+pub use sync::probe::{GateProbe, has_gate, probe_gate};
 pub use sync::push::push_kept;
-pub use sync::push::{push_others, push_own};
+pub use sync::push::{push_others, push_own, try_updates};
 pub use sync::push_outcome::{Detour, PushOutcome};
 pub use sync::ref_update::RefUpdate;
 pub use sync::refused::MemberPush;

@@ -14,7 +14,6 @@ use crate::client::changes::state::lost::LostProposal;
 use crate::client::changes::state::next::own_name;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
-use crate::client::changes::state::status::Blocker;
 use crate::client::charter::warnings::charter_warnings;
 use crate::client::error::Result;
 use crate::client::evidence::fault_view::{FaultView, evidence_of, first_faults};
@@ -187,11 +186,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     }
     let mut stacked = session.stacked_changes(if mine { author.as_ref() } else { None })?;
     stacked.retain(|it| !mine || !origins.is_elsewhere(it.id));
-    let can_land = proposals
-        .shown
-        .iter()
-        .any(|proposal| proposal.status.blocker == Some(Blocker::Landing));
-    let next = if can_land && session.may_land() {
+    let next = if proposals.shown.iter().any(|it| session.should_land(it)) {
         Some(NextStep::Land(None))
     } else {
         let own = stacked

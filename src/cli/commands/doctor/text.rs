@@ -2,6 +2,7 @@
 
 use crate::cli::panel_health::WithPanel;
 use crate::cli::style::{Role, Text};
+use crate::client::setup::server_view::LANDING_REFUSED;
 use crate::doctor::{Diagnosis, Finding, Status, Weight};
 use crate::quote;
 use crate::wording::counted;
@@ -18,6 +19,12 @@ pub(super) enum Setting {
     Server,
     /// A clone of a team's server.
     Clone,
+    /// A clone of a forge that runs no gate.
+    Hosted,
+    /// The same, if the clone only lands, and has no hooks.
+    LandingAccount,
+    /// A clone that does not know whether its server is a hosted forge.
+    UnknownServer,
     NoRemote,
     /// A clone whose panel is on this machine.
     Panel,
@@ -31,6 +38,12 @@ impl Setting {
                 "\nLogins were not tested. Anyone who can write to this repository's files can get past the gate."
             }
             Self::Clone => " The server was not tested, and only its gate can stop a push.",
+            Self::Hosted | Self::LandingAccount => {
+                " The host's rules were not tested, and only they can stop a push."
+            }
+            Self::UnknownServer => {
+                " The server was not tested. If it is your own, run `doctor` there too."
+            }
             Self::NoRemote => " It has no remote, so no server was tested.",
             Self::Panel => " The panel's gate was not tested, and no reviewer was run.",
             Self::PanelElsewhere => " The panel and the forge were not tested.",
@@ -69,6 +82,9 @@ pub(super) fn verdict(diagnosis: &Diagnosis, setting: Setting) -> String {
         }
         Setting::Server if !has_ledger => "This server has no working gate.".to_owned(),
         Setting::Server => format!("This server has {problems}."),
+        Setting::LandingAccount if count == 0 => {
+            "This clone is ready to land, and needs no hooks.".to_owned()
+        }
         _ if count == 0 && has_jj => "This clone's hooks work for Git, but not for jj.".to_owned(),
         _ if count == 0 => "This clone's hooks work.".to_owned(),
         _ if !has_ledger => "This clone is not set up yet.".to_owned(),
@@ -118,7 +134,10 @@ pub(super) fn report(found: &WithPanel<Diagnosis>, setting: Setting, all: bool) 
         .filter(|it| it.check != PANEL_HEALTH)
     {
         let is_fixed_above = problems.iter().any(|it| it.fix == finding.mend);
-        if finding.status == Status::Proven {
+        if finding.status == Status::Proven && finding.check == LANDING_REFUSED {
+            // It is all that a member can learn about the rules of a host.
+            lines.push(labelled(Role::Good, "ok:", &finding.found));
+        } else if finding.status == Status::Proven {
             passed.push(labelled(Role::Good, "ok:", &finding.found));
         } else if finding.weight == Weight::Advised && (all || !is_fixed_above) {
             lines.extend(advice(finding));

@@ -15,7 +15,7 @@ use crate::cli::table::{Data, Examples};
 /// themselves.
 ///
 /// One member lands each decision, and the others step in after five seconds. If a hosted forge lets
-/// only a landing account push, add --no-land.
+/// only a landing account push, the clone learns that from the first refusal.
 ///
 /// After `git quorum join --as NAME --request`, it first joins with that key, and installs the hooks.
 /// In a new clone, it finds the key that you have made for this team.

@@ -40,8 +40,8 @@ pub(in crate::cli::commands) struct WatchOptions {
     /// Move protected refs to the decided commits. Needs no member, and goes on after a refusal.
     #[arg(long)]
     pub land: bool,
-    /// Leave landing to a landing account. This sets quorum.landingAccount, so it lasts, and your
-    /// other commands obey it too.
+    /// Never try to land. This sets quorum.landingAccount, so it lasts, and your other commands obey
+    /// it too. Without it, the clone learns of a landing account from the host's first refusal.
     #[arg(long, conflicts_with = "land")]
     pub no_land: bool,
     /// Run the commands that the charter names for checks, in turns with the other members, and

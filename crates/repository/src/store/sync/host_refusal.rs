@@ -35,13 +35,31 @@ pub(super) fn confirming_refusal(
     if second.is_refused_by_host()
         && let Some(words) = server_error(&second).or(server_error(&first))
     {
-        let failure = TransportError::RemoteFailed {
-            remote: remote_label(remote),
-            message: words.to_owned(),
-        };
-        return Err(failure.into());
+        return Err(remote_failed(remote, words));
     }
     Ok(second)
+}
+
+/// Judges a push that is not repeated. Its refusal may be a passing one.
+///
+/// # Errors
+/// If the host reports an error of its own.
+pub(super) fn unless_server_error(
+    remote: &str,
+    outcome: PushOutcome,
+) -> Result<PushOutcome, ExchangeError> {
+    match server_error(&outcome) {
+        Some(words) if outcome.is_refused_by_host() => Err(remote_failed(remote, words)),
+        _ => Ok(outcome),
+    }
+}
+
+fn remote_failed(remote: &str, words: &str) -> ExchangeError {
+    let failure = TransportError::RemoteFailed {
+        remote: remote_label(remote),
+        message: words.to_owned(),
+    };
+    failure.into()
 }
 
 /// Returns the reason or the line in which a host reports an error of its own.

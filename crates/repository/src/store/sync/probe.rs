@@ -26,13 +26,19 @@ pub fn probe_gate(
     if is_stray(&lane) {
         return Ok(GateProbe::TooOld);
     }
-    // A server without a gate accepts the first probe too. Every gate refuses this one.
-    let stray = delete_absent(repo, remote, format!("{}upgrade-probe", refs.prefix()))?;
-    Ok(if lane.is_ok() && is_stray(&stray) {
+    // A server without a gate accepts the first probe too.
+    Ok(if lane.is_ok() && has_gate(repo, refs, remote)? {
         GateProbe::Ready
     } else {
         GateProbe::Silent
     })
+}
+
+/// Probes with a name that every gate refuses.
+#[doc(hidden)]
+pub fn has_gate(repo: &Repo, refs: &LedgerRefs, remote: &str) -> Result<bool, TransportError> {
+    let stray = delete_absent(repo, remote, format!("{}upgrade-probe", refs.prefix()))?;
+    Ok(is_stray(&stray))
 }
 
 /// Returns whether the hooks of a remote accept a push that brings no objects.

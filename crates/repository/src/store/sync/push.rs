@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use tracing::info;
 
 use super::exchange::ExchangeError;
-use super::host_refusal::confirming_refusal;
+use super::host_refusal::{confirming_refusal, unless_server_error};
 use super::lacking::{fit_to_upgrades, others_refs_to_push, own_refs_to_push};
 use super::push_outcome::{Detour, PushOutcome};
 use super::ref_update::RefUpdate;
@@ -45,6 +45,19 @@ pub fn push_own(
     confirming_refusal(repo, remote, || {
         push_together(repo, loaded, remote, remote_refs, wanted.clone(), updates)
     })
+}
+
+/// Pushes only `updates`, and does not repeat the push after a refusal.
+#[doc(hidden)]
+pub fn try_updates(
+    repo: &Repo,
+    loaded: &mut Loaded,
+    remote: &str,
+    remote_refs: &mut BTreeMap<String, Oid>,
+    updates: &[RefUpdate],
+) -> Result<PushOutcome, ExchangeError> {
+    let outcome = push_together(repo, loaded, remote, remote_refs, BTreeMap::new(), updates)?;
+    unless_server_error(remote, outcome)
 }
 
 /// Returns the member's refs that the remote lacks, with the entries that it must get first.

@@ -52,7 +52,8 @@ const MOVED: [&str; 8] = [
 
 impl PushOutcome {
     /// Returns whether the host refused the push, and neither the gate nor a full disk.
-    pub(super) fn is_refused_by_host(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_refused_by_host(&self) -> bool {
         let Self::Refused { reasons, lines } = self else {
             return false;
         };

@@ -20,7 +20,6 @@ use crate::client::changes::state::next::{Agenda, Task, TaskKind};
 use crate::client::changes::state::outvotable::Outvotable;
 use crate::client::changes::state::pending::record_owed;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
-use crate::client::changes::state::status::Blocker;
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::client::{Bounded, Context, Identity, NextStep, SeenTasks, WriteOptions};
@@ -168,10 +167,7 @@ fn until_news(
         let news = News {
             landed: landed_among(session, &ended)?,
             own_open,
-            is_landing_left: session.may_land()
-                && open
-                    .iter()
-                    .any(|it| it.status.blocker == Some(Blocker::Landing)),
+            is_landing_left: open.iter().any(|it| session.should_land(it)),
             was_idle: was_idle && step.is_last,
         };
         let is_due = answer.view.state.still_due > 0 || !agenda.tasks.shown.is_empty();

@@ -1,13 +1,14 @@
-//! The landing step of a tick, and the turns in which watchers take it (ADR 0050).
+//! The landing step of a tick, and the turns in which watchers take it (ADR 0050 and 0066).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error as _;
 use std::time::Duration;
 
 use crate::backoff::time_left;
-use crate::charter::MemberName;
-use crate::client::changes::landing::land::land;
+use crate::charter::{MemberName, RefName};
+use crate::client::changes::landing::land::{Attempt, land_with};
 use crate::client::error::{Error, Result};
+use crate::client::session::host_answers::HostAnswers;
 use crate::client::session::participant::Participant;
 use crate::client::session::remote::LandingForbidden;
 use crate::client::{Code, Note, Outcome};
@@ -30,19 +31,32 @@ const PASSING_TROUBLE: Duration = Duration::from_secs(5);
 /// over ssh, at 100 ms a round trip.
 const TURN: Duration = Duration::from_secs(5);
 
+/// For how many round timeouts a decision is left to a landing account.
+const ACCOUNT_TIMEOUTS: u32 = 10;
+
+/// A ref that is behind its decisions.
+struct Wait {
+    /// The first decision that has not landed.
+    decision: EntryId,
+    /// When the lander first saw that decision.
+    since: i64,
+    /// How long it takes until it is time to land it.
+    left: Duration,
+}
+
 /// Lands decisions without anybody beside it. By default it does so at once.
 #[derive(Default)]
 pub struct Lander {
     /// Whether a member leaves each decision to the one whose turn comes first.
     takes_turns: bool,
-    /// Whether it lands only while the clone's settings leave that to nobody else.
-    obeys_settings: bool,
+    /// Whether it leaves landing to a landing account, or to a panel elsewhere.
+    stands_back: bool,
     /// Since when each ref has waited for another member, by its first decision that has not landed.
     waiting_since: BTreeMap<EntryId, i64>,
     /// How much longer the last call has left a decision to that member.
     pub time_until_turn: Option<Duration>,
-    /// Whether the host has refused a landing of this member.
-    was_forbidden: bool,
+    /// The message with which the host has last refused a landing of this member.
+    refusal: Option<String>,
     /// Whether the remote has refused to delete proposal refs.
     keeps_proposals: bool,
 }
@@ -51,7 +65,7 @@ impl Lander {
     /// Returns a lander that stands back for a landing account, or for a panel elsewhere.
     pub fn of_member() -> Self {
         Self {
-            obeys_settings: true,
+            stands_back: true,
             ..Self::default()
         }
     }
@@ -67,20 +81,45 @@ impl Lander {
     /// Lands everything that can land, if it is time. Fails if some decision did not.
     pub fn land(&mut self, participant: &mut Participant, now: i64) -> Result<()> {
         self.time_until_turn = None;
-        if self.obeys_settings && !participant.session().may_land() {
+        if self.stands_back && !participant.session().may_land() {
             return Ok(());
         }
-        let Some(wait) = self.wait_for_turn(participant, now)? else {
+        let mut waits = self.waits(participant, now)?;
+        if waits.is_empty() {
             self.delete_spent_proposals(participant);
             return Ok(());
-        };
-        if !wait.is_zero() {
-            self.time_until_turn = Some(wait);
+        }
+        let reserved = self.waits_for_account(participant, &waits, now)?;
+        for (name, wait) in &mut waits {
+            wait.left = reserved.get(name).copied().unwrap_or(wait.left);
+        }
+        let times = Vec::from_iter(waits.values().map(|it| it.left));
+        self.time_until_turn = times.iter().copied().filter(|it| !it.is_zero()).min();
+        if !times.contains(&Duration::ZERO) {
             return Ok(());
         }
-        let answer = land(participant, None).inspect_err(|error| {
+        self.try_to_land(participant, reserved.into_keys().collect())
+    }
+
+    fn try_to_land(
+        &mut self,
+        participant: &mut Participant,
+        left_out: BTreeSet<RefName>,
+    ) -> Result<()> {
+        let tries_once = self.tries_once(participant)?;
+        if tries_once && let Some(refusal) = &self.refusal {
+            return Err(Error::new(Code::Refused, refusal.clone()));
+        }
+        let attempt = Attempt {
+            proposal: None,
+            left_out,
+            takes_first_refusal: tries_once,
+        };
+        let answer = land_with(participant, &attempt).inspect_err(|error| {
             let is_forbidden = error.source().is_some_and(|it| it.is::<LandingForbidden>());
-            self.was_forbidden |= is_forbidden && participant.member().is_some();
+            if is_forbidden && participant.member().is_some() {
+                self.refusal = Some(error.message.clone());
+            }
         })?;
         if let (Outcome::No(code), Some(stuck)) = (answer.outcome, answer.view.stuck.first()) {
             let name = &stuck.name;
@@ -90,36 +129,78 @@ impl Lander {
         Ok(())
     }
 
-    /// Returns what a member should know once the host has refused her landing.
-    pub fn advice(&self) -> Option<Note> {
-        self.was_forbidden
-            .then(|| Note::ToDo(LandingForbidden.to_string()))
+    /// Returns whether this is a command that waits for a member without a vote. The voters' watchers
+    /// land too, so her one push is only a help.
+    fn tries_once(&self, participant: &Participant) -> Result<bool> {
+        let Some(member) = participant.member() else {
+            return Ok(false);
+        };
+        let (_, charter) = participant.session().charter()?;
+        Ok(self.stands_back && !self.takes_turns && !charter.votes(member))
     }
 
-    /// Starts the timers of new decisions. Returns how long it takes until it is time to land one, or
-    /// `None` if no ref is behind.
-    fn wait_for_turn(&mut self, participant: &Participant, now: i64) -> Result<Option<Duration>> {
+    /// Returns what a member should know once the host has refused her landing.
+    pub fn advice(&self) -> Option<Note> {
+        let is_news = self.stands_back && self.refusal.is_some();
+        is_news.then(|| Note::ToDo(LandingForbidden.to_string()))
+    }
+
+    /// Starts the timers of new decisions, and returns the wait of each ref that is behind.
+    fn waits(&mut self, participant: &Participant, now: i64) -> Result<BTreeMap<RefName, Wait>> {
         let tally = &participant.session().loaded.tally;
         let mut waiting_since = BTreeMap::new();
+        let mut waits = BTreeMap::new();
         for name in tally.proposed_refs() {
             // A decision that only deletes a ref waits for `land`.
             if let Some(progress) = tally.ref_progress(name, participant.current(name.as_str())?)
                 && progress.moves.iter().any(|next| next.to.is_some())
                 && let Some(&decision) = progress.ahead.first()
             {
-                let since = self.waiting_since.get(&decision).copied();
-                waiting_since.insert(decision, since.unwrap_or(now));
+                let since = self.waiting_since.get(&decision).copied().unwrap_or(now);
+                waiting_since.insert(decision, since);
+                let left = if self.lands_at_once(participant, decision) {
+                    Duration::ZERO
+                } else {
+                    time_left(Some(since), TURN, now)
+                };
+                let wait = Wait {
+                    decision,
+                    since,
+                    left,
+                };
+                waits.insert(name.clone(), wait);
             }
         }
         self.waiting_since = waiting_since;
-        let waits = self.waiting_since.iter().map(|(decision, since)| {
-            if self.lands_at_once(participant, *decision) {
-                Duration::ZERO
-            } else {
-                time_left(Some(*since), TURN, now)
+        Ok(waits)
+    }
+
+    /// Returns the refs that are left to a landing account now, each with the time that remains.
+    fn waits_for_account(
+        &self,
+        participant: &mut Participant,
+        waits: &BTreeMap<RefName, Wait>,
+        now: i64,
+    ) -> Result<BTreeMap<RefName, Duration>> {
+        let mut reserved = BTreeMap::new();
+        let limit = match participant.writer() {
+            Some(writer) if self.stands_back => {
+                writer.round_timeout()?.saturating_mul(ACCOUNT_TIMEOUTS)
             }
-        });
-        Ok(waits.min())
+            _ => return Ok(reserved),
+        };
+        let mut answers = HostAnswers::of(participant.session(), participant.remote_name());
+        for (name, wait) in waits {
+            if answers.is_reserved(name, participant.current(name.as_str())?) {
+                // This command's own timer still ends if the clone's file cannot be written.
+                let since = answers.start_waiting(name, wait.decision, wait.since);
+                let left = time_left(Some(since), limit, now);
+                if !left.is_zero() {
+                    reserved.insert(name.clone(), left);
+                }
+            }
+        }
+        Ok(reserved)
     }
 
     fn lands_at_once(&self, participant: &Participant, decision: EntryId) -> bool {
@@ -132,7 +213,7 @@ impl Lander {
             return true;
         }
         let tally = &participant.session().loaded.tally;
-        !self.was_forbidden && first_to_land(tally, decision).as_ref() == Some(member)
+        self.refusal.is_none() && first_to_land(tally, decision).as_ref() == Some(member)
     }
 
     /// Deletes proposal refs that have no more use, which only a gate with `proc-receive` does by

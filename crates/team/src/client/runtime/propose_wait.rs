@@ -353,7 +353,9 @@ fn follow(
             outage: step.outage,
         };
         notes.extend(step.member.daily_notes(step.member.name.as_ref()));
-        if let Some(why) = &step.not_landed {
+        if let Some(why) = &step.not_landed
+            && view.progress.proposal.status.blocker == Some(Blocker::Landing)
+        {
             notes.push(Note::ToDo(format!(
                 "A landing has failed: {}",
                 quote::continued(why)

@@ -25,7 +25,7 @@ use crate::client::changes::state::next::Task;
 use crate::client::changes::state::pending::record_owed;
 use crate::client::error::Result;
 use crate::client::note::Note;
-use crate::client::session::watch_mark::{Mark, mark_watching};
+use crate::client::session::watch_mark::{Mark, mark_landing_account, mark_watching};
 use crate::client::session::watch_report::WatchReport;
 use crate::client::{Code, Context, Identity, Session, WriteOptions};
 use crate::id::Digest;
@@ -188,6 +188,9 @@ pub fn watch_in_full(
     };
     // An observer has no name.
     let signer = Identity::resolve(repo, options).ok().map(|it| it.member);
+    if signer.is_none() && lander.is_some() {
+        mark_landing_account(repo);
+    }
     let mut marks = Vec::new();
     if !once {
         let mark = |mark| mark_watching(repo, signer.as_ref(), mark);

@@ -6,6 +6,7 @@ pub(crate) mod binding;
 pub(crate) mod close_lane;
 mod exchange;
 pub(crate) mod forge_branch;
+pub(crate) mod host_answers;
 pub mod identity;
 pub mod machines;
 pub(crate) mod memo;

@@ -174,6 +174,18 @@ impl Participant {
         }
     }
 
+    /// The same with a single push, even if the host refuses it.
+    pub(crate) fn try_updates(&mut self, updates: &[RefUpdate]) -> Result<PushOutcome> {
+        let (remote, session) = match self {
+            Participant::Member(writer) => writer.remote_and_session(),
+            Participant::Observer(observer) => (observer.remote.as_mut(), &mut observer.session),
+        };
+        match remote {
+            Some(remote) => remote.try_updates(session, updates),
+            None => Ok(PushOutcome::Done),
+        }
+    }
+
     /// Casts the votes that are due, if there is a key for them, and pushes them with these
     /// updates.
     pub fn finish(&mut self, updates: &[RefUpdate]) -> Result<()> {

@@ -14,7 +14,7 @@ use crate::quote;
 use crate::repo::Repo;
 use crate::store::{
     Detour, GateProbe, Loaded, MemberPush, PushOutcome, RefUpdate, RefusedProposal, probe_gate,
-    push_kept, push_others, push_own,
+    push_kept, push_others, push_own, try_updates,
 };
 use crate::wording::with_commas;
 
@@ -95,6 +95,18 @@ impl GitRemote {
         self.refs = session.peer(&self.name)?.fetch(session, &self.name)?;
         self.has_pushed = false;
         Ok(())
+    }
+
+    /// Pushes only updates of refs, and takes the first refusal for the answer.
+    pub(super) fn try_updates(
+        &mut self,
+        session: &mut Session,
+        updates: &[RefUpdate],
+    ) -> Result<PushOutcome> {
+        let Session { repo, loaded, .. } = session;
+        let outcome = try_updates(repo, loaded, &self.name, &mut self.refs, updates)?;
+        self.has_pushed |= outcome == PushOutcome::Done;
+        Ok(outcome)
     }
 
     /// Pushes updates of refs and the genesis. With a `member`, also pushes its lane and proposals.
@@ -286,8 +298,8 @@ pub(super) fn lane_blocked(
 /// The usual cause when a host, and not a gate, refuses a decided move.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "If the server reserves the branch for a landing account, keep `git quorum watch --land` running \
-     in that account's clone, and leave landing to it: git config quorum.landingAccount true"
+    "If the server reserves the branch for a landing account, keep the watcher of that account \
+     running. Once it has landed this decision, this clone leaves landing to it."
 )]
 pub(crate) struct LandingForbidden;
 
@@ -331,8 +343,8 @@ impl PushReply {
         if self.lines.iter().any(|line| line.contains(": refused [")) {
             return self.refused(remote);
         }
-        let advice = "the decision stays, and an account that may push there must land it; with a \
-                      landing account, set: git config quorum.landingAccount true";
+        let advice = "the decision stays, and an account that may push there must land it, such as \
+                      the landing account";
         self.refused(remote)
             .hint(advice)
             .caused_by(LandingForbidden)

@@ -56,7 +56,7 @@ pub(super) fn is_observing(repo: &Repo) -> bool {
 }
 
 /// Returns whose watchers run in this clone. `None` stands for an observer.
-pub(super) fn running_watchers(repo: &Repo) -> Vec<Option<MemberName>> {
+pub(crate) fn running_watchers(repo: &Repo) -> Vec<Option<MemberName>> {
     let mut found = Vec::new();
     if is_observing(repo) {
         found.push(None);
@@ -82,6 +82,17 @@ fn is_locked(path: &Path) -> bool {
 /// Returns whether a `watch` of this member has ever run in this clone.
 pub(super) fn has_watched(repo: &Repo, member: &MemberName) -> bool {
     path(repo, Some(member), Mark::Runs).exists()
+}
+
+/// Notes that `watch --land` runs in this clone without a member.
+pub(crate) fn mark_landing_account(repo: &Repo) {
+    // Only the file counts, and not its lock.
+    drop(mark_watching(repo, None, Mark::Lands));
+}
+
+/// Returns whether `watch --land` has ever run in this clone without a member.
+pub(crate) fn has_been_landing_account(repo: &Repo) -> bool {
+    path(repo, None, Mark::Lands).exists()
 }
 
 /// Returns whether a `watch` of this member has ever run checks in this clone.

@@ -88,6 +88,11 @@ impl Writer {
         &self.workspace.session
     }
 
+    /// Returns the remote and the session, for a push that has no entries.
+    pub(super) fn remote_and_session(&mut self) -> (Option<&mut GitRemote>, &mut Session) {
+        (self.remote.as_mut(), &mut self.workspace.session)
+    }
+
     /// Releases the key, and returns the session.
     #[doc(hidden)]
     pub fn into_session(self) -> Session {

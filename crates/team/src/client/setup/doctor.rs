@@ -2,9 +2,12 @@
 
 use crate::client::answer::Answer;
 use crate::client::error::Result;
-use crate::client::session::usual_remote;
+use crate::client::session::watch_mark::has_been_landing_account;
+use crate::client::session::{configured_member, usual_remote};
 use crate::client::{Code, NextStep};
-use crate::doctor::{Diagnosis, examine_bare_clone, examine_clone, examine_server};
+use crate::doctor::{
+    Diagnosis, examine_bare_clone, examine_clone, examine_landing_account, examine_server,
+};
 use crate::repo::Repo;
 
 /// Examines a server or a clone. The result is negative if a protection that is needed is missing,
@@ -17,10 +20,17 @@ pub fn doctor(repo: &Repo) -> Result<Answer<Diagnosis>> {
         diagnosis
     } else if repo.is_bare() {
         examine_server(repo)?
+    } else if is_landing_account(repo)? {
+        examine_landing_account(repo, remote?.as_deref())?
     } else {
         examine_clone(repo, remote?.as_deref())?
     };
     Ok(conclude(diagnosis))
+}
+
+/// Returns whether a clone has no member, and has been used to land.
+pub fn is_landing_account(repo: &Repo) -> Result<bool> {
+    Ok(has_been_landing_account(repo) && configured_member(repo)?.is_none())
 }
 
 /// Returns the result that follows from the findings. The next step fixes the first problem.

@@ -7,6 +7,7 @@ pub mod install;
 pub mod join;
 pub mod join_request;
 pub mod keygen;
+pub mod server_view;
 pub mod settings;
 pub mod spot_checks;
 pub mod successor;

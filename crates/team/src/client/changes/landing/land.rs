@@ -1,5 +1,6 @@
 //! Moving protected refs to their decisions. Needs no signature.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use schemars::JsonSchema;
@@ -9,6 +10,7 @@ use crate::audit::left_out::is_left_out;
 use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
+use crate::client::session::host_answers::{HostAnswer, HostAnswers};
 use crate::client::session::participant::Participant;
 use crate::client::session::remote::{PUSH_TRIES, PushReply};
 use crate::client::{Code, NextStep};
@@ -71,13 +73,47 @@ struct Landings {
     stuck: Vec<Stuck>,
 }
 
+/// What to land, and how hard to try.
+#[derive(Default)]
+pub(crate) struct Attempt<'a> {
+    /// The first digits of one decision. Without them, every ref moves as far as it can.
+    pub proposal: Option<&'a str>,
+    /// The refs that stay where they are.
+    pub left_out: BTreeSet<RefName>,
+    /// Whether the first refusal ends the attempt. Otherwise the push is repeated after a pause.
+    pub takes_first_refusal: bool,
+}
+
+impl Attempt<'_> {
+    fn push(&self, participant: &mut Participant, landings: &[Landing]) -> Result<PushOutcome> {
+        let updates = Vec::from_iter(landings.iter().map(|it| it.update.clone()));
+        if self.takes_first_refusal {
+            participant.try_updates(&updates)
+        } else {
+            participant.push_once(&updates)
+        }
+    }
+}
+
 /// Moves protected refs to their decisions: on the remote, or here if there is none. `proposal`
 /// gives the first digits of one decision; without it, every ref moves as far as it can.
 ///
 /// The result is negative when decisions of a ref cannot move it. The other refs have moved then.
 pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Answer<LandAnswer>> {
+    let attempt = Attempt {
+        proposal,
+        ..Attempt::default()
+    };
+    land_with(participant, &attempt)
+}
+
+/// The same as [`land`], with all options.
+pub(crate) fn land_with(
+    participant: &mut Participant,
+    attempt: &Attempt<'_>,
+) -> Result<Answer<LandAnswer>> {
     participant.check_whole()?;
-    let found = move_refs(participant, proposal)?;
+    let found = move_refs(participant, attempt)?;
     let landed = found.moving.into_iter().map(|landing| Landed {
         name: landing.update.name,
         from: landing.old,
@@ -106,20 +142,20 @@ pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Ans
 
 /// Moves refs, and returns the moves. Plans again after each lost race: an old plan would move a
 /// ref back that somebody else has landed further.
-fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<Landings> {
+fn move_refs(participant: &mut Participant, attempt: &Attempt<'_>) -> Result<Landings> {
     let mut last = PushReply::default();
     for _ in 0..PUSH_TRIES {
         // Entries go first: the gate of a forge judges a ref by the entries that it holds.
         participant.finish(&[])?;
         if !participant.has_remote() {
-            return land_here(participant, proposal);
+            return land_here(participant, attempt);
         }
-        let found = plan(participant, proposal)?;
+        let found = plan(participant, attempt)?;
         if found.moving.is_empty() {
             return Ok(found);
         }
-        let updates: Vec<_> = found.moving.iter().map(|l| l.update.clone()).collect();
-        match participant.push_once(&updates)? {
+        let outcome = attempt.push(participant, &found.moving)?;
+        match outcome.clone() {
             PushOutcome::Behind { reasons, lines } => {
                 last = PushReply::new(reasons, lines);
                 participant.fetch_again()?;
@@ -128,11 +164,15 @@ fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<La
                 last = PushReply::new(reasons, lines);
                 // Each host words a lost race differently, so check whether the refs have moved.
                 if participant.fetch_again().is_err() || !have_moved(participant, &found.moving) {
+                    if found.moving.len() == 1 {
+                        record_answer(participant, &found.moving, &outcome);
+                    }
                     let refusal = last.landing_refused(participant.remote_name());
-                    return land_each_alone(participant, found, refusal);
+                    return land_each_alone(participant, attempt, found, refusal);
                 }
             }
-            outcome @ (PushOutcome::Done | PushOutcome::Elsewhere(_)) => {
+            PushOutcome::Done | PushOutcome::Elsewhere(_) => {
+                record_answer(participant, &found.moving, &outcome);
                 PushReply::require_done(outcome, participant.remote_name())?;
                 return Ok(found);
             }
@@ -145,6 +185,7 @@ fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<La
 /// branch. Fails unless all of them move, and the error names those that did.
 fn land_each_alone(
     participant: &mut Participant,
+    attempt: &Attempt<'_>,
     found: Landings,
     mut refusal: Error,
 ) -> Result<Landings> {
@@ -152,9 +193,12 @@ fn land_each_alone(
         return Err(refusal);
     }
     let mut moved = Vec::new();
-    for Landing { update, .. } in &found.moving {
-        if participant.push_once(std::slice::from_ref(update))? == PushOutcome::Done {
-            moved.push(update.name.as_str());
+    for landing in &found.moving {
+        let alone = std::slice::from_ref(landing);
+        let outcome = attempt.push(participant, alone)?;
+        record_answer(participant, alone, &outcome);
+        if outcome == PushOutcome::Done {
+            moved.push(landing.update.name.as_str());
         }
     }
     if moved.len() == found.moving.len() {
@@ -166,14 +210,33 @@ fn land_each_alone(
     Err(refusal)
 }
 
+/// Notes in the clone that the host has accepted or refused these landings.
+fn record_answer(participant: &Participant, landings: &[Landing], outcome: &PushOutcome) {
+    let session = participant.session();
+    let mut answers = HostAnswers::of(session, participant.remote_name());
+    for landing in landings {
+        let Some(&decision) = landing.decisions.first() else {
+            continue;
+        };
+        let answer = match outcome {
+            PushOutcome::Done => HostAnswer::Accepted,
+            _ if outcome.is_refused_by_host() => HostAnswer::Refused(decision),
+            _ => continue,
+        };
+        if let Some(change) = session.loaded.tally.ref_change(decision) {
+            answers.record(&change.name, landing.old, answer);
+        }
+    }
+}
+
 /// Finds the moves that decisions allow, and compares them with their objects.
-fn plan(participant: &Participant, proposal: Option<&str>) -> Result<Landings> {
-    let found = match proposal {
+fn plan(participant: &Participant, attempt: &Attempt<'_>) -> Result<Landings> {
+    let found = match attempt.proposal {
         Some(typed) => Landings {
             moving: plan_one(participant, typed)?.into_iter().collect(),
             stuck: Vec::new(),
         },
-        None => plan_all(participant)?,
+        None => plan_all(participant, &attempt.left_out)?,
     };
     // A landing is refused if its commits differ from what was decided.
     let loaded = &participant.session().loaded;
@@ -265,7 +328,7 @@ fn cannot_land(participant: &Participant, name: &RefName, now: Option<Oid>) -> R
 }
 
 /// Every ref that can move, as far along its chain as it can, and every ref that is stuck.
-fn plan_all(participant: &Participant) -> Result<Landings> {
+fn plan_all(participant: &Participant, left_out: &BTreeSet<RefName>) -> Result<Landings> {
     let tally = &participant.session().loaded.tally;
     let mut landings = Landings::default();
     for name in tally.proposed_refs() {
@@ -283,6 +346,7 @@ fn plan_all(participant: &Participant) -> Result<Landings> {
             });
         }
         if let Some(run) = run
+            && !left_out.contains(name)
             && let Some(landing) = landing(participant, &progress.ahead, run, now)
         {
             landings.moving.push(landing);
@@ -332,13 +396,13 @@ fn cannot_check(decision: EntryId, error: BindingError) -> Error {
 }
 
 /// Moves the refs of this repository. One that a working tree holds up does not stop the others.
-fn land_here(participant: &Participant, proposal: Option<&str>) -> Result<Landings> {
+fn land_here(participant: &Participant, attempt: &Attempt<'_>) -> Result<Landings> {
     let session = participant.session();
     let repo = &session.repo;
     // All members of a team come here at once.
     let mut lock = repo.clone_lock("landing");
     lock.acquire_unless(|_| false);
-    let mut found = plan(participant, proposal)?;
+    let mut found = plan(participant, attempt)?;
     if !found.stuck.is_empty() && session.has_moved()? {
         // Another member may have landed a decision that this one has not read yet.
         found.stuck.retain(|it| !it.rivals.is_empty());

@@ -219,9 +219,8 @@ impl Session {
             }
         }
         tasks.extend(shared_task(TaskKind::Vote, NextStep::Sync, &to_vote));
-        if self.may_land() {
-            tasks.extend(shared_task(TaskKind::Land, NextStep::Land(None), &to_land));
-        }
+        to_land.retain(|it| self.should_land(it));
+        tasks.extend(shared_task(TaskKind::Land, NextStep::Land(None), &to_land));
         tasks.extend(
             open.iter()
                 .flat_map(|open| self.comment_tasks(open, member)),

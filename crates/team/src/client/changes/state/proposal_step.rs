@@ -4,7 +4,8 @@ use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
 use crate::charter::{MemberName, RefName};
 use crate::client::changes::proposing::branch::Branch;
-use crate::client::session::Session;
+use crate::client::session::host_answers::HostAnswers;
+use crate::client::session::{Session, usual_remote};
 use crate::client::{NextStep, Repeat, Replacement, Result};
 use crate::id::Oid;
 
@@ -103,7 +104,7 @@ impl Session {
             _ if status.state.is_lost() => None,
             _ if status.waits_for_author() => Some(self.after_objection(proposal, member)),
             Blocker::FailedCheck => Some(self.after_objection(proposal, member)),
-            Blocker::Landing if !self.may_land() => None,
+            Blocker::Landing if !self.should_land(proposal) => None,
             Blocker::Landing if status.lands_directly => Some(NextStep::Land(Some(id))),
             Blocker::Landing => Some(NextStep::Land(None)),
             Blocker::CannotLand => self.step_when_stuck(proposal.subject.ref_name()?),
@@ -176,6 +177,21 @@ impl Session {
     pub(crate) fn may_land(&self) -> bool {
         // If the setting cannot be read, a landing is tried, and the host has the last word.
         !self.repo.is_on(LANDING_ACCOUNT_KEY).unwrap_or(false) && !self.has_panel_elsewhere()
+    }
+
+    /// Returns whether a proposal waits to land, and nobody else is known to do that.
+    pub(crate) fn should_land(&self, proposal: &ProposalView) -> bool {
+        if proposal.status.blocker != Some(Blocker::Landing) || !self.may_land() {
+            return false;
+        }
+        // If the remote or the ref cannot be read, `land` reports the cause.
+        if let Some(name) = proposal.subject.ref_name()
+            && let Ok(Some(remote)) = usual_remote(&self.repo)
+            && let Ok(value) = self.ref_value(name.as_str())
+        {
+            return !HostAnswers::of(self, &remote).is_reserved(name, value);
+        }
+        true
     }
 
     /// What to do about an objection that a new version of the proposal has to answer. `member` is
