@@ -87,14 +87,21 @@ impl Data {
         })
     }
 
-    /// The same for four kinds.
-    pub const fn any_of<A: JsonSchema, B: JsonSchema, C: JsonSchema, D: JsonSchema>() -> Self {
+    /// The same for five kinds.
+    pub const fn any_of<
+        A: JsonSchema,
+        B: JsonSchema,
+        C: JsonSchema,
+        D: JsonSchema,
+        E: JsonSchema,
+    >() -> Self {
         Self::Schema(|generator| {
             let first = generator.subschema_for::<A>();
             let second = generator.subschema_for::<B>();
             let third = generator.subschema_for::<C>();
             let fourth = generator.subschema_for::<D>();
-            schemars::json_schema!({"anyOf": [first, second, third, fourth]})
+            let fifth = generator.subschema_for::<E>();
+            schemars::json_schema!({"anyOf": [first, second, third, fourth, fifth]})
         })
     }
 }

@@ -11,6 +11,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_text, text_input};
 use crate::client::NextStep;
 use crate::client::Writer;
+use crate::client::changes::reviewing::cited_lines::Location;
 use crate::client::changes::reviewing::comment::comment;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::ledger::Comment;
@@ -31,23 +32,36 @@ pub struct CommentArgs {
     /// Read the comment from a file, or from standard input if it is -.
     #[arg(short = 'F', long, value_name = "FILE")]
     file: Option<PathBuf>,
+    /// Point at a line of the proposed commit. The path starts at the top of the repository.
+    #[arg(long, value_name = "FILE:LINE")]
+    at: Option<Location>,
     #[command(flatten)]
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
-    "git quorum comment 1f3a -m 'Why not a map?'",
-    "Ask the author before you judge.",
-)];
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum comment 1f3a -m 'Why not a map?'",
+        "Ask the author before you judge.",
+    ),
+    (
+        "git quorum comment 1f3a --at src/main.rs:12 -m 'Can this be empty?'",
+        "The same about one line.",
+    ),
+];
 
 pub const DATA: Data = Data::of::<ProposalAnswer>();
 
 pub fn run(args: CommentArgs) -> CommandResult {
-    let text = text_input(args.text, args.file.as_deref())?;
+    let words = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
     let proposal = writer.session().change(&args.id)?;
+    let text = match &args.at {
+        Some(location) => location.text_for(writer.session(), proposal, &words)?,
+        None => words,
+    };
     let answer = comment(&mut writer, Comment { proposal, text })?;
     // Whoever has asked the author waits for the reply, and does not read the change again.
     let in_loop = match answer.next.as_ref() {

@@ -2,7 +2,7 @@
 
 use std::io::IsTerminal as _;
 
-use crate::cli::pager::Pager;
+use crate::cli::pager::{Pager, is_read_on_terminal};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
@@ -19,7 +19,7 @@ use crate::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
 ///
 /// A bar stands before each line of the patch, and invisible characters are escaped. No file
 /// attribute or setting can hide a change. A long patch is cut, and then names every file that it
-/// leaves out. On a terminal, the patch goes through Git's pager.
+/// leaves out. On a terminal, the whole patch goes through Git's pager.
 ///
 /// To review a change, use `git quorum show`, which also has its messages and its discussion.
 #[derive(Debug, clap::Args)]
@@ -64,7 +64,7 @@ pub fn run(args: DiffArgs) -> CommandResult {
         patterns: &args.paths,
         directory: &shell::directory_in_tree(&session.repo),
     };
-    let is_whole = args.full || args.patch;
+    let is_whole = args.full || args.patch || is_read_on_terminal();
     let options = TextOptions {
         limit: if is_whole { usize::MAX } else { PATCH_BYTES },
         as_text: args.text,

@@ -1,5 +1,6 @@
 //! `git quorum join`: takes part in a ledger from this clone, or follows it as an observer.
 
+use crate::charter::MemberName;
 use crate::cli::hints;
 use crate::cli::reply::{incomplete, never, reply};
 use crate::cli::shell::{self, WriteArgs};
@@ -10,9 +11,11 @@ use crate::client::session::own_key::OwnKey;
 use crate::client::setup::join::{Join, Joined, join};
 use crate::client::setup::join_request::NonVoter;
 use crate::client::setup::join_request::{JoinRequest, RequestNeeds, Wishes, request_to_join};
-use crate::client::{Answer, Code, WriteOptions, parse_name};
+use crate::client::{Answer, Code, Session, WriteOptions, parse_name};
 use crate::hint::Hint;
+use crate::install::is_installed;
 use crate::quote;
+use crate::repo::Repo;
 use crate::wording::describe_threshold;
 
 /// Join a ledger as a member or as an observer.
@@ -143,13 +146,27 @@ pub fn run(args: JoinArgs) -> CommandResult {
     let answer = join(&repo, &shell::context(), &request)?;
     let (next, advice) = match &answer.view.member {
         Some(member) => (
-            "git quorum next",
+            step_of_member(&repo, member)?,
             presentation::of(&repo)?.advice_for_member(repo, member)?,
         ),
-        None => ("git quorum status", None),
+        None => (Hint::command("git quorum status"), None),
     };
     let joined = reply(answer, text, incomplete)?.with_notes(advice);
-    Ok(joined.with_next(Some(Hint::command(next))))
+    Ok(joined.with_next(Some(next)))
+}
+
+/// A member without a vote runs no `team watch`, which would install her hooks.
+fn step_of_member(repo: &Repo, member: &MemberName) -> Result<Hint, Failure> {
+    let session = Session::open(repo.clone(), &shell::context())?;
+    // `install` reports why the hooks cannot be read.
+    let has_hooks = is_installed(repo).unwrap_or(false);
+    if has_hooks || session.charter()?.1.votes(member) || session.has_panel_elsewhere() {
+        return Ok(Hint::command("git quorum next"));
+    }
+    Ok(Hint::after(
+        "to let hooks stop a commit or a push that bypasses the team",
+        "git quorum install",
+    ))
 }
 
 fn text(joined: &Joined) -> String {

@@ -586,6 +586,9 @@ pub fn details(listed: &ListedTask) -> String {
     }
     for signed in &listed.task.findings {
         text += &Untrusted(&format!("{}, {}", signed.member, signed.finding)).barred();
+        if let (Some(line), Some(source)) = (signed.finding.line, &signed.source) {
+            text += &texts::patch::cited_line(line, source);
+        }
     }
     text
 }

@@ -4,6 +4,7 @@ pub use super::approve::DATA;
 use super::review::{ApprovalArgs, JudgementArgs, judge};
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
+use crate::client::changes::reviewing::cited_lines::Location;
 use crate::ledger::Verdict;
 
 /// Reject a proposal, and push.
@@ -19,6 +20,9 @@ use crate::ledger::Verdict;
 pub struct RejectArgs {
     #[command(flatten)]
     judgement: JudgementArgs,
+    /// Point at a line of the proposed commit. The path starts at the top of the repository.
+    #[arg(long, value_name = "FILE:LINE")]
+    at: Option<Location>,
 }
 
 pub const EXAMPLES: Examples = &[(
@@ -27,5 +31,9 @@ pub const EXAMPLES: Examples = &[(
 )];
 
 pub fn run(args: RejectArgs) -> CommandResult {
-    judge(args.judgement, Verdict::Reject, ApprovalArgs::default())
+    judge(
+        args.judgement.pointing_at(args.at),
+        Verdict::Reject,
+        ApprovalArgs::default(),
+    )
 }

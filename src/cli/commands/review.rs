@@ -16,6 +16,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, Reply, texts};
+use crate::client::changes::reviewing::cited_lines::Location;
 use crate::client::changes::reviewing::earlier_changes::note_on_unseen_rejection;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::reviewing::review::{ReviewOptions, note_on_renewal, review_with};
@@ -135,6 +136,15 @@ pub struct JudgementArgs {
     trial: TrialArgs,
     #[command(flatten)]
     write: WriteArgs,
+    /// The line that the reasons are about.
+    #[arg(skip)]
+    location: Option<Location>,
+}
+
+impl JudgementArgs {
+    pub fn pointing_at(self, location: Option<Location>) -> Self {
+        Self { location, ..self }
+    }
 }
 
 pub const EXAMPLES: Examples = &[
@@ -214,10 +224,15 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
         text,
         verdict,
     };
+    if args.run.is_some() {
+        request.proposal = writer.session().change(&args.id)?;
+    }
+    if let Some(location) = &args.location {
+        request.text = location.text_for(writer.session(), request.proposal, &request.text)?;
+    }
     let member = writer.member().clone();
     let (answer, session) = match &args.run {
         Some(line) => {
-            request.proposal = writer.session().change(&args.id)?;
             let trial = args.trial.of(shell_command(line));
             let mut tried = TriedReview::new(request, line, trial.options.clone());
             (tried.trial, tried.seen, tried.anyway) = (trial, said.seen, said.anyway);

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::next_task::{NextInLoop, waits_for_others};
-use crate::cli::pager::Pager;
+use crate::cli::pager::{Pager, is_read_on_terminal};
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
@@ -21,7 +21,7 @@ use crate::client::{Session, parse_name};
 /// The output has the description and the commit messages, earlier rejections of the same content
 /// with their replies, the reviews and comments, warnings, the checks, the lines that enter only the
 /// history, and the patch. A bar stands before what others wrote. On a terminal, it goes through
-/// Git's pager.
+/// Git's pager, and nothing is cut.
 ///
 /// If you have approved or rejected an earlier version, the patch has only what is new. If you wrote,
 /// approved or rejected this version, it is left out. Your approval names the earlier rejections that
@@ -69,7 +69,11 @@ pub fn run(args: ShowArgs) -> CommandResult {
     };
     let reader = Reader {
         member: member.as_ref(),
-        extent: Extent::full_if(args.full),
+        extent: if !args.full && is_read_on_terminal() {
+            Extent::Uncut
+        } else {
+            Extent::full_if(args.full)
+        },
         since: None,
     };
     let reply = match &args.since {

@@ -5,6 +5,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::setup::install::{Uninstall, uninstall};
+use crate::client::setup::team::leave;
 use crate::install::Uninstalled;
 use crate::quote;
 
@@ -12,13 +13,20 @@ use crate::quote;
 ///
 /// The ledger, the keys, the pin and the sign state stay as they are. The command can be run again
 /// at any time.
+///
+/// With --all, the clone leaves its team. That also removes the ledger's refs, all settings and
+/// caches, and the worktrees of `team new` that hold no work. Keys and sign states stay.
 #[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("scope").args(["server", "all"]))]
 pub struct UninstallArgs {
     /// Remove the server's gate. Protected refs then move like others.
     #[arg(long)]
     server: bool,
-    /// With --server: confirm the removal.
-    #[arg(long, requires = "server")]
+    /// Remove all that git-quorum has put into this clone.
+    #[arg(long)]
+    all: bool,
+    /// With --server or --all: confirm the removal.
+    #[arg(long, requires = "scope")]
     yes: bool,
 }
 
@@ -31,6 +39,10 @@ pub const DATA: Data = Data::of::<Uninstalled>();
 
 pub fn run(args: UninstallArgs) -> CommandResult {
     let repo = shell::open_repo()?;
+    if args.all {
+        let what = "hooks, the ledger and the settings";
+        return reply(leave(&repo, args.yes)?, |view| text(view, what), never);
+    }
     let (request, what) = if args.server {
         let confirmed = args.yes;
         (Uninstall::Server { confirmed }, "gate")

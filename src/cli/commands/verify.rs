@@ -52,7 +52,7 @@ use crate::wording::{counted, override_clause};
 #[derive(Debug, clap::Args)]
 pub struct VerifyArgs {
     /// Protected refs, as main or origin/main [default: all that exist here, and all that the remotes
-    /// showed last].
+    /// showed last]. HEAD alone verifies that commit as the value of the protected branch.
     refs: Vec<String>,
     /// Verify this commit as the value of the one ref named.
     #[arg(long, value_name = "COMMIT", requires = "refs")]

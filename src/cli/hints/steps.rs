@@ -304,17 +304,21 @@ pub fn step(next: &NextStep) -> Hint {
         }
         NextStep::JoinGenesis(None) => Hint::command("git quorum join --genesis ID"),
         NextStep::Join => Hint::both(
-            "if you have no key file at hand, use `git quorum join --as NAME --request`",
+            "if you have no key file at hand, use `git quorum join --as NAME --request`, or \
+             `--request --new-key` if you are a member",
             "git quorum join --as NAME --key FILE",
         ),
         NextStep::JoinAs(member) => Hint::both(
-            format!("git quorum join --as {member} --key FILE, or --agent"),
+            format!(
+                "git quorum join --as {member} --key FILE, or --agent\nif the key is lost, ask for a \
+                 new one: git quorum join --as {member} --request --new-key"
+            ),
             format!("git quorum join --as {member} --key FILE"),
         ),
         NextStep::FindKey(member) => Hint::both(
             format!(
                 "if the file is elsewhere: git quorum join --as {member} --key FILE\nif the key is \
-                 lost, ask for a new one: git quorum join --as {member} --request"
+                 lost, ask for a new one: git quorum join --as {member} --request --new-key"
             ),
             format!("git quorum join --as {member} --key FILE"),
         ),

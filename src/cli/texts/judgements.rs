@@ -89,6 +89,11 @@ pub(super) fn add_judgement(
     let line = format!("{mark}{}{} {what}", judgement.member, repeated.also());
     page.line(role_of(judgement), line);
     page.quoted(&words, limit);
+    match &judgement.statement {
+        Statement::Review(review) => page.cited_line(judgement.entry, &review.text),
+        Statement::Comment(comment) => page.cited_line(judgement.entry, &comment.text),
+        _ => {}
+    }
 }
 
 fn role_of(judgement: &JudgementView) -> Role {
@@ -164,6 +169,7 @@ fn add_earlier_text(page: &mut Page, change: &EarlierChange, text: &SignedText) 
     };
     page.line(role, format!("{}{whose} {what}", text.member));
     page.quoted(&Untrusted(&text.text).barred(), limit);
+    page.cited_line(text.entry, &text.text);
 }
 
 fn relation(change: &EarlierChange) -> String {

@@ -1,6 +1,10 @@
 //! The lines of a view while it is written: sections of our own lines, and quoted text that may be cut.
 
+use super::patch;
 use crate::cli::style::{Role, Text};
+use crate::client::changes::reviewing::change_view::Extent;
+use crate::client::changes::reviewing::cited_lines::CitedLine;
+use crate::id::EntryId;
 use crate::quote::Untrusted;
 
 /// The short form cuts a comment or the report of a check after this many characters.
@@ -13,17 +17,22 @@ pub(super) struct Page {
     pub text: Text,
     /// Whether nothing is left out.
     pub is_full: bool,
+    /// Whether long texts and lists are cut.
+    pub cuts: bool,
     /// Whether something was left out.
     pub is_cut: bool,
     /// Whether an empty line comes before the next one.
     needs_gap: bool,
+    cited_lines: Vec<CitedLine>,
 }
 
 impl Page {
-    pub fn new(start: Text, is_full: bool) -> Self {
+    pub fn new(start: Text, extent: Extent, cited_lines: &[CitedLine]) -> Self {
         Self {
             text: start,
-            is_full,
+            is_full: extent == Extent::Full,
+            cuts: extent == Extent::Short,
+            cited_lines: cited_lines.to_vec(),
             is_cut: false,
             needs_gap: false,
         }
@@ -53,11 +62,22 @@ impl Page {
 
     /// Adds lines that are quoted already. The short form takes `limit` characters of them.
     pub fn quoted(&mut self, quoted: &str, limit: usize) {
-        if self.is_full || quoted.chars().count() <= limit {
+        if !self.cuts || quoted.chars().count() <= limit {
             self.lines(quoted);
         } else {
             self.lines(String::from_iter(quoted.chars().take(limit).chain(['…'])));
             self.is_cut = true;
+        }
+    }
+
+    /// Adds the line at which a text of an entry points, if there is one.
+    pub fn cited_line(&mut self, entry: EntryId, text: &str) {
+        if let Some(cited) = self
+            .cited_lines
+            .iter()
+            .find(|it| it.belongs_to(entry, text))
+        {
+            self.lines(patch::cited_line(cited.line, &cited.source));
         }
     }
 
@@ -68,7 +88,7 @@ impl Page {
         let Some((first, rest)) = text.split_once('\n') else {
             return whole;
         };
-        if self.is_full || whole.chars().count() <= TEXT_CHARS {
+        if !self.cuts || whole.chars().count() <= TEXT_CHARS {
             return whole;
         }
         self.is_cut = true;

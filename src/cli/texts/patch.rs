@@ -43,6 +43,11 @@ pub fn lines(patch: &str, stat: &[FileStat]) -> Text {
     text
 }
 
+/// The line at which a member points. It follows her words, and is the author's text.
+pub fn cited_line(number: u64, source: &str) -> String {
+    format!("\n    line {number} reads\n    | {}", visible(source))
+}
+
 /// Each file in a line, and their sum.
 pub fn stat_lines(stat: &[FileStat]) -> String {
     if stat.is_empty() {

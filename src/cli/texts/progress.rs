@@ -270,7 +270,10 @@ fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
         .text
         .split_once('\n')
         .unwrap_or((&complaint.text, ""));
-    let text = Untrusted(first).last_field() + &Untrusted(rest).barred();
+    let mut text = Untrusted(first).last_field() + &Untrusted(rest).barred();
+    if let Some(cited) = &complaint.cited_line {
+        text += &super::patch::cited_line(cited.line, &cited.source);
+    }
     if let Some(check) = &complaint.check {
         return vec![format!("{check} failed on {id}: {text}")];
     }

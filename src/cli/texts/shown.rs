@@ -37,7 +37,8 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) 
         .and_then(|it| it.as_ref_change())
         .is_some_and(|it| it.rewrite);
 
-    let mut page = Page::new(proposal::lines_with(&about.proposal, ""), is_full);
+    let start = proposal::lines_with(&about.proposal, "");
+    let mut page = Page::new(start, extent, &material.cited_lines);
     add_authors_words(&mut page, about, description);
     let said_above = format!("{}\n\n{description}", about.proposal.title);
     add_commits(&mut page, material, Some(&said_above));
@@ -70,6 +71,9 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) 
     }
     match patch {
         Some(patch) => {
+            if extent == Extent::Uncut {
+                page.lines(own_tool(about));
+            }
             add_comparison(&mut page, &about.proposal, material, patch);
             add_patch(&mut page, patch);
         }
@@ -85,7 +89,7 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) 
 
 /// The same for a move that nobody proposed. Each line begins with a line break.
 pub fn move_text(name: &RefName, material: &ReviewMaterial, extent: Extent) -> Text {
-    let mut page = Page::new(Text::default(), extent == Extent::Full);
+    let mut page = Page::new(Text::default(), extent, &[]);
     page.section();
     add_commits(&mut page, material, None);
     for change in &material.earlier.shown {
@@ -157,7 +161,7 @@ fn add_commits(page: &mut Page, material: &ReviewMaterial, said_above: Option<&s
             Role::Plain,
             counted(material.commits.more, "earlier commit"),
         );
-        page.is_cut |= !page.is_full;
+        page.is_cut |= page.cuts;
     }
     for commit in &material.commits.shown {
         let kind = if commit.is_merge { "merge" } else { "commit" };
@@ -185,7 +189,7 @@ fn add_discussion(page: &mut Page, about: &AboutProposal, material: &ReviewMater
     if material.earlier.more > 0 {
         let more = counted(material.earlier.more, "more earlier proposal");
         page.line(Role::Pending, format!("and {more}"));
-        page.is_cut |= !page.is_full;
+        page.is_cut |= page.cuts;
     }
     page.section();
     if about.judgements.more > 0 {
@@ -270,7 +274,7 @@ fn add_history(page: &mut Page, material: &ReviewMaterial) {
             format!("and whatever is in {commits} beyond this view's limit"),
         );
     }
-    page.is_cut |= history.is_cut() && !page.is_full;
+    page.is_cut |= history.is_cut() && page.cuts;
 }
 
 /// Says what a shortened patch is compared with, and what it leaves out.
@@ -296,6 +300,14 @@ fn add_comparison(
         );
         page.line(Role::Heading, format!("{comparison}; {whole}"));
     }
+    if let Some(old) = material.commented_on {
+        let line = format!(
+            "what is new since your comment: git quorum show {} --since {}",
+            view.change_id.short(),
+            old.short()
+        );
+        page.line(Role::Heading, line);
+    }
     for file in &material.not_repeated {
         page.line(
             Role::Pending,
@@ -308,7 +320,8 @@ fn add_patch(page: &mut Page, patch: &PatchView) {
     if patch.since.is_none() && patch.stat.is_empty() {
         page.line(Role::Plain, "changes no file");
     }
-    let files = Bounded::first(Vec::from_iter(&patch.stat), SHOWN);
+    let limit = if page.cuts { SHOWN } else { usize::MAX };
+    let files = Bounded::first(Vec::from_iter(&patch.stat), limit);
     page.lines(changed_files(&files.map(patch::file_line)));
     if patch.stat.len() > 1 {
         page.section();
@@ -357,6 +370,15 @@ fn values(about: &AboutProposal) -> String {
             value_or_absent(from),
             value_or_absent(to)
         ),
+    }
+}
+
+/// The command that opens the whole change in the reader's own tool. Empty without two commits.
+fn own_tool(about: &AboutProposal) -> String {
+    let view = &about.proposal;
+    match (about.background.patch_start(view), view.to) {
+        (Some(from), Some(to)) => format!("\n    in your own tool: git difftool {from} {to}"),
+        _ => String::new(),
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::background::WatchCommand;
 use crate::cli::CommandResult;
 use crate::cli::commands::watch::{
-    Summary, TaskEvent, TeamEvent, WatchOptions, WithdrawnEvent, run_as,
+    Summary, TaskEvent, TeamEvent, WaitingEvent, WatchOptions, WithdrawnEvent, run_as,
 };
 use crate::cli::table::{Data, Examples};
 
@@ -51,7 +51,8 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::any_of::<TeamEvent, Summary, TaskEvent, WithdrawnEvent>();
+pub const DATA: Data =
+    Data::any_of::<TeamEvent, Summary, TaskEvent, WithdrawnEvent, WaitingEvent>();
 
 pub fn run(args: TeamWatchArgs) -> CommandResult {
     run_as(WatchCommand::TeamWatch, args.options)

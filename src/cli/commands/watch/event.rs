@@ -9,10 +9,11 @@ use crate::charter::MemberName;
 use crate::cli::commands::next::{self, ListedTask};
 use crate::cli::texts::request::event_text;
 use crate::client::changes::state::next::Task;
+use crate::client::runtime::awaited_members::{AwaitedMembers, AwaitedWork};
 use crate::client::runtime::events::{Details, Withdrawal};
 use crate::client::runtime::watch::WatchedEvent;
 use crate::quote::Untrusted;
-use crate::wording::with_and;
+use crate::wording::{with_and, with_or};
 
 /// Returns the line of an event.
 pub(super) fn text_of(seen: &WatchedEvent) -> String {
@@ -68,6 +69,43 @@ impl WithdrawnEvent {
             Some(new) => format!("{text} (replaced by {})", new.short()),
             None => text,
         }
+    }
+}
+
+/// A change has begun to wait for members. Only a voter's watcher with --notify reports this.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(in crate::cli::commands) struct WaitingEvent {
+    /// Always `waiting`.
+    event: &'static str,
+    #[serde(flatten)]
+    awaited: AwaitedMembers,
+    /// The member whose watch reports it. Only `team watch` has this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    watcher: Option<MemberName>,
+}
+
+impl WaitingEvent {
+    pub(super) fn new(awaited: AwaitedMembers, watcher: Option<&MemberName>) -> Self {
+        Self {
+            event: "waiting",
+            awaited,
+            watcher: watcher.cloned(),
+        }
+    }
+
+    pub(super) fn text(&self) -> String {
+        let change = &self.awaited;
+        let work = if change.needs == AwaitedWork::Review {
+            "a review"
+        } else {
+            "a revision"
+        };
+        format!(
+            "waiting for {work} by {}: {} {}",
+            with_or(&change.members),
+            change.change_id.short(),
+            Untrusted(&change.title).quoted()
+        )
     }
 }
 

@@ -26,7 +26,7 @@ use crate::interrupt;
 use crate::repo::Repo;
 pub(super) use background::Summary;
 pub(in crate::cli) use background::wait_for_clone;
-pub(super) use event::{TaskEvent, TeamEvent, WithdrawnEvent};
+pub(super) use event::{TaskEvent, TeamEvent, WaitingEvent, WithdrawnEvent};
 pub(super) use options::WatchOptions;
 use subject::{bookmark_name, describe};
 use supervisor::Supervisor;
@@ -74,7 +74,8 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::any_of::<WatchedEvent, Summary, TaskEvent, WithdrawnEvent>();
+pub const DATA: Data =
+    Data::any_of::<WatchedEvent, Summary, TaskEvent, WithdrawnEvent, WaitingEvent>();
 
 pub fn run(args: WatchArgs) -> CommandResult {
     run_as(WatchCommand::Watch, args.options)

@@ -34,7 +34,8 @@ pub(in crate::cli::commands) struct WatchOptions {
     #[arg(long, hide = true, conflicts_with_all = ["background", "once"])]
     pub detached: bool,
     /// A command that gets each event as JSON on standard input. This also turns on the event `task`,
-    /// which says that something needs a member's judgement.
+    /// which says that something needs a member's judgement. A voter's watcher also reports `waiting`,
+    /// which says whom a change is waiting for.
     #[arg(long, value_name = "COMMAND")]
     pub notify: Option<String>,
     /// Move protected refs to the decided commits. Needs no member, and goes on after a refusal.

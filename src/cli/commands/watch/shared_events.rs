@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use super::subject::Subject;
 use crate::charter::MemberName;
+use crate::client::runtime::awaited_members::AwaitedWork;
 use crate::client::runtime::watch::{EventKind, Found};
 use crate::id::EntryId;
 
@@ -21,6 +22,7 @@ enum Key {
         reason: String,
     },
     Withdrawal(EntryId),
+    Waiting(EntryId, AwaitedWork),
 }
 
 /// How often each member has seen an event. The same thing can happen again, such as an approval.
@@ -54,6 +56,7 @@ fn key_of(found: &Found) -> Option<Key> {
             reason: it.event.reason.clone(),
         }),
         Found::Withdrawal(it) => Some(Key::Withdrawal(it.change_id)),
+        Found::Waiting(it) => Some(Key::Waiting(it.change_id, it.needs)),
         _ => None,
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::event::{TaskEvent, TeamEvent, WithdrawnEvent, text_of};
+use super::event::{TaskEvent, TeamEvent, WaitingEvent, WithdrawnEvent, text_of};
 use super::journal::is_journal;
 use super::options::WatchOptions;
 use super::shared_events::{SharedEvents, is_seen_by_all};
@@ -248,6 +248,10 @@ impl Team {
             Found::Event(event) => self.report_event(subject, *event, now),
             Found::Withdrawal(withdrawal) => {
                 let event = WithdrawnEvent::new(withdrawal, subject.member());
+                self.print(subject, &event, event.text(), now);
+            }
+            Found::Waiting(awaited) => {
+                let event = WaitingEvent::new(awaited, subject.member());
                 self.print(subject, &event, event.text(), now);
             }
             // This thread has printed the events before it, so a kill can only repeat them.

@@ -1,6 +1,7 @@
 //! A member reviews with `show`, and `approve` or `reject`.
 
 mod ancestry;
+mod cited_lines;
 mod dates;
 mod dead_ends;
 mod disguises;

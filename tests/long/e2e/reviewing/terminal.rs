@@ -72,3 +72,36 @@ fn a_terminal_gets_the_pager_that_git_would_start() {
         "a pipe gets no pager"
     );
 }
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn a_terminal_gets_all_that_a_pipe_gets_cut_and_a_command_for_its_own_tool() {
+    let team = Team::new(&["alice", "bob"]);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let long = |end: &str, lines| "a line that is long enough\n".repeat(lines) + end;
+    let commit = alice.commit("large", &long("end of the file", 1000));
+    let description = format!("Large\n\n{}", long("end of the description", 200));
+    let change = id(&alice.ok(&["propose", "-m", &description]));
+    alice.ok(&["comment", &change, "-m", &long("end of the comment", 200)]);
+    bob.sync();
+    let at_terminal = |command: &str| {
+        let mut script = bob.world.command("script", &bob.dir);
+        script.env("PATH", bob.world.path_with_program());
+        let line = format!("git --no-pager quorum {command} {change}");
+        finished(script.args(script_args(&line)))
+    };
+    let ends = [
+        "end of the description",
+        "end of the comment",
+        "end of the file",
+    ];
+    let shown = at_terminal("show");
+    assert_in_order(&shown, &ends);
+    assert_in_order(&shown, &["git difftool ", &commit]);
+    assert!(!shown.contains("--full"), "{shown}");
+    assert!(at_terminal("diff").contains("end of the file"));
+
+    let piped = bob.run(&["show", &change]).out;
+    assert!(ends.iter().all(|end| !piped.contains(end)), "{piped}");
+    assert!(!at_terminal("show --json").contains("end of the file"));
+}

@@ -1,13 +1,41 @@
 //! Reads and writes single files of a commit, without a walk through its whole tree.
 
 use std::collections::BTreeSet;
+use std::num::NonZeroU64;
 
 use super::tree::{TreeEntry, encode_tree, entries};
 use super::{ObjectKind, Objects};
 use crate::id::Oid;
 use crate::repo::{RepoError, TreeFile};
 
+/// The largest file from which a line is read, in bytes. Any member can ask for many lines.
+const LINE_FILE_BYTES: u64 = 4 << 20;
+
 impl Objects {
+    /// Returns a line of a regular file, without its end. Returns `None` if the commit has no such
+    /// line, or if the file is too large.
+    #[doc(hidden)]
+    pub fn line_at(
+        &self,
+        commit: Oid,
+        path: &[u8],
+        number: NonZeroU64,
+    ) -> Result<Option<Vec<u8>>, RepoError> {
+        let Some(file) = self.entry_at(commit, path)?.filter(|it| it.is_regular()) else {
+            return Ok(None);
+        };
+        let (_, size) = self
+            .read_header(file.oid)?
+            .ok_or(RepoError::Missing(file.oid))?;
+        if size > LINE_FILE_BYTES {
+            return Ok(None);
+        }
+        let bytes = self.expect(file.oid, ObjectKind::Blob)?;
+        let index = usize::try_from(number.get() - 1).unwrap_or(usize::MAX);
+        let line = bytes.split_inclusive(|byte| *byte == b'\n').nth(index);
+        Ok(line.map(|it| it.trim_ascii_end().to_vec()))
+    }
+
     /// Returns what a commit has at a path, which may be a directory. Follows no link.
     pub fn entry_at(&self, commit: Oid, path: &[u8]) -> Result<Option<TreeFile>, RepoError> {
         let (mut tree, mut found) = (Some(self.tree_of(self.peel(commit)?)?), None);

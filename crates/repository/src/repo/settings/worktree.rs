@@ -5,7 +5,8 @@
 //! that extension, and `core.bare` has to move before it is turned on. So without the extension, a
 //! linked working tree has a file of its own, which the repository's settings include.
 
-use std::path::PathBuf;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use crate::repo::{Repo, RepoError};
 
@@ -84,6 +85,55 @@ impl Repo {
             }
         }
         None
+    }
+
+    /// Removes all settings of this program from the repository's own file, and from those of its
+    /// working trees. Turns the extension off unless another setting needs it.
+    #[doc(hidden)]
+    pub fn remove_quorum_settings(&self) -> Result<(), RepoError> {
+        self.remove_quorum_sections(&self.common_dir.join("config"))?;
+        let mut needs_extension = false;
+        for git_dir in self.worktrees()? {
+            for name in [FILE, "config.worktree"] {
+                let path = git_dir.join(name);
+                if !path.exists() {
+                    continue;
+                }
+                self.remove_quorum_sections(&path)?;
+                if self.names_in(&path, ".")?.is_empty() {
+                    std::fs::remove_file(&path)
+                        .map_err(|source| RepoError::Settings { path, source })?;
+                } else {
+                    needs_extension |= name != FILE;
+                }
+            }
+        }
+        if !needs_extension {
+            self.unset_config(EXTENSION)?;
+        }
+        self.put_inclusions_last()
+    }
+
+    fn remove_quorum_sections(&self, file: &Path) -> Result<(), RepoError> {
+        let names = self.names_in(file, r"^quorum\.")?;
+        let sections = names.iter().filter_map(|it| Some(it.rsplit_once('.')?.0));
+        for section in BTreeSet::from_iter(sections) {
+            self.change_config_in(
+                &["--file", &file.to_string_lossy()],
+                &["--remove-section", section],
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Returns the names of the settings in one file that match a regular expression.
+    fn names_in(&self, file: &Path, pattern: &str) -> Result<Vec<String>, RepoError> {
+        let asked = self.git("config").arg("--file").arg(file);
+        let printed = asked
+            .args(["--name-only", "--get-regexp", pattern])
+            .look_up()?;
+        let text = String::from_utf8_lossy(printed.as_deref().unwrap_or_default());
+        Ok(Vec::from_iter(text.lines().map(str::to_owned)))
     }
 
     /// Lets the repository's settings end with an inclusion for each working tree that has settings

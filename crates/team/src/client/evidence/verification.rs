@@ -71,6 +71,7 @@ pub fn check(
 ) -> Result<Answer<Checked>> {
     let session = Session::open_named(repo, context, request.genesis.as_deref())?;
     session.check_complete()?;
+    let request = &with_head_as_commit(&session, request)?;
     let tally = &session.loaded.tally;
     let kept = session.kept_remotes(&session.loaded.tips)?;
     let mut values = audited_values(&session, &request.refs, request.at.as_deref(), &kept)?;
@@ -131,6 +132,26 @@ pub fn check(
         None => Answer::yes(checked),
     };
     Ok(answer.next(next).notes(notes))
+}
+
+/// Reads a lone `HEAD` as the value of the protected branch that is checked out, or else of the only
+/// protected ref.
+fn with_head_as_commit(session: &Session, request: &Verify) -> Result<Verify> {
+    if request.refs != ["HEAD"] || request.at.is_some() {
+        return Ok(request.clone());
+    }
+    let checked_out = session.repo.head()?;
+    let name = match checked_out.map(|it| choose_ref(session, Some(it.as_str()))) {
+        Some(Ok(name)) => name,
+        _ => choose_ref(session, None).map_err(|error| {
+            error.hint("name the branch whose value HEAD is: git quorum verify BRANCH --at HEAD")
+        })?,
+    };
+    Ok(Verify {
+        refs: vec![name.to_string()],
+        at: Some("HEAD".to_owned()),
+        ..request.clone()
+    })
 }
 
 /// Returns why the result is negative, if it is, and what to do next.

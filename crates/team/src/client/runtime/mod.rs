@@ -8,6 +8,7 @@
 //! place of polls.
 
 pub mod after_review;
+pub mod awaited_members;
 pub mod bookmark;
 mod entry_events;
 pub mod events;

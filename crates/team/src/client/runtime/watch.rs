@@ -8,6 +8,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::awaited_members::{AwaitedMembers, KnownWaits};
 use super::bookmark::Bookmark;
 use super::events::{Details, Happening, Withdrawal};
 pub use super::events::{Event, EventKind};
@@ -102,7 +103,7 @@ pub fn watch_and_check(
             report(News::Event(it.event))
         }
         Found::Note(note) => report(News::Note(note)),
-        Found::Withdrawal(_) | Found::Bookmark(_) => ControlFlow::Continue(()),
+        Found::Withdrawal(_) | Found::Waiting(_) | Found::Bookmark(_) => ControlFlow::Continue(()),
     })?;
     Ok(Answer::yes(Watched { events }))
 }
@@ -129,6 +130,8 @@ pub enum Found {
     Note(Note),
     Event(Box<WatchedEvent>),
     Withdrawal(Withdrawal),
+    /// Only the watcher of a voter reports this, and only if it reports tasks.
+    Waiting(AwaitedMembers),
     /// Everything before this bookmark has been reported.
     Bookmark(Bookmark),
 }
@@ -232,6 +235,7 @@ pub fn watch_in_full(
     if let Some((name, _)) = addressee {
         new_tasks(&member.session, name, &moment, &mut known_tasks);
     }
+    let mut known_waits = KnownWaits::at(&moment);
     let mut noted = Vec::new();
     let mut was_away = false;
     member.run(|mut step| {
@@ -253,6 +257,7 @@ pub fn watch_in_full(
             return Err(error);
         }
         let mut tasks = Vec::new();
+        let mut waits = Vec::new();
         let mut in_ledger = Vec::new();
         if (step.ticker.events.is_some() || !step.tick.is_skipped) && step.outage.is_none() {
             match moment.advance(session, step.member.name.as_ref()) {
@@ -261,6 +266,9 @@ pub fn watch_in_full(
                     in_ledger = news;
                     if let Some((name, _)) = addressee {
                         tasks = new_tasks(session, name, &moment, &mut known_tasks);
+                        if session.charter().is_ok_and(|(_, it)| it.votes(name)) {
+                            waits = known_waits.update(&moment);
+                        }
                     }
                 }
                 Err(error) if once || !step.member.may_pass(&error) => return Err(error),
@@ -293,6 +301,7 @@ pub fn watch_in_full(
         noted.extend(notes.iter().cloned());
         let mut found = Vec::from_iter(notes.into_iter().map(Found::Note));
         found.extend(events.into_iter().map(|it| Found::of(it, session, &moment)));
+        found.extend(waits.into_iter().map(Found::Waiting));
         if marked != moment.bookmark {
             marked = moment.bookmark.clone();
             found.push(Found::Bookmark(marked.clone()));

@@ -1,9 +1,12 @@
 //! The one view of a change: all that a review needs.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::background::review_base;
+use super::cited_lines::CitedLine;
 use super::commit_messages::{CommitMessage, commit_messages, tag_message};
 use super::diff::{patch_of, step_of_reader};
 use super::earlier_changes::{EarlierChange, earlier_changes};
@@ -15,7 +18,7 @@ use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::{Blocker, Duty};
-use crate::client::changes::state::versions::{judged_before, replaced_changes};
+use crate::client::changes::state::versions::{commented_before, judged_before, replaced_changes};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
@@ -37,6 +40,8 @@ const FACTS_NAMED: usize = 3;
 pub enum Extent {
     /// It cuts what is long, and names what it cuts.
     Short,
+    /// It cuts nothing, but leaves out what the reader knows.
+    Uncut,
     /// It leaves nothing out, not even what the reader knows.
     Full,
 }
@@ -49,7 +54,7 @@ impl Extent {
     pub fn patch_bytes(self) -> usize {
         match self {
             Self::Short => PATCH_BYTES,
-            Self::Full => usize::MAX,
+            Self::Uncut | Self::Full => usize::MAX,
         }
     }
 
@@ -57,21 +62,21 @@ impl Extent {
     pub(super) fn commits(self) -> usize {
         match self {
             Self::Short => 20,
-            Self::Full => 1000,
+            Self::Uncut | Self::Full => 1000,
         }
     }
 
     fn earlier_changes(self) -> usize {
         match self {
             Self::Short => 8,
-            Self::Full => usize::MAX,
+            Self::Uncut | Self::Full => usize::MAX,
         }
     }
 
     pub(super) fn history(self) -> HistoryLimits {
         match self {
             Self::Short => HistoryLimits::SHORT,
-            Self::Full => HistoryLimits::NONE,
+            Self::Uncut | Self::Full => HistoryLimits::NONE,
         }
     }
 }
@@ -102,6 +107,12 @@ pub struct ReviewMaterial {
     /// The change that it replaces.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revises: Option<EntryId>,
+    /// The earlier version on which the member has commented, if the patch does not start there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commented_on: Option<EntryId>,
+    /// The lines at which its reviews and comments point, and those of earlier versions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cited_lines: Vec<CitedLine>,
     /// The last commits that it brings in, the oldest first. Empty if they are not here.
     pub commits: Bounded<CommitMessage>,
     /// The message of the annotated tag that it proposes.
@@ -231,7 +242,7 @@ pub fn change_view(
     let mut material = None;
     let next = match &found.view.about {
         Some(about) if about.proposal.subject.ref_name().is_some() && about.parts.is_empty() => {
-            let material = material.insert(discussion(session, &about.proposal, reader));
+            let material = material.insert(discussion(session, about, reader));
             match read_commits(session, about, reader, material) {
                 // Advice must not fail its command, and the usual step reports the cause.
                 Ok(()) => step_after(session, about, reader, material)
@@ -254,7 +265,8 @@ pub fn change_view(
 }
 
 /// Returns the part of the material that needs no commits.
-fn discussion(session: &Session, proposal: &ProposalView, reader: Reader<'_>) -> ReviewMaterial {
+fn discussion(session: &Session, about: &AboutProposal, reader: Reader<'_>) -> ReviewMaterial {
+    let proposal = &about.proposal;
     let earlier = earlier_changes(session, proposal.id, reader.extent.earlier_changes());
     if let Some(member) = reader.member {
         let applying = earlier.shown.iter().filter(|it| it.applies);
@@ -262,7 +274,13 @@ fn discussion(session: &Session, proposal: &ProposalView, reader: Reader<'_>) ->
         ShownRejections::to(member, &session.repo)
             .record(proposal.change_id, rejections.map(|it| it.reasons.entry));
     }
+    let mut entries = BTreeSet::from_iter(about.judgements.shown.iter().map(|it| it.entry));
+    for change in &earlier.shown {
+        entries.extend(change.rejections.iter().map(|it| it.reasons.entry));
+        entries.extend(change.discussion.shown.iter().map(|it| it.entry));
+    }
     ReviewMaterial {
+        cited_lines: Vec::from_iter(entries.into_iter().flat_map(|it| session.cited_lines(it))),
         revises: replaced_changes(&session.loaded.tally, proposal.id).next(),
         earlier,
         ..ReviewMaterial::default()
@@ -290,6 +308,13 @@ fn read_commits(
     let is_only_a_name = about.background.names_decided_commit(review_base(proposal));
     if reader.since.is_none() {
         material.patch = patch_for(session, proposal, reader, is_only_a_name)?;
+    }
+    if material.patch.is_some()
+        && let Some(member) = reader.member.filter(|it| **it != proposal.proposer)
+        && let Some(old) = commented_before(&session.loaded.tally, proposal.id, member)
+        && session.has_commit_of(old)
+    {
+        material.commented_on = Some(old);
     }
     // Servers drop the commits of changes that have ended, and their discussion is still of use.
     if !objects.contains(to)? {

@@ -37,6 +37,10 @@ pub struct SignedFinding {
     /// The finding.
     #[serde(flatten)]
     pub finding: Finding,
+    /// The start of that line in the reviewed commit. Present only if the member has pointed at it
+    /// with `--at`, and this clone has the commit. It is untrusted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
 }
 
 impl Finding {
@@ -111,7 +115,11 @@ impl Session {
             if is_wanted(review.verdict) {
                 for finding in review.text.lines().filter_map(Finding::parse) {
                     let member = member.clone();
-                    found.push(SignedFinding { member, finding });
+                    found.push(SignedFinding {
+                        member,
+                        finding,
+                        source: None,
+                    });
                 }
             }
         }

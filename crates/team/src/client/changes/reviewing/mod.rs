@@ -3,6 +3,7 @@
 pub mod background;
 pub mod change_view;
 pub(crate) mod cited_answers;
+pub mod cited_lines;
 pub mod comment;
 pub mod comments;
 pub(crate) mod commit_messages;

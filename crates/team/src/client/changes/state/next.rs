@@ -13,12 +13,13 @@ use super::origins::Origins;
 use super::outvotable::Outvotable;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
-use super::versions::{judged_before, replaced_changes};
+use super::versions::{commented_before, judged_before, replaced_changes};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::checks::disputes::disputes;
 use crate::client::changes::reviewing::earlier_rejections::{Link, RejectionSearch};
 use crate::client::changes::reviewing::findings::SignedFinding;
+use crate::client::changes::reviewing::request_versions::standing_reviews;
 use crate::client::error::{Error, Result};
 use crate::client::excerpt::REASON;
 pub use crate::client::excerpt::start_of;
@@ -30,6 +31,7 @@ use crate::client::session::identity::{how_to_go_on, replacement};
 use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
 use crate::id::EntryId;
+use crate::ledger::Verdict;
 use crate::quote::Untrusted;
 use crate::store::holds_first_versions;
 use crate::wording::with_and;
@@ -347,6 +349,7 @@ impl Session {
             let step = NextStep::Show(comment.earlier_version.unwrap_or(proposal.change_id));
             tasks.push(Task {
                 comment: Some(comment.entry.id),
+                findings: self.findings_at_lines(comment.entry.id),
                 ..Task::of(TaskKind::Comment, proposal, reason, step)
             });
         }
@@ -417,7 +420,12 @@ impl Session {
             }
         }
         let reason = start_of(&reasons.join(", "), REASON);
-        let step = match judged_before(&self.loaded.tally, proposal.id, member) {
+        let tally = &self.loaded.tally;
+        let mut known = judged_before(tally, proposal.id, member);
+        if *member != proposal.proposer {
+            known = commented_before(tally, proposal.id, member).or(known);
+        }
+        let step = match known {
             Some(since) if proposal.to.is_some() && self.has_commit_of(since) => {
                 NextStep::ReviewSince {
                     proposal: proposal.change_id,
@@ -430,7 +438,7 @@ impl Session {
     }
 
     /// Returns whether this clone has the commit of a proposal. Servers drop those of replaced ones.
-    fn has_commit_of(&self, id: EntryId) -> bool {
+    pub(crate) fn has_commit_of(&self, id: EntryId) -> bool {
         let commit = self.loaded.tally.ref_change(id).and_then(|it| it.to);
         // If the objects cannot be read, showing the whole change reports the cause.
         commit.is_some_and(|it| self.loaded.objects().contains(it).unwrap_or(false))
@@ -448,6 +456,11 @@ impl Session {
             None => (self.objection(proposal.id), step),
         };
         let mut findings = self.findings(proposal.id);
+        for signed in standing_reviews(&self.loaded.tally, proposal.id) {
+            if signed.review.verdict == Verdict::Reject {
+                findings.extend(self.findings_at_lines(signed.entry.id));
+            }
+        }
         findings.truncate(SHOWN);
         Task {
             findings,

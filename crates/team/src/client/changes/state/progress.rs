@@ -18,6 +18,7 @@ use crate::client::changes::checks::retry::{due_retries, is_retried};
 use crate::client::changes::checks::test_result::{TestResult, test_results};
 use crate::client::changes::forge::clearance::why_stale;
 use crate::client::changes::messages::notices::is_disputed;
+use crate::client::changes::reviewing::cited_lines::CitedLine;
 use crate::client::changes::reviewing::finding_state::{
     TrackedFinding, findings_of, held_approvals,
 };
@@ -136,6 +137,9 @@ pub struct Complaint {
     /// The earlier version that the member rejected, if the member has not reviewed this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub earlier_version: Option<EntryId>,
+    /// The line at which a rejection points. Absent if there is none, or if it cannot be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cited_line: Option<CitedLine>,
 }
 
 impl Progress {
@@ -403,7 +407,9 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
                 it.member == member && it.finding.blocking && listed.contains(&it.finding)
             });
             let findings = own.into_iter().map(TrackedFinding::with_opinions).collect();
+            let entry = session.last_review(review.proposal, &member);
             found.push(Complaint {
+                cited_line: entry.and_then(|it| session.cited_lines(it).pop()),
                 member,
                 check: None,
                 text: review.text.clone(),
@@ -425,6 +431,7 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
                 text: session.failure_text(version, failure).to_owned(),
                 findings: Vec::new(),
                 earlier_version: None,
+                cited_line: None,
             });
         }
     }

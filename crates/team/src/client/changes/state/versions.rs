@@ -4,6 +4,7 @@
 use std::cmp::Reverse;
 
 use super::former_members::present_name;
+use crate::audit::notice_kind::NoticeKind;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::consensus::{Proposal, Tally};
@@ -120,6 +121,32 @@ pub(crate) fn judged_before(tally: &Tally, id: EntryId, member: &MemberName) -> 
                 .is_some_and(|old| are_comparable(old, new))
         })
         .find_map(|old| judged_version(tally, old, member))
+}
+
+/// Returns the last earlier version for the same ref on which a member has commented. Returns `None`
+/// if she has judged that version or a later one. The notices of her tools do not count.
+pub(crate) fn commented_before(tally: &Tally, id: EntryId, member: &MemberName) -> Option<EntryId> {
+    let new = tally.ref_change(id)?;
+    for old in replaced_changes(tally, id) {
+        if !tally
+            .ref_change(old)
+            .is_some_and(|it| are_comparable(it, new))
+        {
+            continue;
+        }
+        if judged_version(tally, old, member).is_some() {
+            return None;
+        }
+        let own = tally
+            .versions(old)
+            .flat_map(|version| tally.comments(version))
+            .filter(|(entry, it)| entry.member == *member && NoticeKind::of(&it.text).is_none())
+            .max_by_key(|(entry, _)| entry.seq);
+        if let Some((_, comment)) = own {
+            return Some(comment.proposal);
+        }
+    }
+    None
 }
 
 fn are_comparable(old: &RefProposal, new: &RefProposal) -> bool {

@@ -152,7 +152,8 @@ fn no_member(session: &Session) -> Result<Error> {
     }
     let message = "This clone has no key that the team's charter lists.";
     let hint = Hint::after(
-        "a member adds --as NAME to this command; anybody else asks to join",
+        "a member adds --as NAME --key FILE to this command, or replaces a lost key with `git quorum \
+         join --as NAME --request --new-key`; anybody else asks to join",
         "git quorum join --as NAME --request",
     );
     Ok(Error::new(Code::NotFound, message).hint(hint))

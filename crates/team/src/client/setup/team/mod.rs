@@ -3,6 +3,7 @@
 mod branch;
 mod directories;
 mod enrol;
+mod leave;
 mod new;
 mod own_team;
 mod recorded_paths;
@@ -10,6 +11,7 @@ mod remove;
 
 pub use directories::{MemberDirectory, member_directories};
 pub use enrol::enrol;
+pub use leave::leave;
 pub use new::{Elsewhere, TeamOptions, new_team_with};
 pub use new::{NewTeam, Team, TeamMember, new_team};
 pub use remove::{Departure, RemoveFromTeam, remove_from_team};

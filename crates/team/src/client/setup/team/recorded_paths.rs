@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use crate::charter::MemberName;
 use crate::client::error::{Result, path_setting};
-use crate::client::session::TEAM_KEYS;
+use crate::client::session::{TEAM_KEYS, configured_member};
 use crate::repo::Repo;
 
 fn directory_setting(member: &MemberName) -> String {
@@ -30,6 +30,18 @@ pub(super) fn recorded_directory(repo: &Repo, member: &MemberName) -> Result<Opt
     Ok(repo
         .local_config(&directory_setting(member))?
         .map(PathBuf::from))
+}
+
+/// Returns whether a directory was made for the member who signs in it.
+pub(super) fn is_recorded(repo: &Repo, tree: &Repo) -> Result<bool> {
+    let Some(Ok(member)) = configured_member(tree)?.map(|it| it.parse()) else {
+        return Ok(false);
+    };
+    let Some(folder) = directory(repo, &member)? else {
+        return Ok(false);
+    };
+    let found = repo.working_tree_at(&folder)?;
+    Ok(found.is_some_and(|it| it.worktree_git_dir() == tree.worktree_git_dir()))
 }
 
 pub(super) fn record_directory(repo: &Repo, member: &MemberName, folder: &Path) -> Result<()> {
