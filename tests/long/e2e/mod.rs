@@ -53,6 +53,7 @@ mod own_work;
 mod panel;
 mod patch;
 mod people;
+mod people_and_a_box;
 mod polls;
 mod propose_wait;
 mod protection;
