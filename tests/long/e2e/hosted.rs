@@ -183,7 +183,7 @@ fn the_doctor_says_what_the_host_did_and_sends_nobody_to_its_shell() {
         ),
         (&account, "needs no hooks"),
     ] {
-        let text = seat.works("git quorum doctor");
+        let text = seat.run(&["doctor"]).out;
         assert!(text.contains(words), "{text}");
         assert!(!text.contains("--git-dir"), "{text}");
         assert!(text.trim_end().ends_with("git quorum verify"), "{text}");

@@ -69,6 +69,27 @@ fn an_author_without_a_watcher_is_told_of_a_rejection() {
     );
 }
 
+#[test]
+fn a_box_reports_the_other_person_and_then_the_author_whom_she_stops() {
+    let app = app();
+    app.works("git quorum team new box --approver ann --approver ben --approvals 1");
+    let [ann, ben] = ["ann", "ben"].map(|it| app.at(app.world.path(&format!("app-{it}"))));
+    let command = "team watch --as box";
+    assert_eq!(new_waits(&app, command), json!([]));
+    let change = ann.propose("one");
+    assert_eq!(
+        new_waits(&app, command),
+        json!([["one", "review", ["ben"]]])
+    );
+    ben.ok(&["reject", &change, "-m", "It panics."]);
+    assert_eq!(
+        new_waits(&app, command),
+        json!([["one", "revision", ["ann"]]])
+    );
+    ann.ok(&["withdraw", &change]);
+    assert_eq!(new_waits(&app, command), json!([]));
+}
+
 /// Returns the script of the guide that has these words.
 fn script_of_guide(words: &str) -> String {
     let guide = page("docs/guides/watcher.md");

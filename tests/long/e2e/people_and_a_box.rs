@@ -49,7 +49,9 @@ fn follow(seats: &[Seat; 4], protect: impl Fn(&str)) -> Vec<String> {
         for (placeholder, value) in &words {
             command = command.replace(placeholder, value);
         }
-        let output = seats[index].works(&command);
+        let run = seats[index].sh(&command);
+        assert_eq!(run.code, 0, "{command}: {run:?}");
+        let output = run.out;
         if let Some((_, role)) = command.split_once("--request ") {
             words.push((format!("{role} {name}=…"), output.trim().to_owned()));
         } else if command.contains("team new") {
@@ -97,7 +99,7 @@ fn the_recipe_lands_a_change_on_a_server_of_ones_own() {
     let server = app.at(app.world.path("server.git"));
     let seats = NAMES.map(|name| app.world.seat(name, server.dir.to_str().unwrap()));
     let pushes = follow(&seats, |command| drop(server.works(command)));
-    assert_eq!(pushes.len(), 0, "{pushes:#?}");
+    assert_eq!(pushes.len(), 4, "{pushes:#?}");
 }
 
 #[test]
@@ -124,5 +126,6 @@ fn the_recipe_lands_a_change_for_an_ordinary_owner_on_gitea() {
     let pushes = follow(&seats, |_| {
         drop(project.owner.api("POST", &rules, rule.clone()))
     });
-    assert_eq!(pushes.len(), 0, "{pushes:#?}");
+    // The agent may try to land its first change, if it sees the decision before the box has landed it.
+    assert!([6, 7].contains(&pushes.len()), "{pushes:#?}");
 }

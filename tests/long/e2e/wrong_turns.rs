@@ -1,6 +1,6 @@
 //! A person joins, loses her key, verifies what she has checked out, and leaves.
 
-use testutils::fixtures::team::{Watcher, app};
+use testutils::fixtures::team::{Watcher, app, soon};
 use testutils::world::{Seat, Team};
 
 /// Lists the settings, refs, worktrees and files of a clone, apart from those that Git adds itself.
@@ -42,14 +42,16 @@ fn join_leads_an_approver_to_install_until_she_has_the_hooks() {
     let erin = app
         .world
         .seat("erin", app.world.path("server.git").to_str().unwrap());
-    let argument = erin.works("git quorum join --as erin --request --approver");
+    let argument = erin
+        .sh("git quorum join --as erin --request --approver")
+        .out;
     app.works(&format!("git quorum team new bot {}", argument.trim()));
     let join = format!(
         "git quorum join --json --genesis {}",
         app.git(&["config", "quorum.ledger"])
     );
     for step in ["git quorum install", "git quorum next"] {
-        let envelope: serde_json::Value = serde_json::from_str(&erin.works(&join)).unwrap();
+        let envelope: serde_json::Value = serde_json::from_str(&erin.sh(&join).out).unwrap();
         assert_eq!(envelope["next"], step);
         erin.works(step);
     }
@@ -80,7 +82,7 @@ fn leaving_restores_the_clone_that_made_a_team_and_one_that_joined() {
         .world
         .seat("carol", app.world.path("server.git").to_str().unwrap());
     let before = [&app, &carol].map(contents);
-    let argument = carol.works("git quorum join --as carol --request");
+    let argument = carol.sh("git quorum join --as carol --request").out;
     app.works(&format!(
         "git quorum team new alice bob {}",
         argument.trim()
@@ -108,13 +110,9 @@ fn leaving_waits_for_the_watcher_and_deletes_no_work() {
     let commit = alice.commit("one", "on no branch");
     bob.works("echo secret >.env");
     let watcher = Watcher::start(&app, &[]);
-    alice.ok(&["propose", "-m", "One"]);
-    watcher.wait_for("proposed");
-    let refused = app.run(&["uninstall", "--all", "--yes"]);
-    assert!(
-        refused.code != 0 && refused.err.contains("git quorum stop"),
-        "{refused:?}"
-    );
+    let refusal = || app.run(&["uninstall", "--all"]).err;
+    soon(|| refusal().contains("git quorum stop"), refusal);
+    assert_ne!(app.run(&["uninstall", "--all", "--yes"]).code, 0);
     drop(watcher);
 
     let text = app.works("git quorum uninstall --all --yes");

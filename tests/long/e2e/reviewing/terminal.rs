@@ -80,8 +80,15 @@ fn a_terminal_gets_all_that_a_pipe_gets_cut_and_a_command_for_its_own_tool() {
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
     let long = |end: &str, lines| "a line that is long enough\n".repeat(lines) + end;
     let commit = alice.commit("large", &long("end of the file", 1000));
-    let description = format!("Large\n\n{}", long("end of the description", 200));
-    let change = id(&alice.ok(&["propose", "-m", &description]));
+    let description = team.world.path("description");
+    std::fs::write(&description, long("end of the description", 200)).unwrap();
+    let change = id(&alice.ok(&[
+        "propose",
+        "-m",
+        "Large",
+        "-F",
+        description.to_str().unwrap(),
+    ]));
     alice.ok(&["comment", &change, "-m", &long("end of the comment", 200)]);
     bob.sync();
     let at_terminal = |command: &str| {

@@ -140,9 +140,9 @@ fn with_head_as_commit(session: &Session, request: &Verify) -> Result<Verify> {
     if request.refs != ["HEAD"] || request.at.is_some() {
         return Ok(request.clone());
     }
-    let checked_out = session.repo.head()?;
-    let name = match checked_out.map(|it| choose_ref(session, Some(it.as_str()))) {
-        Some(Ok(name)) => name,
+    let (_, charter) = session.charter()?;
+    let name = match session.repo.head()?.map(|it| it.parse::<RefName>()) {
+        Some(Ok(name)) if charter.protects(&name) => name,
         _ => choose_ref(session, None).map_err(|error| {
             error.hint("name the branch whose value HEAD is: git quorum verify BRANCH --at HEAD")
         })?,

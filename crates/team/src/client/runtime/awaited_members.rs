@@ -57,7 +57,8 @@ impl KnownWaits {
     pub fn update(&mut self, moment: &Moment) -> Vec<AwaitedMembers> {
         let before = std::mem::take(&mut self.0);
         let mut news = Vec::new();
-        for change in moment.open.values() {
+        // A rejected change is no longer open, and still waits for its author.
+        for change in moment.open.values().chain(&moment.closed) {
             for (needs, members) in awaited_by(change) {
                 let key = (change.change_id, needs);
                 if before.get(&key).is_none_or(|it| !members.is_subset(it)) {

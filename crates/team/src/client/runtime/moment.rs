@@ -28,6 +28,8 @@ pub struct Moment {
     pub(super) bookmark: Bookmark,
     /// The proposals that are not settled, or that have not landed, by change id and without rivals.
     pub open: BTreeMap<EntryId, ProposalView>,
+    /// The changes that have ceased to be open in the last [`Moment::advance`].
+    pub(super) closed: Vec<ProposalView>,
     /// The pull requests of the changes that the last [`Moment::advance`] has looked at.
     pub requests: Requests,
     /// The branches that a forge merges.
@@ -60,6 +62,7 @@ impl Moment {
         }
         Ok(Self {
             bookmark,
+            closed: Vec::new(),
             requests: Requests::new(),
             branches: session.forge_branches_with(&mut walks)?,
             walks,
@@ -168,6 +171,9 @@ impl Moment {
             }
             if member == Some(&view.proposer) {
                 events.extend(setback(session, old, view));
+            }
+            if !self.open.contains_key(&id) {
+                self.closed.push(view.clone());
             }
         }
         Ok(events)
