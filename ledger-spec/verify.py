@@ -82,13 +82,13 @@ from nacl.exceptions import CryptoError
 from second_verifier.accounts import Accounts
 from second_verifier.classes import classes
 from second_verifier.first_moves import failing
-from second_verifier.lines import merge_lines
+from second_verifier.lines import edited_by_both, merge_lines
 from second_verifier.objects import Missing, Objects
 from second_verifier.patterns import covers, covers_ref
 from second_verifier.period import Receipt
 from second_verifier.walk import walk
 
-INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 5)
+INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 6)
 
 class Refused(Exception):
     """Bytes are not an entry, or a statement does not count: a code of reasons.md and a detail."""
@@ -240,16 +240,21 @@ FIRST_POLICY: dict[str, Any] = {"history": "merges", "lines_except": [], "lists"
 ACCOUNT = "[A-Za-z0-9._-]{1,64}"
 FORGE = {"accounts": [{"account": ACCOUNT, "member": NAME}, 256], "branches": [{"ref": ref_name, "start": OID}, 64]}
 FIRST_FORGE: dict[str, list[dict[str, str]]] = {"accounts": [], "branches": []}
+RULE = (None, {"by": (None, HOLDERS), "count": range(1, 2**53), "not_author": bool})
+APPROVAL = {"changes": RULE, "charter": RULE}
+FIRST_APPROVAL: dict[str, Any] = {"changes": None, "charter": None}
 CHARTERS = (
     CHARTER,
     CHARTER | {"v": range(2, 3), "workflow": WORKFLOW},
     CHARTER | {"v": range(3, 4), "workflow": WORKFLOW, "policy": POLICY},
     CHARTER | {"v": range(4, 5), "workflow": WORKFLOW, "policy": POLICY, "forge": FORGE},
+    CHARTER | {"v": range(5, 6), "workflow": WORKFLOW, "policy": POLICY, "forge": FORGE, "approval": APPROVAL},
 )
 UPGRADES = {  # by the version of the base
     1: {"v": 2, "workflow": EMPTY_WORKFLOW},
     2: {"v": 3, "policy": FIRST_POLICY},
     3: {"v": 4, "forge": FIRST_FORGE},
+    4: {"v": 5, "approval": FIRST_APPROVAL},
 }
 
 def is_zero(oid: str) -> bool:
@@ -273,13 +278,26 @@ def sound(condition: dict, members: list[dict], f: int, policy: dict[str, Any]) 
     spare = max(f, 1) if condition["charter"] and condition["by"] != policy["override"] else 0
     return left >= condition["count"] + spare and not (condition["charter"] and scope)
 
-def is_merge_check(check: dict, members: list[dict], f: int) -> bool:
-    """Checks whether a check can look at merged lines: charter.md, section 6."""
+def holds_rule(member: dict[str, Any], rule: dict[str, Any] | None) -> bool:
+    """Checks whether a member is a holder of an approval rule. None is the quorum: approvals.md, section 1."""
+    return bool(member["vote"]) if rule is None or rule["by"] is None else holds(member, rule, None)
+
+def sound_approval(approval: dict[str, Any], members: list[dict[str, Any]], forge: dict[str, Any]) -> bool:
+    """Checks the field `approval`: approvals.md, section 1."""
+    rules = [rule for rule in approval.values() if rule is not None]
+    for rule in rules:
+        if len({m["domain"] for m in members if holds_rule(m, rule)}) < rule["count"] + rule["not_author"]:
+            return False
+    leaves_out_author = approval["charter"] is not None and approval["charter"]["not_author"]
+    return not leaves_out_author and not (rules and forge["branches"])
+
+def is_merge_check(check: dict, members: list[dict], f: int, has_rule: bool) -> bool:
+    """Checks whether a check can look at merged lines: charter.md, section 6; approvals.md, section 2."""
     everywhere = check["refs"] == [] and (check["paths"] == [] or "**" in check["paths"])
     a_holder_votes = any(m["vote"] and holds(m, check, None) for m in members)
-    return check["not_author"] and everywhere and (check["count"] > f or not a_holder_votes)
+    return (check["not_author"] or has_rule) and everywhere and (check["count"] > f or not a_holder_votes)
 
-def sound_workflow(workflow: dict, rules: dict, members: list[dict], f: int) -> bool:
+def sound_workflow(workflow: dict, rules: dict, members: list[dict], f: int, has_rule: bool) -> bool:
     """Checks a workflow: charter.md, section 6."""
     steps, checks = workflow["steps"], {c["name"] for c in rules["checks"]}
     names = checks | {c["name"] for c in rules["requirements"]}
@@ -289,7 +307,7 @@ def sound_workflow(workflow: dict, rules: dict, members: list[dict], f: int) -> 
         TopologicalSorter({step["name"]: step["after"] for step in steps}).prepare()
     except CycleError:
         return False
-    may_merge = rules["carry_over"] and any(is_merge_check(c, members, f) for c in rules["checks"])
+    may_merge = rules["carry_over"] and any(is_merge_check(c, members, f, has_rule) for c in rules["checks"])
     return (
         all(each == sorted(set(each)) for each in [workflow["lines"], *lists])
         and all(set(each) <= names for each in lists)
@@ -318,6 +336,7 @@ def charter(value: Any) -> bool:
         return False
     members, removed, rules = value["members"], value["removed"], value["rules"]
     policy = value.get("policy", FIRST_POLICY)
+    approval = value.get("approval", FIRST_APPROVAL)
     names, keys = ([m[word] for m in members + removed] for word in ("name", "key"))
     lists = [names[: len(members)], names[len(members) :], value["protect"], *(m["roles"] for m in members)]
     votes = Counter(m["domain"] for m in members if m["vote"])
@@ -335,7 +354,8 @@ def charter(value: Any) -> bool:
         and all(sound(c, members, f, policy) for c in conditions) and not any(c["charter"] for c in rules["checks"])
         and max(1, (n + f) // 2 + 1) <= rules["quorum"] <= n
         and (rules["allow_concentrated_domains"] or max(votes.values()) <= max(f, 1))
-        and sound_workflow(value.get("workflow", EMPTY_WORKFLOW), rules, members, f)
+        and sound_workflow(value.get("workflow", EMPTY_WORKFLOW), rules, members, f, approval["changes"] is not None)
+        and sound_approval(approval, members, value.get("forge", FIRST_FORGE))
         and (policy["override"] is None or any(holds_override(m, policy) for m in members))
         and sound_forge(value.get("forge", FIRST_FORGE), names[: len(members)], value["protect"])
     )
@@ -621,6 +641,7 @@ class Charter:
         self.version, workflow = body["v"], body.get("workflow", EMPTY_WORKFLOW)
         self.lines, self.asking = workflow["lines"], {step["name"] for step in workflow["steps"] if step["answer"]}
         self.policy: dict[str, Any] = body.get("policy", FIRST_POLICY)
+        self.approval: dict[str, Any] = body.get("approval", FIRST_APPROVAL)
         self.overriders = {m["name"] for m in body["members"] if holds_override(m, self.policy)}
         self.lineage: list[Charter] = [self, *(base.lineage if base else [])]
         self.keys = {m["name"]: m["key"] for m in body["members"]}
@@ -668,6 +689,7 @@ class Statement:
         elif "base" in said:
             self.slot = Slot(said.get("ref", "charter"), said["base"])
             self.root = charter.root(self.slot.subject)
+        self.ground: Slot | None = None  # of a stacked proposal: stacks.md, section 1
         # pull-requests.md, sections 3 and 4
         self.for_forge = self.kind == "propose" and said["ref"] in charter.starts
         self.request: dict[str, Any] | None = None  # the request that the entry of a forge proposal names
@@ -679,6 +701,12 @@ class Statement:
 
     def knows(self, other: Statement) -> bool:
         return self.known & other.bit != 0
+
+def is_own_move(said: dict[str, Any]) -> bool:
+    """Checks that a proposal moves a branch forward, and is no renewal or batch: stacks.md, section 1."""
+    if said["kind"] != "propose" or not said["ref"].startswith("refs/heads/"):
+        return False
+    return bool(said["from"] and said["to"]) and not (said["rewrite"] or said["renews"] or "carries" in said)
 
 class Ledger:
     """A ledger. Parents must be added first; any such order gives the same result."""
@@ -824,7 +852,9 @@ class Ledger:
                 base = self.proposals.get(at.slot.base)
                 same_chain = base and (base.slot.subject, base.root) == (at.slot.subject, at.root)
                 need(same_chain and self.is_valid(at.slot.base, at), "WRONG_BASE")
-                need(self.is_decided(at.slot.base, at), "BASE_NOT_DECIDED")
+                if not self.is_decided(at.slot.base, at):  # stacks.md, sections 1 and 2
+                    at.ground = self.ground_of(at)
+                    at.slot = Slot(at.slot.subject, at.entry.id)
             need(all(self.is_answer(answer, at) for answer in at.said.get("because", [])), "ANSWER_NOT_DECIDED")
             must_cite = "carries" not in at.said and charter.asking & set(at.said.get("touches", []))
             need(not must_cite or at.said["because"] != [], "NO_ANSWER_CITED")  # deciding.md, "Cited answers"
@@ -846,8 +876,9 @@ class Ledger:
             author, who = self.author(at.proposal), charter.members[member]
             if at.said.get("verdict") == "approve":
                 required = [c for c in self.touched(charter, at.proposal) if c in charter.body["rules"]["requirements"]]
-                counts = self.elects(charter, member, author) or any(holds(who, c, author) for c in required)
-                need(counts or member in charter.overriders, "OWN_APPROVAL" if who["vote"] else "NOT_A_VOTER")
+                counts = self.elects(charter, member, at.proposal) or any(holds(who, c, author) for c in required)
+                is_holder = holds_rule(who, self.rule(charter, at.proposal))
+                need(counts or member in charter.overriders, "OWN_APPROVAL" if is_holder else "NOT_A_VOTER")
             if at.kind == "check":
                 checks = [c for c in charter.body["rules"]["checks"] if c["name"] == at.said["name"]]
                 need(any(holds(who, c, author) for c in checks), "NOT_A_REPORTER")
@@ -884,6 +915,23 @@ class Ledger:
     def versions(self, first: str) -> list[Statement]:
         return [p for proposal, p in self.proposals.items() if self.first(proposal) == first]
 
+    def brings(self, decision: str, first: str) -> bool:
+        """Checks whether a proposal is a first version, renews it or carries it: stacks.md, section 1."""
+        return self.first(decision) == first or first in self.proposals[decision].said.get("carries", [])
+
+    def ground_of(self, at: Statement) -> Slot:
+        """Checks a proposal whose base is not decided, and returns its ground: stacks.md, section 1."""
+        base, lower = at.said["base"], self.proposals[at.said["base"]].said
+        need(at.charter.version >= 5 and at.charter.body["rules"]["carry_over"], "BASE_NOT_DECIDED")
+        need(is_own_move(at.said) and is_own_move(lower) and at.said["from"] == lower["to"], "BASE_NOT_DECIDED")
+        for _ in range(16 + 1):
+            if base == at.root or self.is_decided(base, at):
+                return Slot(at.slot.subject, base)
+            if bringing := [p for p in self.proposals if self.brings(p, base) and self.is_decided(p, at)]:
+                return Slot(at.slot.subject, min(bringing))
+            base = self.proposals[base].said["base"]
+        raise Refused("BASE_NOT_DECIDED", "more than 16 proposals are below it")
+
     def is_renewal(self, at: Statement) -> bool:
         """Checks section 2, "Renewals"."""
         said, first = at.said, at.said["renews"]
@@ -912,18 +960,34 @@ class Ledger:
 
     def comes_after(self, old: Statement, at: Statement) -> bool:
         """Goes back from a renewal or batch to the slot of a first version: section 2, "Renewals"."""
+        if old.ground is not None:
+            return self.comes_after_lower(old, old.ground, at)
         first, base = old.entry.id, self.proposals.get(at.slot.base)
         if at.slot == old.slot:
             return "carries" not in at.said
         for _ in range(256):
             if base is None or base.slot.subject != at.slot.subject:
                 return False
-            if self.first(base.entry.id) == first or first in base.said.get("carries", []):
+            if self.brings(base.entry.id, first):
                 return False
             if base.slot == old.slot:
                 return True
             base = self.proposals.get(base.slot.base)
         return False
+
+    def comes_after_lower(self, old: Statement, ground: Slot, at: Statement) -> bool:
+        """Goes back from a renewal or batch to the ground of a stacked proposal: stacks.md, section 2."""
+        passed: list[str] = []
+        slot = at.slot
+        while slot != ground:
+            base = self.proposals.get(slot.base)
+            if base is None or base.slot.subject != at.slot.subject or len(passed) == 256:
+                return False
+            passed.append(slot.base)
+            slot = base.slot
+        if any(self.brings(decision, old.entry.id) for decision in passed):
+            return False
+        return any(p in self.proposals and self.brings(p, old.said["base"]) for p in [*passed, ground.base])
 
     def is_batch(self, at: Statement) -> bool:
         """Checks section 2, "Batches"."""
@@ -954,10 +1018,29 @@ class Ledger:
             return proposed.charter.members[proposed.charter.accounts[proposed.request["account"]]]["domain"]
         return (first.charter.members | proposed.charter.members)[first.member]["domain"]
 
-    def elects(self, charter: Charter, member: str, author: str) -> bool:
-        """Checks whether an approval counts for the quorum: section 2, "Approvals and opinions"."""
-        who = charter.members[member]
-        return who["vote"] and (charter.body["rules"]["own_approval_counts"] or who["domain"] != author)
+    def rule(self, charter: Charter, proposal: str) -> dict[str, Any] | None:
+        """Returns a charter's approval rule for a proposal, or None for the quorum: approvals.md, section 1."""
+        return charter.approval["charter" if "charter" in self.proposals[proposal].said else "changes"]
+
+    def elects(self, charter: Charter, member: str, proposal: str) -> bool:
+        """Checks whether an approval counts for the quorum or the rule: approvals.md, section 2."""
+        who, rule = charter.members[member], self.rule(charter, proposal)
+        not_author = not charter.body["rules"]["own_approval_counts"] if rule is None else rule["not_author"]
+        return holds_rule(who, rule) and not (not_author and who["domain"] == self.author(proposal))
+
+    def approved(self, at: Statement, proposal: str) -> bool:
+        """Checks the approvals of condition 1 of acceptance: approvals.md, section 2."""
+        charter, rule = at.charter, self.rule(at.charter, proposal)
+        given = [
+            said for said in self.carried(self.approvals, at, proposal)
+            if holds_rule(said.charter.members[said.member], self.rule(said.charter, proposal))
+            and self.elects(charter, said.member, proposal)
+        ]
+        if rule is None:
+            return len({said.member for said in given}) >= charter.q
+        if rule["not_author"]:
+            given = [said for said in given if not self.is_earlier_author(said, charter, proposal)]
+        return len({charter.members[said.member]["domain"] for said in given}) >= rule["count"]
 
     def touched(self, charter: Charter, proposal: str) -> list[dict | None]:
         """Returns the requirements and checks that a proposal touches, and None for an unknown name."""
@@ -990,6 +1073,11 @@ class Ledger:
                 if moves and not said["renews"] and "carries" not in said and other is not first and not other.knows(first):
                     yield other
 
+    def is_earlier_author(self, said: Statement, charter: Charter, proposal: str) -> bool:
+        """Checks whether a statement knows an earlier proposal of the same change by its member's fault domain."""
+        domain = charter.members[said.member]["domain"]
+        return any(said.knows(other) and self.author(other.entry.id) == domain for other in self.earlier_proposals(proposal))
+
     def satisfied(self, at: Statement, proposal: str, condition: dict | None) -> bool:
         """Checks one requirement or check: conditions 2 and 3 of section 2, "Acceptance"."""
         charter = at.charter
@@ -1000,11 +1088,10 @@ class Ledger:
             given = [said for said in reports if said.charter is charter and at.knows(said)]
         else:
             given = self.carried(self.approvals, at, proposal)
-        earlier = list(self.earlier_proposals(proposal)) if charter.version >= 2 and condition["not_author"] else []
         domains = set()
         for said in given:
             then, now = said.charter.members[said.member], charter.members[said.member]
-            proposed_it = any(said.knows(other) and self.author(other.entry.id) == now["domain"] for other in earlier)
+            proposed_it = charter.version >= 2 and condition["not_author"] and self.is_earlier_author(said, charter, proposal)
             if holds(then, condition, None) and holds(now, condition, self.author(proposal)) and not proposed_it:
                 domains.add(now["domain"])
         return len(domains) >= condition["count"]
@@ -1018,11 +1105,9 @@ class Ledger:
             due = [c for each in [proposal, *parts] for c in self.touched(charter, each) if c in checks]
             checked = on_parts or same and all(self.satisfied(at, proposal, check) for check in due)
             return charter.body["rules"]["carry_over"] and checked and all(self.accepted(at, part, on_parts) for part in parts)
-        voters = {said.member for said in self.carried(self.approvals, at, proposal) if said.member in said.charter.voters}
-        electors = [member for member in voters if self.elects(charter, member, self.author(proposal))]
         asked = [c for c in self.touched(charter, proposal) if with_checks or c not in checks]
         overridden = any(said.member in charter.overriders for said in self.carried(self.overrides, at, proposal))
-        return same and (len(electors) >= charter.q or overridden) and all(self.satisfied(at, proposal, c) for c in asked)
+        return same and (self.approved(at, proposal) or overridden) and all(self.satisfied(at, proposal, c) for c in asked)
 
     def judge_vote(self, at: Statement, proposal: Statement) -> None:
         charter, slot, r, change = at.charter, proposal.slot, at.round, Slot("charter", at.charter.id)
@@ -1251,7 +1336,7 @@ class Clone:
         Does not go on to the parents of bytes that fail steps 1 to 8. Unless `whole` is true, an
         object that is missing or damaged only leaves out the entries that build on it.
         """
-        form = f"refs/quorum/{ledger.id[:16]}/(lane[234]?/{NAME}|remote[234]?/[^/]+/{NAME}|fork/{NAME}/{ID})"
+        form = f"refs/quorum/{ledger.id[:16]}/(lane[2-5]?/{NAME}|remote[2-5]?/[^/]+/{NAME}|fork/{NAME}/{ID})"
         ahead = [oid for ref, oid in self.refs.items() if re.fullmatch(form, ref)]
         entries: dict[str, Entry] = {}
         refused: dict[str, str] = {}
@@ -1435,6 +1520,10 @@ def is_merged(case: dict) -> bool:
     merged = merge_lines(old, new, since, case.get("version", 2), case.get("list", False))
     return case["result"] == (None if merged is None else merged.decode())
 
+def is_compared(case: dict[str, Any]) -> bool:
+    files = [case[word].encode() for word in ("old", "new", "before", "after")]
+    return bool(case["conflict"] == edited_by_both(files, case["list"]))
+
 def is_covered(case: dict) -> bool:
     return case["versions"] == [v for v in (1, 2) if covers(case["pattern"].encode(), case["path"].encode(), folds=v >= 2)]
 
@@ -1453,6 +1542,8 @@ def check_vectors(folders: list[str]) -> int:
             difference = check_entry(vector, context, path.with_suffix(".entry").read_bytes())
         elif "merges" in vector:
             kind, difference = "tables", [case for case in vector["merges"] if not is_merged(case)]
+        elif "moves" in vector:
+            kind, difference = "tables", [case for case in vector["moves"] if not is_compared(case)]
         elif "paths" in vector:
             kind, difference = "tables", [case for case in vector["paths"] if not is_covered(case)]
         else:

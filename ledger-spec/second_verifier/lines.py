@@ -82,3 +82,20 @@ def merge_lines(old: bytes, new: bytes, since: list[bytes], version: int, is_lis
     if version >= 3 and any(in_merged[line] != in_latest[line] for line in kept):
         return None
     return b"".join(merged)
+
+
+def only_inserts(before: list[bytes], after: list[bytes]) -> bool:
+    """Checks whether a piece is another one with one run of whole lines added."""
+    added = len(after) - len(before)
+    return added >= 0 and any(after[:n] + after[n + added :] == before for n in range(len(before) + 1))
+
+
+def edited_by_both(contents: list[bytes], is_list: bool) -> bool:
+    """Checks whether O, N, X and Y conflict in a piece: stacks.md, section 4, condition 4."""
+    files = [split_lines(content) for content in contents]
+    anchors = set(find_anchors(files))
+    for old, new, before, after in zip(*(cut(file, anchors) for file in files), strict=True):
+        both_insert = is_list and only_inserts(old, new) and only_inserts(before, after)
+        if new != old and after not in (before, new) and not both_insert:
+            return True
+    return False

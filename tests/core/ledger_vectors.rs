@@ -15,7 +15,7 @@ use git_quorum::consensus::{
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RejectReason, Round, Statement, parse};
 #[cfg(debug_assertions)]
-use git_quorum::mutation::Mutation;
+use git_quorum::mutation::{LaterMutation, Mutation};
 use serde_json::{Value, json};
 use testutils::ledger_form::{LedgerVector, expected, tally_of};
 use testutils::needs::has_time;
@@ -364,12 +364,22 @@ const OF_VALIDITY: [Mutation; 18] = [
 #[test]
 #[ignore = "takes long"]
 fn each_missing_rule_changes_the_findings_of_some_ledger() {
+    let is_noticed = || {
+        VECTORS
+            .values()
+            .any(|vector| difference(vector, &vector.entries).is_some())
+    };
     for mutation in OF_VALIDITY {
         let _active = mutation.activate();
-        let noticed = VECTORS
-            .values()
-            .any(|vector| difference(vector, &vector.entries).is_some());
-        assert!(noticed, "no ledger shows what {mutation:?} is for");
+        assert!(is_noticed(), "no ledger shows what {mutation:?} is for");
+    }
+    for mutation in [
+        LaterMutation::ApprovalRule,
+        LaterMutation::RuleUnderBoth,
+        LaterMutation::LowerChangeFirst,
+    ] {
+        let _active = mutation.activate();
+        assert!(is_noticed(), "no ledger shows what {mutation:?} is for");
     }
 }
 
@@ -411,7 +421,6 @@ fn lacks(rule: &Rule, vectors: &BTreeMap<String, LedgerVector>) -> Vec<String> {
 }
 
 /// The kinds of faults, and the reason codes of convicting votes, that no ledger shows.
-/// BASE_NOT_DECIDED is left out, because it convicts nobody (`faults.md`, section 1).
 fn faults_without_vector(vectors: &BTreeMap<String, LedgerVector>) -> Vec<String> {
     let listed = vectors
         .keys()
@@ -431,9 +440,8 @@ fn faults_without_vector(vectors: &BTreeMap<String, LedgerVector>) -> Vec<String
         .map(|kind| format!("fault {}", kind.code()));
     let codes = DiscountReason::ALL
         .into_iter()
-        .filter(|code| *code != DiscountReason::BaseNotDecided);
-    let codes = codes.filter_map(|code| Some((FaultKind::of_vote(code)?.0, code)));
-    let codes = codes.filter(|(kind, code)| !shown(*kind, Some(*code)));
+        .filter_map(|code| Some((FaultKind::of_vote(code)?.0, code)))
+        .filter(|(kind, code)| !shown(*kind, Some(*code)));
     kinds
         .chain(codes.map(|(kind, code)| format!("fault {}, {}", kind.code(), code.code())))
         .collect()
@@ -561,9 +569,16 @@ fn every_ledger_is_named_for_the_rule_that_it_shows() {
 
 /// The text of the pages with rules, with each line break replaced by a space.
 fn page() -> String {
-    let text = ["deciding.md", "charter.md", "duties.md", "pull-requests.md"]
-        .map(|page| fs::read_to_string(spec().join(page)).unwrap())
-        .concat();
+    let text = [
+        "deciding.md",
+        "charter.md",
+        "duties.md",
+        "pull-requests.md",
+        "approvals.md",
+        "stacks.md",
+    ]
+    .map(|page| fs::read_to_string(spec().join(page)).unwrap())
+    .concat();
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 

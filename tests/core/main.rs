@@ -7,6 +7,7 @@
     missing_docs
 )]
 
+mod approval_rules;
 mod dag;
 mod duties;
 mod entry_vectors;
@@ -22,6 +23,7 @@ mod ledger_vectors;
 mod modules;
 mod parsed_again;
 mod scenes;
+mod stacks;
 mod tally;
 mod threat_model;
 mod trial_reviewers;

@@ -28,7 +28,7 @@ use testutils::verifier::{VERIFIER, check, printed, python};
 use testutils::world::{Seat, Team, World, id};
 use testutils::{ledger_form, random_ledgers};
 
-use crate::second_verifier_rules::{BROKEN_IN_VERSION_4, BROKEN_WALKS};
+use crate::second_verifier_rules::{BROKEN_IN_VERSION_4, BROKEN_IN_VERSION_5, BROKEN_WALKS};
 
 const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/ledger-spec/vectors");
 
@@ -63,7 +63,7 @@ fn it_agrees_on_all_vectors() {
     let python = python();
     let (agrees, text) = check(&python, Path::new(VERIFIER), &[PathBuf::from(VECTORS)]);
     let all = format!(
-        "{} accounts, {} invalid, {} ledgers, 3 tables, {} valid, {} walks: 0 differ\n",
+        "{} accounts, {} invalid, {} ledgers, 4 tables, {} valid, {} walks: 0 differ\n",
         count("accounts"),
         count("invalid"),
         count("ledgers"),
@@ -112,18 +112,21 @@ const BROKEN_RULES: [(&str, &str); 34] = [
         "return listed and unchanged and len(removed) ==",
         "return listed and unchanged and 0 <=",
     ),
-    ("(len(electors) >= charter.q or", "(len(electors) >= 1 or"),
+    (
+        "for said in given}) >= charter.q",
+        "for said in given}) >= 1",
+    ),
     // Renewals: approvals of other versions count, and no decision on the way is a version.
     (
         "if p == proposal or carries and self.first(p) == first]",
         "if p == proposal]",
     ),
-    (
-        "if self.first(base.entry.id) == first or first in base",
-        "if first in base",
-    ),
+    ("self.first(decision) == first or ", ""),
     // Batches: no decision on the way carries a part, and each part is accepted.
-    ("or first in base.said.get(\"carries\", []):", "or False:"),
+    (
+        " or first in self.proposals[decision].said.get(\"carries\", [])",
+        "",
+    ),
     (
         "all(self.accepted(at, part, on_parts) for part in parts)",
         "True",
@@ -310,6 +313,14 @@ fn the_vectors_notice_each_rule_of_version_3_that_the_second_verifier_lacks() {
 #[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
 fn the_vectors_notice_each_rule_of_version_4_that_the_second_verifier_lacks() {
     assert_noticed(BROKEN_IN_VERSION_4, &vectors_about("version-4"));
+}
+
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
+fn the_vectors_notice_each_rule_of_version_5_that_the_second_verifier_lacks() {
+    let mut vectors = vectors_about("version-5");
+    vectors.push(Path::new(VECTORS).join("moves.json"));
+    assert_noticed(BROKEN_IN_VERSION_5, &vectors);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The rules of format version 4 in the second verifier, for `second_verifier.rs`. Each item has the
+//! The rules of format versions 4 and 5 in the second verifier, for `second_verifier.rs`. Each item has the
 //! code of a rule, and the code that replaces the rule.
 #![cfg(unix)]
 
@@ -298,4 +298,91 @@ pub const BROKEN_WALKS: &[(&str, &str)] = &[
         "all(gap > position for gap in self.open_gaps())",
         "not self.open_gaps()",
     ),
+];
+
+/// The rules of version 5.
+pub const BROKEN_IN_VERSION_5: &[(&str, &str)] = &[
+    // The form of approval rules.
+    (
+        "\"count\": range(1, 2**53), \"not_author\": bool})",
+        "\"count\": INTEGER, \"not_author\": bool})",
+    ),
+    (
+        "{m[\"domain\"] for m in members if holds_rule",
+        "{m[\"name\"] for m in members if holds_rule",
+    ),
+    (" + rule[\"not_author\"]:", ":"),
+    ("not leaves_out_author and ", ""),
+    (
+        "(rules and forge[\"branches\"])",
+        "(approval[\"changes\"] and forge[\"branches\"])",
+    ),
+    (
+        "(rules and forge[\"branches\"])",
+        "(approval[\"charter\"] and forge[\"branches\"])",
+    ),
+    (
+        "(check[\"not_author\"] or has_rule)",
+        "check[\"not_author\"]",
+    ),
+    ("(check[\"not_author\"] or has_rule)", "True"),
+    ("4: {\"v\": 5, \"approval\": FIRST_APPROVAL},", ""),
+    // Acceptance.
+    (
+        "\"charter\" if \"charter\" in self.proposals[proposal].said else \"changes\"",
+        "\"changes\"",
+    ),
+    ("if rule is None else rule[\"not_author\"]", ""),
+    (
+        "\"OWN_APPROVAL\" if is_holder else",
+        "\"OWN_APPROVAL\" if who[\"vote\"] else",
+    ),
+    (
+        "if holds_rule(said.charter.members[said.member], self.rule(said.charter, proposal))",
+        "if True",
+    ),
+    ("and self.elects(charter, said.member, proposal)", ""),
+    ("if rule[\"not_author\"]:", "if False:"),
+    ("if rule[\"not_author\"]:", "if True:"),
+    (
+        "{charter.members[said.member][\"domain\"] for said in given}",
+        "{said.member for said in given}",
+    ),
+    (
+        "{said.member for said in given}",
+        "{charter.members[said.member][\"domain\"] for said in given}",
+    ),
+    // Stacks.
+    ("at.charter.version >= 5 and ", ""),
+    (
+        ">= 5 and at.charter.body[\"rules\"][\"carry_over\"]",
+        ">= 5",
+    ),
+    ("is_own_move(at.said) and ", ""),
+    ("is_own_move(lower) and ", ""),
+    (" and at.said[\"from\"] == lower[\"to\"]", ""),
+    (
+        "\"propose\" or not said[\"ref\"].startswith(\"refs/heads/\"):",
+        "\"propose\":",
+    ),
+    ("range(16 + 1)", "range(16)"),
+    ("range(16 + 1)", "range(18)"),
+    (
+        "if self.brings(p, base) and self.is_decided(p, at)]",
+        "if False]",
+    ),
+    ("at.slot = Slot(at.slot.subject, at.entry.id)", "pass"),
+    ("self.brings(decision, old.entry.id) for", "False for"),
+    (
+        "p in self.proposals and self.brings(p, old.said[\"base\"])",
+        "True",
+    ),
+    ("[*passed, ground.base]", "passed"),
+    // Edits of others.
+    ("new != old and after", "after"),
+    ("after not in (before, new)", "after != before"),
+    ("after not in (before, new)", "after != new"),
+    ("is_list and only_inserts(old", "only_inserts(old"),
+    (" and only_inserts(before, after)", ""),
+    (" and only_inserts(old, new)", ""),
 ];

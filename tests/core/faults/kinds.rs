@@ -345,8 +345,8 @@ fn each_fault_is_found_by_its_rule_and_the_same_scene_without_it_accuses_nobody(
     assert_eq!(seen, BTreeSet::from(FaultKind::ALL));
 }
 
-/// Every reason code of a vote has a scene, except BASE_NOT_DECIDED. No vote can have that code: a
-/// valid proposal knows that its base is decided, and a vote knows its proposal.
+/// Every reason code of a vote has a scene, except BASE_NOT_DECIDED. Only a vote for a stacked proposal
+/// has that code, and the vectors of version 5 show it.
 #[test]
 fn every_reason_code_of_a_vote_has_a_scene_with_its_fault() {
     let seen: BTreeSet<_> = SCENES

@@ -48,6 +48,7 @@ pub fn all(valid: &Valid) -> Vec<Case> {
     invalid_version::add(&mut cases);
     invalid_policy::add(&mut cases);
     invalid_forge::add(&mut cases);
+    super::approval::add_invalid(&mut cases);
     cases.list
 }
 

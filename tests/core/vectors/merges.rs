@@ -1,6 +1,6 @@
 //! Contents of a file that merge or conflict: `merging.md`.
 
-use git_quorum::lines::{Merging, is_mergeable, merge_as};
+use git_quorum::lines::{Merging, edited_by_both, is_mergeable, merge_as};
 use serde_json::{Value, json};
 
 /// What a case shows; O, N and S1 to Sk; and the result. A comma stands for LF.
@@ -154,6 +154,98 @@ const CASES_OF_VERSION_3: &[(&str, &str, [Option<&str>; 2])] = &[
         [None, Some("a,X,Y")],
     ),
 ];
+
+/// What a case shows; O, N, X and Y of `stacks.md`, section 4; and whether they conflict in an ordinary
+/// file and in a list.
+const MOVES: &[(&str, &str, [bool; 2])] = &[
+    (
+        "an anchor between",
+        "a,b,c, N,b,c, a,b,c, a,b,Y,",
+        [false; 2],
+    ),
+    ("neighbouring lines", "a,b, N,b, a,b, a,Y,", [true; 2]),
+    ("the same line", "a,b, N,b, a,b, Y,b,", [true; 2]),
+    ("the same edit", "a,b, N,b, a,b, N,b,", [false; 2]),
+    (
+        "the same edit is taken back",
+        "a,b, N,b, N,b, a,b,",
+        [true; 2],
+    ),
+    (
+        "the move lacks the lower change",
+        "L,b,c, N,b,c, a,b,c, a,b,Y,",
+        [false; 2],
+    ),
+    (
+        "the move edits a line of the lower change alone",
+        "L,b,c, L,b,N, a,b,c, Y,b,c,",
+        [false; 2],
+    ),
+    (
+        "the lower change has edited the anchor",
+        "a,L,c, N,L,c, a,b,c, a,b,Y,",
+        [true; 2],
+    ),
+    (
+        "a repeated line is no anchor",
+        "a,b,b,c, N,b,b,c, a,b,b,c, a,b,b,Y,",
+        [true; 2],
+    ),
+    ("the last piece", "a,b a,N a,b a,Y", [true; 2]),
+    ("both insert", "a,b, a,N,b, a,b, a,Y,b,", [true, false]),
+    (
+        "both insert beside the lower change",
+        "a,L,b, a,N,L,b, a,b, a,Y,b,",
+        [true, false],
+    ),
+    (
+        "an insertion is taken back",
+        "a,b, a,N,b, a,N,b, a,b,",
+        [true; 2],
+    ),
+    (
+        "the change edits beside an insertion",
+        "a,L,b, a,N,b, a,b, a,Y,b,",
+        [true; 2],
+    ),
+    (
+        "the change inserts two runs",
+        "a,L,b, a,N,L,M,b, a,b, a,Y,b,",
+        [true; 2],
+    ),
+    (
+        "the move inserts a part of a line",
+        "a,b a,N,b a,b a,Yb",
+        [true; 2],
+    ),
+];
+
+/// Returns the contents of `moves.json`. Panics if the program finds another result.
+pub fn moves() -> Value {
+    let mut moves = Vec::new();
+    for (about, contents, conflicts) in MOVES {
+        let texts = Vec::from_iter(contents.split(' ').map(with_line_feeds));
+        let [old, new, before, after] = <[String; 4]>::try_from(texts).unwrap();
+        for (merging, conflict) in [Merging::EqualEdits, Merging::List]
+            .into_iter()
+            .zip(conflicts)
+        {
+            let pieces =
+                edited_by_both(merging, [&old, &new, &before, &after].map(String::as_bytes));
+            assert_eq!(!pieces.is_empty(), *conflict, "{about}, {merging:?}");
+            moves.push(json!({
+                "about": about,
+                "after": after,
+                "before": before,
+                "conflict": conflict,
+                "list": merging == Merging::List,
+                "new": new,
+                "old": old,
+            }));
+        }
+    }
+    json!({"moves": moves})
+}
 
 /// Returns the contents of `merges.json`. Panics if the program finds another result.
 pub fn all() -> Value {

@@ -2,6 +2,7 @@
 //! the bytes are the same each time. `tests/core/entry_vectors.rs` writes the files and compares them.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
+pub mod approval;
 mod bundle;
 pub mod craft;
 pub mod invalid;
@@ -43,6 +44,7 @@ pub fn files() -> BTreeMap<String, Vec<u8>> {
             "merges-version-3.json".to_owned(),
             pretty(&merges::of_version_3()),
         ),
+        ("moves.json".to_owned(), pretty(&merges::moves())),
         ("paths.json".to_owned(), pretty(&paths::all())),
     ]);
     for entry in valid.entries() {

@@ -70,6 +70,7 @@ pub fn all() -> Valid {
     add_version_3(&mut valid);
     add_second_upgrade(&mut valid);
     super::valid_forge::add(&mut valid);
+    super::approval::add_valid(&mut valid);
     valid.time = time;
     valid
 }

@@ -2,6 +2,7 @@
 //! it.
 
 mod acceptance;
+mod approval_rules;
 mod batch;
 mod charter_change;
 mod evidence;
@@ -12,6 +13,7 @@ mod order;
 mod question;
 mod renewal;
 pub mod rules;
+mod stacks;
 mod story;
 mod version_2;
 mod version_3;
@@ -37,6 +39,8 @@ pub fn all() -> Vec<Named> {
         version_3::vectors(),
         version_4::vectors(),
         forge_statements::vectors(),
+        approval_rules::vectors(),
+        stacks::vectors(),
     ]
     .into_iter()
     .flatten()

@@ -341,6 +341,43 @@ pub const RULES: &[Rule] = &[
         "version 4, agreement",
         "`predicateType` is `urn:git-quorum:clearance:v1`",
     ),
+    rule(
+        "version 5, upgrade",
+        "A charter of version 5 has the field `approval`",
+    ),
+    rule(
+        "version 5, rule",
+        "It needs approvals that *count for the rule*, or an override",
+    ),
+    rule(
+        "version 5, author",
+        "has the code OWN_APPROVAL if its member holds the rule",
+    ),
+    rule(
+        "version 5, subject",
+        "`charter` is the *approval rule* for proposals of charters",
+    ),
+    rule(
+        "version 5, earlier charter",
+        "counts only if its member also holds the rule that E has",
+    ),
+    rule(
+        "version 5, stack",
+        "A stacked proposal is valid only if all of this holds too",
+    ),
+    rule(
+        "version 5, stack depth",
+        "At most 16 proposals are *below* P",
+    ),
+    rule("version 5, stack without votes", "No vote for P counts"),
+    rule(
+        "version 5, lower change",
+        "or one of the decisions on the way to it, brings L",
+    ),
+    rule(
+        "version 5, ground",
+        "P's ground takes the place of the first version's slot",
+    ),
 ];
 
 /// The name of a vector's file, without its ending.
