@@ -161,7 +161,7 @@ class Accounts:
         return False
 
     def refuted(self, ref: str, span: Span, commits: set[str]) -> set[str]:
-        """Returns the commits that more than f voters saw the ref without, under a ledger's first charter."""
+        """Returns the commits that enough witnesses saw the ref without, under a ledger's first charter."""
         if span.root is not span.book.charters[0]:
             return set()
         seen = span.book.seen(span.root, ref).items()

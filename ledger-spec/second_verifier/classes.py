@@ -10,7 +10,9 @@ from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from .accounts import Accounts
-from .starts import faulty, protects
+from .holders import faulty, holders, meet, rule_of
+from .people import affected_rules
+from .starts import protects
 
 if TYPE_CHECKING:
     from verify import Charter, Statement
@@ -60,11 +62,25 @@ class Classes:
         _, votes = self.book.precommits(decision)
         return any(vote.knows(statement) and not self.ledger.is_decided(decision, vote) for vote in votes)
 
+    def consenting(self, charter: str) -> set[str]:
+        """Returns the members that consent to a charter: accounts.md, "Changes of people"."""
+        consents = {self.ledger.entries[charter].member: True}
+        for entry in sorted(self.ledger.entries.values(), key=lambda entry: (entry.seq, entry.id)):
+            removals = [new.id for old, new in pairwise(self.book.charters) if entry.member in old.members.keys() - new.members.keys()]
+            for at in entry.statements:
+                if at.kind == "review" and at.proposal == charter and all(self.is_in_time(at, removal) for removal in removals):
+                    consents[at.member] = at.said["verdict"] == "approve"
+        return {member for member, does in consents.items() if does}
+
     def of_charters(self) -> Iterator[Event]:
         for before, after in pairwise(self.book.charters):
             overriders = {at.member for at in self.ledger.overrides[after.id] if self.is_in_time(at, after.id)}
             if overriders:
-                yield f"override {after.id}", EXCEPTION if overriders & before.voters else NOTE
+                deciders = before.voters | holders(before, rule_of(before, "charter"))
+                yield f"override {after.id}", EXCEPTION if overriders & deciders else NOTE
+            if (affected := affected_rules(before, after)) is not None:
+                consenting = self.consenting(after.id)
+                yield f"people {after.id}", NOTE if all(earlier & consenting for earlier in affected) else EXCEPTION
             if merges := class_of_merges(before, after):
                 yield f"merges {after.id}", merges
 
@@ -86,14 +102,16 @@ class Classes:
         entries = sorted(self.ledger.entries.values(), key=lambda entry: (entry.seq, entry.id))
         return {at.member: at for entry in entries for at in entry.statements if at.kind == "review" and at.proposal in versions}
 
-    def is_named_by_quorum(self, rejection: Statement, change: Statement, decision: str) -> bool:
+    def is_named_by_approvals(self, rejection: Statement, change: Statement, decision: str) -> bool:
         charter, _ = self.book.precommits(decision)
-        knowing = {change.member} if charter.body["rules"]["own_approval_counts"] else set()
+        rule = rule_of(charter, "changes")
+        counts_own = charter.body["rules"]["own_approval_counts"] if rule is None else not rule["not_author"]
+        knowing = {change.member} if counts_own else set()
         for member, at in self.last_reviews(change.entry.id).items():
             named = [word for line in at.said["evidence"] if line.startswith(SHOWN) for word in line.split()]
             if at.said["verdict"] == "approve" and rejection.entry.id in named:
                 knowing.add(member)
-        return bool(len(knowing & charter.voters) >= charter.q)
+        return meet(charter, rule, knowing)
 
     def of_equal_changes(self, decision: str, change: Statement, landed: set[str]) -> Iterator[Event]:
         """Judges the rejections whose link is the same change, unless their members have answered them."""
@@ -107,7 +125,7 @@ class Classes:
                     continue
                 if other.member != change.member and other.knows(change):
                     yield f"rejection {proposal}", NOTE
-                elif not self.is_named_by_quorum(at, change, decision):
+                elif not self.is_named_by_approvals(at, change, decision):
                     yield f"rejection {proposal}", EXCEPTION
 
     def of_changes(self) -> Iterator[Event]:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from .accounts import Accounts
 from .change import records_below
+from .holders import meet, rule_of
 from .patterns import covers, covers_ref
 
 if TYPE_CHECKING:
@@ -58,7 +59,7 @@ class FirstMove:
         notices = [at for at in self.book.notices() if self.is_named_by(at)]
         for charter, following in zip(self.book.charters, [*self.book.charters[1:], None], strict=True):
             signers = {at.member for at in notices if not following or self.book.came_before(at, following.id)}
-            if len(signers & set(charter.voters)) >= charter.q and self.meets_requirements(charter, signers):
+            if meet(charter, rule_of(charter, "changes"), signers) and self.meets_requirements(charter, signers):
                 return True
         return False
 
@@ -78,10 +79,7 @@ class FirstMove:
                 continue
             paths = (record.path for record in records_below(objects, trees[0], trees[1], b""))
             is_touched = not rule["paths"] or any(covers(it.encode(), name, folds=True) for name in paths for it in rule["paths"])
-            [(word, wanted)] = rule["by"].items()
-            members = (charter.members[name] for name in signers & charter.members.keys())
-            holders = (it for it in members if wanted in {"role": it["roles"], "member": [it["name"]], "kind": [it["kind"]]}[word])
-            if is_touched and len({it["domain"] for it in holders}) < rule["count"]:
+            if is_touched and not meet(charter, rule, signers):
                 return False
         return True
 

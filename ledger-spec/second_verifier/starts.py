@@ -8,6 +8,7 @@ import re
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from .holders import are_enough_witnesses, faulty, holders, rule_of
 from .patterns import covers_ref
 
 if TYPE_CHECKING:
@@ -36,10 +37,6 @@ def begins(charter: Charter, ref: str) -> bool:
 
 def ends(charter: Charter, ref: str) -> bool:
     return not protects(charter, ref) and any(is_direct(base, ref) for base in charter.lineage[1:2])
-
-
-def faulty(charter: Charter) -> int:
-    return (len(charter.voters) - 1) // 3
 
 
 def group_of(ref: str) -> int:
@@ -137,16 +134,17 @@ class Book:
 
     def confirm(self, root: Charter, members: set[str]) -> bool:
         later = self.charters[self.charters.index(root) :]
-        return any(len(members & charter.voters) > faulty(charter) for charter in later)
+        return any(are_enough_witnesses(charter, members) for charter in later)
 
     def start(self, charter: Charter, ref: str, is_older: Callable[[str | None, str | None], bool]) -> Start | None:
         proposed = self.told(charter, self.ledger.entries[charter.id].member, ref)
         for base in charter.lineage[1:2]:
-            told = (self.told(charter, voter, ref) for voter in sorted(base.voters))
-            others = [it for it in told if it and it.timely and (proposed is None or it.value != proposed.value)]
-            if len(others) > faulty(base):
-                oldest = others[0]
-                for other in others[1:]:
+            witnesses = sorted(base.voters | holders(base, rule_of(base, "changes")))
+            told = {member: self.told(charter, member, ref) for member in witnesses}
+            others = {member: it for member, it in told.items() if it and it.timely and (proposed is None or it.value != proposed.value)}
+            if are_enough_witnesses(base, set(others)):
+                oldest, *rest = others.values()
+                for other in rest:
                     if is_older(other.value, oldest.value):
                         oldest = other
                 return oldest

@@ -113,6 +113,14 @@ fn lists(report: Report) -> Register {
 
 fn decision(row: DecisionRow) -> ListedDecision {
     let facts = ProposalFacts {
+        // A released row has neither the rule nor the holders of requirements.
+        rule: None,
+        approved_by: row
+            .dossier
+            .decision
+            .iter()
+            .flat_map(|it| it.approvals.clone())
+            .collect(),
         proposal: row.dossier.proposal,
         subject: row.dossier.subject,
         title: row.dossier.title,

@@ -28,8 +28,9 @@ use crate::wording::{counted, with_and};
 /// Without --as, the owner of this clone signs.
 ///
 /// In direct mode, use it for a ref that was moved before its first decision. Name the value to which
-/// it was moved, or `absent`. A quorum must sign, with the holders of each requirement that the move
-/// touches. For any later move, use `git quorum propose --ratify`.
+/// it was moved, or `absent`. As many members must sign as must approve a change, with the holders
+/// of each requirement that the move touches. For any later move, use `git quorum propose
+/// --ratify`.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("what").required(true).multiple(true).args(["commits", "all", "paths", "starting_point"]))]
 pub struct AcknowledgeArgs {
@@ -162,7 +163,7 @@ fn move_text(view: &AcknowledgedMove, extent: Extent) -> Text {
     } else {
         lines.push(format!(
             "still open: signed by {signers}, and it needs {}",
-            counted(view.quorum, "voter")
+            view.needed
         ));
         lines.extend(
             view.unmet

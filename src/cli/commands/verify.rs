@@ -25,7 +25,7 @@ use crate::client::{Bounded, NextStep, SHOWN};
 use crate::quote::{self, Untrusted};
 use crate::wording::{counted, override_clause};
 
-/// Check that a quorum approved everything on the protected refs.
+/// Check that everything on the protected refs has the required approvals.
 ///
 /// Recomputes every decision from the entries. Uses no cache. In a clone of `git quorum start`, it
 /// first fetches from the panel and the forge, and says so if that fails. Elsewhere it uses the

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::parts::commits::remarks;
 use crate::analysis::reviewers::Reviewer;
-use crate::audit::account::EarlierVerdict;
+use crate::audit::account::{CommitStatus, EarlierVerdict};
 use crate::audit::walk::CommitResult;
 use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
@@ -27,7 +27,7 @@ use crate::client::evidence::wording::phrases;
 use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::quote;
-use crate::wording::{kind_name, with_commas};
+use crate::wording::{counted, kind_name, with_commas};
 
 /// The names of the columns.
 const COLUMNS: [&str; 30] = [
@@ -87,11 +87,13 @@ const RECORD_COLUMNS: [&str; 8] = [
 ];
 
 /// The last columns, which follow those of the verdict because released columns keep their places.
-const SAMPLE_COLUMNS: [&str; 4] = [
+const SAMPLE_COLUMNS: [&str; 6] = [
     "approved_at",
     "description",
     "row_findings",
     "earlier_rejections",
+    "required_approvers",
+    "other_people",
 ];
 
 /// The cells of a row, before and after those of the verdict.
@@ -150,6 +152,8 @@ pub fn table(view: &Audited) -> String {
             text(&row.facts.text),
             in_words(findings.on_decision(id, record)),
             rejections(record.into_iter().flat_map(|it| &it.earlier_verdicts)),
+            required_approvers(row, record),
+            other_people(record.filter(|it| it.gap().is_none())),
         ];
         rows.push(Row { cells: all, sample });
     }
@@ -174,6 +178,8 @@ pub fn table(view: &Audited) -> String {
                 text(&record.description),
                 in_words(findings.on_commit(record.commit, &[&record.name])),
                 rejections(&record.earlier_verdicts),
+                optional(records::required_approvers(record)),
+                other_people(Some(record)),
             ],
         });
     }
@@ -202,12 +208,19 @@ pub fn commits(commits: &[ListedCommit], view: &Audited) -> String {
         view.register
             .is_in_sample(it.change_id.and(it.row.cause.decision))
     });
+    let by_proposal = examination.changes.by_proposal();
+    let record_of = |listed: &ListedCommit| match listed.row.cause.decision {
+        Some(id) if listed.status == CommitStatus::Approved => by_proposal.get(&id).copied(),
+        _ => None,
+    };
     let rows = sampled.map(|it| Row {
         sample: [
             optional(it.approved_at.as_ref()),
             text(&it.description),
             in_words(findings.on_listed(it)),
             rejections(it.row.rejections.iter().chain(&it.earlier_verdicts)),
+            optional(record_of(it).and_then(records::required_approvers)),
+            other_people(record_of(it)),
         ],
         cells: vec![
             text(&it.name),
@@ -257,6 +270,24 @@ fn with_verdict(
         lines += &line(&cells);
     }
     lines
+}
+
+/// A charter, an answer or a batch has no record.
+fn required_approvers(row: &ListedDecision, record: Option<&ChangeRecord>) -> Cell {
+    match (record, &row.facts.rule, &row.facts.decision) {
+        (Some(record), ..) => optional(records::required_approvers(record)),
+        (None, Some(rule), _) => text(&rule.text),
+        (None, None, decision) => optional(
+            decision
+                .as_ref()
+                .map(|it| format!("{} of {}", it.quorum, counted(it.voters, "voter"))),
+        ),
+    }
+}
+
+/// The cell is empty in a row that is no change of a ref.
+fn other_people(record: Option<&ChangeRecord>) -> Cell {
+    optional(record.map(|it| records::other_people(it).unwrap_or("none".to_owned())))
 }
 
 fn in_words(findings: Vec<&AuditFinding>) -> Cell {

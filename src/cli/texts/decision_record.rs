@@ -14,7 +14,7 @@ use crate::client::evidence::facts::{CheckFact, DecisionFact, ProposalFacts, Rev
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::{Round, Verdict};
 use crate::quote::{self, Untrusted};
-use crate::wording::{approved_by, kind_name, override_clause, with_and, with_commas};
+use crate::wording::{approved_by, kind_name, override_clause, with_and, with_commas, with_or};
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.
 pub fn lines(facts: &ProposalFacts) -> Text {
@@ -69,6 +69,13 @@ pub fn events(facts: &ProposalFacts, times: Times) -> Vec<Event> {
     events.extend(facts.merges.iter().map(merge_words).map(Event::new));
     for repeated in Repeated::all_in(&facts.checks) {
         events.push(check(&repeated, times));
+    }
+    if let Some(rule) = &facts.rule {
+        let holders = with_or(&rule.holders);
+        events.push(Event::new(format!(
+            "it needs the approval of {} ({holders})",
+            rule.text
+        )));
     }
     for condition in &facts.conditions {
         if condition.kind != ConditionKind::Quorum {

@@ -169,9 +169,9 @@ fn landed(progress: &Progress) -> String {
         None if view.to.is_none() => format!("deleted {branch}"),
         None => return format!("{branch} has all of it already, from another change"),
     }];
-    let approvals = super::proposal::own_approvals(view);
+    let approvals = with_and(super::proposal::approvers(view));
     if !approvals.is_empty() {
-        parts.push(format!("approved by {}", with_and(approvals)));
+        parts.push(format!("approved by {approvals}"));
     }
     parts.extend(Relayed::phrases(&view.status.relayed));
     let overriders = &view.status.overridden_by;

@@ -2,6 +2,7 @@
 
 use std::num::NonZeroUsize;
 
+use crate::charter::MemberName;
 use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};
 use crate::client::changes::forge::relayed::Relayed;
@@ -46,7 +47,7 @@ pub fn maker(proposal: &ProposalView) -> String {
 }
 
 /// Returns the voters that approve a proposal, without those that only pass on a maintainer's act.
-pub fn own_approvals(proposal: &ProposalView) -> Vec<String> {
+fn own_approvals(proposal: &ProposalView) -> Vec<String> {
     let relayed = &proposal.status.relayed;
     proposal
         .approvals
@@ -54,6 +55,14 @@ pub fn own_approvals(proposal: &ProposalView) -> Vec<String> {
         .filter(|name| relayed.iter().all(|it| it.member != **name))
         .map(ToString::to_string)
         .collect()
+}
+
+/// Returns who has approved a proposal. Leaves out a member that counts only by its override,
+/// because texts name that apart.
+pub fn approvers(proposal: &ProposalView) -> impl Iterator<Item = &MemberName> {
+    let status = &proposal.status;
+    let names = status.approved_by.iter();
+    names.filter(|it| proposal.approvals.contains(it) || !status.overridden_by.contains(it))
 }
 
 /// Like [`lines`], but the first line ends with `end` instead of the title.
@@ -93,6 +102,10 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     support.extend(Relayed::phrases(&status.relayed));
     if !support.is_empty() {
         text.push_str(&format!(" ({})", with_commas(support)));
+    }
+    let others = with_and(approvers(proposal).filter(|it| !approvals.contains(it)));
+    if !others.is_empty() {
+        text.push_str(&format!(", also approved by {others}"));
     }
     if !status.overridden_by.is_empty() {
         text.push_str(&format!(

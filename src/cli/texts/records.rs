@@ -12,9 +12,11 @@ use crate::client::evidence::records::{
 };
 use crate::client::evidence::wording::phrases::earlier_verdict;
 use crate::quote::{self, Untrusted};
-use crate::wording::{counted, with_and};
+use crate::wording::{counted, with_and, with_commas};
 
 pub const NOT_RECORDED: &str = "not recorded";
+
+const VOUCHED_BY_AUTHOR: &str = "only the author vouched for this key";
 
 /// Names the author, with the branch and the co-authors that she claims.
 pub fn author(record: &ChangeRecord) -> String {
@@ -91,6 +93,26 @@ pub fn approvers(record: &ChangeRecord) -> Vec<String> {
         names.push(format!("{maintainers} in place of reviewers"));
     }
     names
+}
+
+/// Names the people other than the author who approved. `None` if there are none.
+pub fn other_people(record: &ChangeRecord) -> Option<String> {
+    let names = record.other_people.iter().map(|it| match it.basis {
+        _ if it.is_vouched_by_author => format!("{} ({VOUCHED_BY_AUTHOR})", it.name),
+        ApprovalBasis::Signed => it.name.clone(),
+        basis => format!("{} ({})", it.name, basis.words()),
+    });
+    let text = with_commas(names);
+    (!text.is_empty()).then_some(text)
+}
+
+/// Says who had to approve a change. `None` without a proposal.
+pub fn required_approvers(record: &ChangeRecord) -> Option<String> {
+    let quorum = record.quorum?;
+    Some(match &record.approval_rule {
+        Some(rule) => rule.text.clone(),
+        None => format!("{} of {}", quorum.needed, counted(quorum.voters, "voter")),
+    })
 }
 
 /// Returns the acts of owners and maintainers without which a change would have lacked approvals.

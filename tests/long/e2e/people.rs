@@ -1,6 +1,7 @@
 //! People beside agents: approvers, roles, and what a person is told without a watcher.
 
 use serde_json::{Value, json};
+use testutils::fixtures::bypass::slip;
 use testutils::fixtures::team::{app, has_landed, soon};
 use testutils::world::{Seat, Team, id, script_args};
 
@@ -51,11 +52,68 @@ fn a_change_needs_an_approver_but_not_her_machine_and_her_proposal_is_her_approv
     let audit = a.ok(&["audit"]);
     let records = audit["records"].as_array().unwrap();
     let own = records.iter().find(|it| it["title"] == "two").unwrap();
-    let fact = &own["exceptions"][0];
-    assert_eq!([&fact["kind"], &fact["weight"]], ["self-approval", "fact"]);
+    assert_eq!(own["exceptions"], json!([]));
+    assert_eq!(own["other_people"], Value::Null);
+    let seen = records.iter().find(|it| it["title"] == "one").unwrap();
+    assert_eq!(names(&seen["other_people"]), ["erin"]);
     // A question has no requirement, so her approval of her own answer would not count.
     erin.ok(&["ask", "colour", "-m", "Which?"]);
     erin.ok(&["answer", "colour", "red", "-m", "Why not?"]);
+}
+
+#[test]
+fn every_line_that_says_who_approved_names_the_approver() {
+    let app = app();
+    app.ok(&words("team new a --approver erin"));
+    let [a, erin] = ["a", "erin"].map(|it| directory_of(&app, it));
+    let change = a.propose("one");
+    let answer = erin.works(&format!("git quorum approve {change}"));
+    assert!(answer.contains("(a), also approved by erin"), "{answer}");
+    let log = a.works("git quorum watch --once --land");
+    assert!(log.contains("; approved by a and erin)"), "{log}");
+    for line in ["git quorum propose --wait", "git quorum why origin/main"] {
+        let text = a.works(line);
+        assert!(text.contains("approved by a and erin"), "{line}: {text}");
+    }
+    let view = &a.ok(&["status", &change])["proposal"];
+    assert_eq!(view["approved_by"], json!(["a", "erin"]));
+    assert_eq!(view["approvals"], json!(["a"]));
+
+    slip(&a);
+    let ratified = a.propose_ratifying("keep");
+    erin.approve(&ratified);
+    a.works("git quorum watch --once --land");
+    assert!(
+        a.works("git quorum audit")
+            .contains("accepted by a and erin")
+    );
+}
+
+#[test]
+fn a_sole_approver_signs_her_consent_to_a_newcomer_although_no_rule_counts_it() {
+    let app = app();
+    app.ok(&words("team new a b --approver erin"));
+    let [a, b, erin] = ["a", "b", "erin"].map(|it| directory_of(&app, it));
+    let key = format!("{}.pub", app.world.key("gina").display());
+    let (hire, notes) = a.noted(&["charter", "add-member", "gina", &key, "--kind=human"]);
+    let hire = id(&hire);
+    assert!(notes.contains("unless erin consents"), "{notes}");
+    b.approve(&hire);
+    let_agents_work(&app);
+    assert_eq!(a.state(&hire), "decided");
+    a.no(7, "VERIFICATION_FAILED", &["verify", "--strict"]);
+
+    erin.approve(&hire);
+    a.sync();
+    a.ok(&["verify", "--strict"]);
+    assert!(!a.works("git quorum status --all").contains("NOT_A_VOTER"));
+    let other = id(&a.ok(&words("charter protect refs/tags/*")));
+    let seen = a.ok(&["charter", "show", &other])["digest"].take();
+    erin.no(
+        6,
+        "WOULD_NOT_COUNT",
+        &["approve", &other, "--seen", seen.as_str().unwrap()],
+    );
 }
 
 #[test]

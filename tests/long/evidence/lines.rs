@@ -105,14 +105,17 @@ fn a_row_of_the_csv_has_its_time_its_description_and_its_own_findings() {
         let csv = alice.sh(command).out;
         let head = csv.lines().next().unwrap();
         assert!(head.ends_with(
-            r#""findings","approved_at","description","row_findings","earlier_rejections""#
+            r#""findings","approved_at","description","row_findings","earlier_rejections","required_approvers","other_people""#
         ));
         let row = |title: &str| csv.lines().rfind(|it| it.contains(title)).unwrap();
         assert!(
             row("It had a secret.").contains(r#"Z","It had a secret.","History replaced: "#),
             "{csv}"
         );
-        assert!(row("\"later\"").ends_with(r#"Z","","","""#), "{csv}");
+        assert!(
+            row("\"later\"").ends_with(r#"Z","","","","1 of 1 voter","none""#),
+            "{csv}"
+        );
     }
 }
 

@@ -101,6 +101,29 @@ impl Tally {
         }
     }
 
+    /// Returns the members whose approvals of a change count under a charter: for its quorum or its
+    /// approval rule, or for a requirement. Leaves out retracted ones, unless the change is
+    /// decided.
+    pub fn counted_approvers(&self, charter: EntryId, id: EntryId) -> BTreeSet<&MemberName> {
+        let Some(mut conditions) = self
+            .proposal(id)
+            .and_then(|it| self.conditions(charter, it))
+        else {
+            return BTreeSet::new();
+        };
+        if !self.was_decided(self.first_version(id)) {
+            conditions = conditions.that_stand();
+        }
+        let mut names = conditions.approvers(None);
+        for touched in conditions.known_touched() {
+            if touched.kind == ConditionKind::Requirement {
+                let holders = conditions.satisfying(touched, None);
+                names.extend(holders.into_iter().map(|it| &it.name));
+            }
+        }
+        names
+    }
+
     /// Returns whether q voters still approve a change, or each part of a batch, and each undecided
     /// change below it. An override counts as much. An approval rule may accept it with less, but then its code is not trusted with a voter's
     /// key (`ledger-spec/approvals.md`, "Tests").

@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use super::grounds::grounds;
+use super::people_changes::lists_person;
+use super::persons::other_persons;
 use super::walk::Counts;
-use crate::charter::{MemberKind, RefName, Threshold};
-use crate::consensus::{ConditionKind, PAYLOAD_TYPE, Period, Tally, dsse_encoding};
+use crate::charter::{ApprovalThreshold, RefName, Threshold};
+use crate::consensus::{PAYLOAD_TYPE, Period, Tally, dsse_encoding};
 use crate::id::{Digest, EntryId, Oid};
 
 /// The highest source level that needs no persons.
@@ -58,6 +59,16 @@ impl SourceSummary {
     /// The same as [`SourceSummary::levels`], for a decision that rests on an override.
     pub fn levels_by_override(&self) -> Vec<String> {
         self.levels_with("ORG_SOURCE_OVERRIDE".to_owned())
+    }
+
+    /// The same as [`SourceSummary::levels`], for a decision that rests on these approvals.
+    pub fn levels_by_approvals(&self, required: ApprovalThreshold<'_>) -> Vec<String> {
+        if required.is_quorum() {
+            return self.levels();
+        }
+        let count = required.needed();
+        let holders = required.weight(required.holders().map(|it| &it.name));
+        self.levels_with(format!("ORG_SOURCE_APPROVALS_{count}_OF_{holders}"))
     }
 
     fn levels_with(&self, property: String) -> Vec<String> {
@@ -182,40 +193,23 @@ fn keeps_history(tally: &Tally, before: Option<&EntryId>, id: EntryId) -> bool {
 
 /// Whether two persons agreed to each change of a decision: its author, and members that approved
 /// it. A member that only renewed it does not count.
-///
-/// One person can hold several keys. So two persons are members of two fault domains.
 fn had_two_persons(tally: &Tally, id: EntryId) -> bool {
-    let Some(decision) = tally.decision(id) else {
-        return false;
-    };
     // Members approve the parts of a batch, never the batch itself.
     let mut changes = tally.parts_or_itself(id).into_iter();
-    changes.all(|change| persons_behind(tally, decision.charter, change) >= 2)
+    changes.all(|change| persons_behind(tally, change) >= 2)
 }
 
-/// Counts the fault domains of the persons that agreed to a change under a charter.
-fn persons_behind(tally: &Tally, charter: EntryId, change: EntryId) -> usize {
-    let (Some(proposal), Some(report)) = (tally.proposal(change), tally.report(change)) else {
-        return 0;
-    };
-    let Some(node) = tally.dag().charter(charter) else {
-        return 0;
-    };
-    let grounds = grounds(tally, charter, change);
-    let mut agreed: BTreeSet<_> = grounds.approvers.union(&grounds.overriders).collect();
-    agreed.insert(&proposal.author);
-    for condition in &report.conditions {
-        if condition.kind != ConditionKind::Check {
-            agreed.extend(condition.by.difference(&grounds.late));
-        }
+/// Counts the persons that agreed to a change. One person can hold several keys, so it counts fault
+/// domains, and no key for which only the author has vouched.
+fn persons_behind(tally: &Tally, change: EntryId) -> usize {
+    let mut others = other_persons(tally, change);
+    others.retain(|it| !it.is_vouched_by_author);
+    let domains = BTreeSet::from_iter(others.iter().map(|it| &it.member.domain));
+    let mut is_by_person = false;
+    if let Some(first) = tally.proposal(tally.first_version(change))
+        && let Some(node) = tally.dag().charter(first.charter)
+    {
+        is_by_person = lists_person(&node.charter, &first.author);
     }
-    let mut domains = BTreeSet::new();
-    for name in agreed {
-        if let Some(member) = node.charter.member(name)
-            && member.kind == MemberKind::Human
-        {
-            domains.insert(&member.domain);
-        }
-    }
-    domains.len()
+    domains.len() + usize::from(is_by_person)
 }

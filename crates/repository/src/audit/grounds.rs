@@ -1,18 +1,22 @@
-//! What a decision rests on: the approvals of a quorum, or an override. Reads entries only.
+//! What a decision rests on: the approvals that its charter asks for, or an override. Reads entries
+//! only.
 
 use std::collections::BTreeSet;
 
 use super::judgements::judging;
-use crate::charter::MemberName;
-use crate::consensus::Tally;
+use crate::charter::{MemberKind, MemberName};
+use crate::consensus::{Decision, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Dag, Entry, EntryIndex, Review, Statement, Verdict};
 
 /// The members whose word let a change be decided.
 #[derive(Debug, Default)]
 pub struct Grounds {
-    /// The members whose approvals count for the quorum.
+    /// The members whose approvals count for the quorum, or for the approval rule.
     pub approvers: BTreeSet<MemberName>,
+    /// The members whose approvals stand and count for anything. Every text that says who approved
+    /// shows this list (`ledger-spec/records.md`, section 8).
+    pub approved_by: BTreeSet<MemberName>,
     /// The members whose override the deciding votes knew.
     pub overriders: BTreeSet<MemberName>,
     /// The members that approved an overridden change only after the deciding votes. They are no
@@ -42,6 +46,7 @@ pub fn grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
 fn grounds_of_change(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
     let mut grounds = Grounds {
         approvers: tally.approvers(charter, id).into_iter().cloned().collect(),
+        approved_by: standing_approvers(tally, charter, id),
         ..Grounds::default()
     };
     let overrides = overrides(tally, charter, id);
@@ -65,7 +70,46 @@ fn grounds_of_change(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
     }
     grounds.approvers.retain(|name| in_time.contains(name));
     grounds.late = &approving - &in_time;
+    grounds.approved_by = &grounds.approved_by - &grounds.late;
     grounds
+}
+
+/// An owner's approval is valid for every change, also where no rule asks for it.
+fn standing_approvers(tally: &Tally, charter: EntryId, id: EntryId) -> BTreeSet<MemberName> {
+    let mut names = BTreeSet::new();
+    let mut approvals = tally.opinions(id);
+    approvals.retain(|it| it.verdict == Verdict::Approve);
+    if approvals.is_empty() {
+        return names;
+    }
+    let Some(node) = tally.dag().charter(charter) else {
+        return names;
+    };
+    let mut counted = tally.counted_approvers(charter, id);
+    counted.extend(tally.overriders(charter, id).into_keys());
+    for approval in approvals {
+        let Some(member) = node.charter.member(&approval.member) else {
+            continue;
+        };
+        let is_owner = member.kind == MemberKind::Human
+            && node.charter.may_override(&member.name)
+            && !tally.is_written_by(id, &member.domain);
+        if is_owner || counted.contains(&member.name) {
+            names.insert(approval.member);
+        }
+    }
+    names
+}
+
+/// Returns the charter that has decided a change, in any version or in a batch. For an undecided
+/// change, it returns the charter in force.
+pub fn judging_charter(tally: &Tally, id: EntryId) -> EntryId {
+    decision_of(tally, id).map_or_else(|| tally.charter_in_force(), |it| it.charter)
+}
+
+fn decision_of(tally: &Tally, id: EntryId) -> Option<Decision> {
+    let mut carriers = tally.versions(id).chain(tally.deciding_batch(id));
+    carriers.find_map(|carrier| tally.decision(carrier))
 }
 
 /// Returns all entries that override a change, by members whose override counts under the charter.
@@ -109,8 +153,7 @@ impl Precommits {
     /// Returns the votes that decided a change, in any version or in a batch.
     pub fn of(tally: &Tally, id: EntryId) -> Option<Self> {
         let dag = tally.dag();
-        let mut carriers = tally.versions(id).chain(tally.deciding_batch(id));
-        let decision = carriers.find_map(|carrier| tally.decision(carrier))?;
+        let decision = decision_of(tally, id)?;
         let entries = decision.precommits.values();
         Some(Self {
             entries: entries.filter_map(|entry| dag.find(*entry)).collect(),

@@ -3,6 +3,7 @@
 //! or printed.
 
 pub mod account;
+pub mod approval_changes;
 mod arrivals;
 pub mod attestation;
 mod backing;
@@ -19,6 +20,8 @@ pub mod judgements;
 mod known_values;
 pub mod left_out;
 pub mod notice_kind;
+pub mod people_changes;
+pub mod persons;
 pub mod proof;
 pub mod provenance;
 pub mod reverts;

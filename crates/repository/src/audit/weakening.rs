@@ -1,7 +1,10 @@
-//! Finds the rules that a charter drops or weakens. Compares charters only.
+//! Finds the rules that a charter drops or weakens. Only a change of people is also judged by
+//! who signed it.
 
 use std::collections::BTreeSet;
 
+use super::approval_changes::{ApprovalChange, approval_changes};
+use super::people_changes::{PeopleChange, base_and_proposed, is_person, people_changes};
 use crate::charter::{Charter, Condition, Member, MemberName, PathPattern, RefPattern, Threshold};
 use crate::consensus::{ConditionKind, Tally};
 use crate::id::EntryId;
@@ -15,8 +18,17 @@ pub struct Weakening {
     pub is_dropped: bool,
     /// Whether all that has changed is the key of a holder.
     pub is_new_key: bool,
+    /// Whether only people held and hold it, and all that has changed is who they are.
+    pub is_about_people: bool,
     /// The members that could satisfy it before.
     pub holders: Vec<MemberName>,
+}
+
+impl Weakening {
+    /// Returns whether it protects less, whoever has consented.
+    pub fn is_more_than_keys_or_people(&self) -> bool {
+        !self.is_new_key && !self.is_about_people
+    }
 }
 
 /// Compares a proposed charter with the one that it follows. Empty for any other proposal.
@@ -42,13 +54,18 @@ fn weaker_rules(before: &Charter, after: &Charter) -> Vec<Weakening> {
             if is_kept(rule, kind, after, new_list, has_no_new_key) {
                 continue;
             }
-            let holders = before.members().iter().filter(|it| old.by.include(it));
+            let is_for_people = kind == ConditionKind::Requirement && rule.holders().all(is_person);
+            let is_about_people =
+                is_for_people && is_kept(rule, kind, after, new_list, is_same_for_people);
             found.push(Weakening {
                 kind,
                 name: old.name.clone(),
                 is_dropped: new_list.iter().all(|new| new.name != old.name),
-                is_new_key: is_kept(rule, kind, after, new_list, has_no_new_person),
-                holders: holders.map(|member| member.name.clone()).collect(),
+                // Under another name, a rule would escape the question of consent.
+                is_new_key: (is_about_people || !is_for_people)
+                    && is_kept(rule, kind, after, new_list, has_no_new_person),
+                is_about_people,
+                holders: rule.holders().map(|member| member.name.clone()).collect(),
             });
         }
     }
@@ -109,12 +126,6 @@ fn ends_objections(before: &Charter, after: &Charter) -> bool {
     before.policy().objections && !after.policy().objections
 }
 
-fn base_and_proposed(tally: &Tally, proposal: EntryId) -> Option<(&Charter, &Charter)> {
-    let dag = tally.dag();
-    let base = dag.charter(tally.charter_change(proposal)?.base)?;
-    Some((&base.charter, &dag.charter(proposal)?.charter))
-}
-
 /// Returns whether `new` needs as many holders as `old`, for at least the same changes.
 fn asks_as_much(new: &Condition, old: &Condition) -> bool {
     new.charter == old.charter
@@ -161,7 +172,12 @@ fn more_merges(before: &Charter, after: &Charter) -> Option<RuleChange> {
 fn splits_a_domain(before: &Charter, after: &Charter) -> bool {
     let rules = before.rules();
     let mut conditions = rules.requirements.iter().chain(&rules.checks);
-    if rules.own_approval_counts && !conditions.any(|it| it.count > 1 || it.not_author) {
+    let thresholds = [before.approval_of_changes(), before.approval_of_charters()];
+    let counts_domains = conditions.any(|it| it.count > 1 || it.not_author)
+        || thresholds
+            .iter()
+            .any(|it| it.leaves_out_author() || (!it.is_quorum() && it.needed() > 1));
+    if !counts_domains {
         return false;
     }
     let moves = BTreeSet::from_iter(
@@ -207,6 +223,11 @@ fn has_no_new_person(old: Rule<'_>, new: Rule<'_>) -> bool {
     })
 }
 
+/// Returns whether the new rule has the name of the old one, and only people hold it.
+fn is_same_for_people(old: Rule<'_>, new: Rule<'_>) -> bool {
+    new.condition.name == old.condition.name && new.holders().all(is_person)
+}
+
 /// Returns whether a ref that the rule is for is no longer protected.
 fn loses_a_ref(rule: &Condition, before: &Charter, after: &Charter) -> bool {
     if rule.charter {
@@ -235,7 +256,11 @@ pub enum RuleChange {
         voters: Vec<MemberName>,
         /// Whether the keys of an old quorum still vote.
         old_quorum_remains: bool,
+        /// Whether the approval of a voter counts for changes or for charters.
+        do_voters_approve: bool,
     },
+    Approval(ApprovalChange),
+    People(PeopleChange),
     OwnApprovalCounts,
     ConcentratedDomains,
     SplitDomain,
@@ -255,6 +280,11 @@ pub enum RuleChange {
 }
 
 impl RuleChange {
+    /// Returns whether an approval rule, a requirement or a check protects less.
+    pub fn weakens_a_rule(&self) -> bool {
+        matches!(self, Self::Rule(_) | Self::Approval(_) | Self::People(_)) && self.protects_less()
+    }
+
     /// Returns whether a person should look at it. Otherwise it is a part of ordinary life.
     pub fn protects_less(&self) -> bool {
         match self {
@@ -263,8 +293,12 @@ impl RuleChange {
                 !follows_voters || (new.q == 1 && old.q > 1)
             }
             Self::NewKeys {
-                old_quorum_remains, ..
-            } => !old_quorum_remains,
+                old_quorum_remains,
+                do_voters_approve,
+                ..
+            } => *do_voters_approve && !old_quorum_remains,
+            Self::Approval(change) => change.is_lower,
+            Self::People(change) => change.lacks_consent(),
             Self::Rule(weakening) => !weakening.is_new_key,
             Self::Command { new, .. } => new.is_none(),
             Self::LinesBegin => false,
@@ -279,6 +313,12 @@ pub fn rule_changes(tally: &Tally, proposal: EntryId) -> Vec<RuleChange> {
         return Vec::new();
     };
     let mut changes = rule_changes_between(before, after);
+    changes.retain(|it| !matches!(it, RuleChange::Rule(rule) if rule.is_about_people));
+    changes.extend(
+        people_changes(tally, proposal)
+            .into_iter()
+            .map(RuleChange::People),
+    );
     let (old, new): (Vec<_>, Vec<_>) = after
         .voters()
         .partition(|it| before.voters().any(|old| old.key == it.key));
@@ -286,6 +326,10 @@ pub fn rule_changes(tally: &Tally, proposal: EntryId) -> Vec<RuleChange> {
         changes.push(RuleChange::NewKeys {
             voters: new.iter().map(|it| it.name.clone()).collect(),
             old_quorum_remains: old.len() >= before.threshold().q,
+            do_voters_approve: after.voters().any(|it| {
+                after.approval_of_changes().is_held_by(it)
+                    || after.approval_of_charters().is_held_by(it)
+            }),
         });
     }
     changes
@@ -299,7 +343,14 @@ pub fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<RuleChange
     if new.q < old.q || new.f < old.f || (new.q == old.q && new.n > old.n) {
         changes.push(RuleChange::Quorum { old, new });
     }
-    if after.rules().own_approval_counts && !before.rules().own_approval_counts {
+    changes.extend(
+        approval_changes(before, after)
+            .into_iter()
+            .map(RuleChange::Approval),
+    );
+    let has_quorum =
+        after.approval_of_changes().is_quorum() || after.approval_of_charters().is_quorum();
+    if has_quorum && after.rules().own_approval_counts && !before.rules().own_approval_counts {
         changes.push(RuleChange::OwnApprovalCounts);
     }
     if after.rules().allow_concentrated_domains && !before.rules().allow_concentrated_domains {

@@ -30,7 +30,9 @@ pub fn discount_reason(reason: DiscountReason) -> &'static str {
         Code::NotASuccessor => "the proposed charter cannot follow the one in force",
         Code::UnknownProposal => "no such proposal among the entry's ancestors",
         Code::NotTheProposer => "only its proposer withdraws a proposal",
-        Code::NotAVoter => "the member does not vote under this charter",
+        Code::NotAVoter => {
+            "the member does not vote under this charter, or its rule asks others to approve"
+        }
         Code::OwnApproval => {
             "the charter does not count approvals from the proposer's own fault domain"
         }

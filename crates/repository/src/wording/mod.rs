@@ -16,7 +16,7 @@ mod wrap;
 
 pub use approval_rules::describe_approvals;
 pub use approvals::approval_count;
-pub use approvals::{approved_by, override_clause};
+pub use approvals::{approved_by, override_clause, required_approvers, required_signers};
 pub use charter::{charter_changes, describe_condition, describe_scope};
 pub use discount::{discount_detail, discount_reason};
 pub use fault::{broken_slot, fault_kind, fault_rule, fault_sentence};

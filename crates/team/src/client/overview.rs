@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::audit::account::notices::is_for_accounts;
+use crate::audit::people_changes::is_consent;
 use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::inherited::is_inheritance;
@@ -295,6 +296,7 @@ fn discounted(session: &Session, about: Option<EntryId>, limit: usize) -> Bounde
             return false;
         };
         match about {
+            _ if is_consent(tally, &entry.member, statement) => false,
             Some(id) => statement.proposal_in(entry.id) == Some(id),
             // These notices have their effect before the first proposal, when no rule counts them.
             None => {

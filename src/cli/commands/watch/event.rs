@@ -22,6 +22,7 @@ pub(super) fn text_of(seen: &WatchedEvent) -> String {
         parts,
         batch,
         commit,
+        approved_by,
     } = &seen.details;
     let mut facts = Vec::new();
     if !parts.is_empty() {
@@ -30,6 +31,9 @@ pub(super) fn text_of(seen: &WatchedEvent) -> String {
     }
     facts.extend(batch.map(|it| format!("in the batch {}", it.short())));
     facts.extend(commit.map(|it| format!("commit {}", it.short())));
+    if !approved_by.is_empty() {
+        facts.push(format!("approved by {}", with_and(approved_by)));
+    }
     if facts.is_empty() {
         return text;
     }

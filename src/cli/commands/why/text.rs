@@ -373,9 +373,12 @@ fn approvals(record: &ChangeRecord) -> Option<String> {
     } else {
         ""
     };
+    let needed = match &record.approval_rule {
+        Some(rule) => rule.text.clone(),
+        None => format!("{} of {}", quorum.needed, quorum.voters),
+    };
     let mut parts = vec![format!(
-        "approved by {names} ({} of {} {verb} needed{veto})",
-        quorum.needed, quorum.voters
+        "approved by {names} ({needed} {verb} needed{veto})"
     )];
     parts.extend(records::checks(record));
     Some(parts.join("; "))
@@ -403,6 +406,20 @@ fn circumstances(record: &ChangeRecord, git_authors: &[String]) -> Option<String
     }
     if record.own_approval_counted {
         parts.push("the proposer's own approval counted".to_owned());
+    }
+    for person in record
+        .other_people
+        .iter()
+        .filter(|it| it.is_vouched_by_author)
+    {
+        parts.push(format!(
+            "only the author vouched for the key of {}",
+            person.name
+        ));
+    }
+    let is_by_person = record.approvers.people.iter().any(|it| it.is_author);
+    if is_by_person && record.decision.is_some() && record.other_people.is_empty() {
+        parts.push("no other person approved".to_owned());
     }
     if records::needed_no_tests(record) {
         parts.push("no tests were required".to_owned());

@@ -36,7 +36,9 @@ pub fn section(view: &Audited) -> Option<Section> {
     let mut rows = Vec::new();
     for period in &view.register.charters {
         if let Some(charter) = view.authority.charter(period.charter) {
-            rows.push(row(period, overriders(charter), &decisions));
+            let mut row = row(period, overriders(charter), &decisions);
+            row.notes.extend(rules::approval_rules(charter));
+            rows.push(row);
         }
     }
     table_with(rows, lines)

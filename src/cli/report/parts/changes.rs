@@ -17,13 +17,17 @@ use crate::client::evidence::wording::phrases;
 use crate::quote::Untrusted;
 use crate::wording::{counted, with_and, with_commas};
 
-const COLUMNS: [&str; 9] = [
+/// The column of the people other than the author who approved a change.
+pub const OTHER_PERSON: &str = "Other person";
+
+const COLUMNS: [&str; 10] = [
     "Date",
     "Commit",
     "Change",
     "Author",
     "Git author",
     "Approved by",
+    OTHER_PERSON,
     "Checks",
     "Merged by",
     "Attention",
@@ -83,8 +87,13 @@ pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usiz
             .count();
         if own > 0 {
             let changes = counted(own, "change");
+            let effect = if all.iter().any(|it| it.approval_rule.is_some()) {
+                "counted"
+            } else {
+                "was part of the quorum"
+            };
             summary.push(format!(
-                "For {changes}, the author's own approval was part of the quorum."
+                "For {changes}, the author's own approval {effect}."
             ));
         }
         let mut of_ref = bypasses.clone();
@@ -132,24 +141,36 @@ fn follows(record: &ChangeRecord, bypass: &AuditFinding) -> bool {
     bypass.proposal.is_some() && [record.proposal, record.decision].contains(&bypass.proposal)
 }
 
+/// Returns whether a person other than its author has approved any change.
+pub fn has_other_people(examined: &Examination) -> bool {
+    let mut records = examined.changes.records.iter();
+    records.any(|it| !it.other_people.is_empty())
+}
+
 /// Puts each bypass before the change that follows it, or else last.
 fn rows(
     examined: &Examination,
     records: &[&ChangeRecord],
     mut bypasses: Vec<&AuditFinding>,
 ) -> Vec<Row> {
+    // A table leaves out a column that is empty in every row.
+    let nobody = if has_other_people(examined) {
+        "none"
+    } else {
+        ""
+    };
     let mut rows = Vec::new();
     for record in records {
         let before = bypasses.extract_if(.., |it| follows(record, it));
-        rows.extend(before.filter_map(bypass_row));
-        rows.push(row(examined, record));
+        rows.extend(before.filter_map(|it| bypass_row(it, nobody)));
+        rows.push(row(examined, record, nobody));
     }
-    rows.extend(bypasses.into_iter().filter_map(bypass_row));
+    rows.extend(bypasses.into_iter().filter_map(|it| bypass_row(it, nobody)));
     rows
 }
 
 /// Shows a bypass by its last commit. Its finding lists the others.
-fn bypass_row(bypass: &AuditFinding) -> Option<Row> {
+fn bypass_row(bypass: &AuditFinding, nobody: &str) -> Option<Row> {
     let Basis::Incident(_, incident, content) = &bypass.basis else {
         return None;
     };
@@ -174,6 +195,7 @@ fn bypass_row(bypass: &AuditFinding) -> Option<Row> {
         records::NOT_RECORDED.to_owned(),
         git_author.unwrap_or_default(),
         "nobody".to_owned(),
+        nobody.to_owned(),
         String::new(),
         String::new(),
         label(bypass).to_owned(),
@@ -181,7 +203,7 @@ fn bypass_row(bypass: &AuditFinding) -> Option<Row> {
     Some(Row::new(cells).with_notes(notes))
 }
 
-fn row(examined: &Examination, record: &ChangeRecord) -> Row {
+fn row(examined: &Examination, record: &ChangeRecord, nobody: &str) -> Row {
     let mut notes = Vec::new();
     let attention = match FindingKind::of_change(record) {
         _ if examined.freshness.may_lack(record) => "NOT SYNCED",
@@ -203,6 +225,9 @@ fn row(examined: &Examination, record: &ChangeRecord) -> Row {
         records::author(record).into(),
         records::git_author(record).unwrap_or_default().into(),
         approved_by(record).into(),
+        records::other_people(record)
+            .unwrap_or(nobody.to_owned())
+            .into(),
         checks(record).into(),
         record.merged_by.clone().unwrap_or_default().into(),
         attention.to_owned().into(),
@@ -217,7 +242,7 @@ fn checks(record: &ChangeRecord) -> String {
     with_commas(records::checks(record))
 }
 
-/// Names an override apart, because it is no part of a quorum.
+/// Names an override apart, because it takes the place of approvals.
 fn approved_by(record: &ChangeRecord) -> String {
     let mut acts = records::stand_ins(record);
     acts.retain(|it| it.kind == ExceptionKind::Override);

@@ -13,6 +13,7 @@ pub mod verdict;
 
 use super::document::{Block, Document, Row, Section, Severity, Table};
 use super::terminal;
+use crate::charter::MemberKind;
 use crate::client::SHOWN;
 use crate::client::evidence::records::ChangeRecord;
 use crate::client::evidence::register::Audited;
@@ -32,6 +33,10 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
     } = view;
     let mut verdict = verdict::of(examined, limit);
     let attention = attention::section(&examined.findings, Severity::Exception, limit);
+    let mut members = register.charters.iter().flat_map(|it| &it.members);
+    if members.any(|it| it.kind == MemberKind::Human) || changes::has_other_people(examined) {
+        verdict.details.splice(..0, verdict::other_people(examined));
+    }
     if attention.is_none() && !examined.changes.records.is_empty() {
         verdict
             .details

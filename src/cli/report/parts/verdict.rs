@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::changes;
 use crate::audit::Backing;
 use crate::charter::RefName;
 use crate::cli::report::document::{Severity, Verdict};
@@ -47,20 +48,10 @@ pub fn of(examined: &Examination, limit: usize) -> Verdict {
         details
             .push("The ledger vouches for no commit before the first approved change.".to_owned());
     }
+    details.extend(applied_rules(examined));
     details.extend(without_quorum(examined));
     details.extend(concerns(examined));
-    let outvoted = examined
-        .changes
-        .records
-        .iter()
-        .filter(|it| it.is_outvoted())
-        .count();
-    if outvoted > 0 {
-        let changes = counted(outvoted, "change");
-        details.push(format!(
-            "For {changes}, the quorum outvoted a rejection, which the rules allow."
-        ));
-    }
+    details.extend(outvoted(examined));
     let notes = examined
         .findings
         .iter()
@@ -82,13 +73,86 @@ pub fn of(examined: &Examination, limit: usize) -> Verdict {
     }
 }
 
-/// Says how many changes a quorum approved. Has no full stop.
+/// Counts the changes that came in although a member, or a person, had rejected them.
+fn outvoted(examined: &Examination) -> Option<String> {
+    let records = &examined.changes.records;
+    let all = Vec::from_iter(records.iter().filter(|it| it.is_outvoted()));
+    if all.is_empty() {
+        return None;
+    }
+    let who = if all.iter().any(|it| it.approval_rule.is_some()) {
+        "the approvals"
+    } else {
+        "the quorum"
+    };
+    let changes = counted(all.len(), "change");
+    let mut line = format!("For {changes}, {who} outvoted a rejection, which the rules allow.");
+    let of_people = all.iter().map(|it| it.outvoted_people.len()).sum();
+    if of_people > 0 {
+        line += &format!(
+            " That includes {} by a person.",
+            counted(of_people, "rejection")
+        );
+    }
+    Some(line)
+}
+
+/// Says which rule applied to how many changes. Empty if the quorum applied to all.
+fn applied_rules(examined: &Examination) -> Vec<String> {
+    let mut counts: BTreeMap<_, usize> = BTreeMap::new();
+    for record in examined.of_period() {
+        let rule = record.approval_rule.as_ref();
+        if record.quorum.is_some() {
+            *counts.entry(rule.map(|it| it.text.as_str())).or_default() += 1;
+        }
+    }
+    if counts.keys().all(Option::is_none) {
+        return Vec::new();
+    }
+    let lines = counts.into_iter().map(|(rule, count)| {
+        let changes = counted(count, "change");
+        let who = rule.unwrap_or("a quorum of the voters");
+        format!("For {changes}, the rules required the approval of {who}.")
+    });
+    lines.collect()
+}
+
+/// Says how many changes a person other than their author approved.
+pub fn other_people(examined: &Examination) -> Option<String> {
+    let mut changes = examined.of_period();
+    if changes.is_empty() {
+        return None;
+    }
+    let total = changes.len() + examined.bypasses().len();
+    changes.retain(|it| !it.other_people.is_empty());
+    let share = match (changes.len(), total) {
+        (0, _) => {
+            return Some("No change was approved by a person other than its author.".to_owned());
+        }
+        (1, 1) => "the 1 change".to_owned(),
+        (count, _) if count == total => format!("all {total} changes"),
+        (count, _) => format!("{count} of {total} changes"),
+    };
+    let mut line = format!("A person other than the author approved {share}.");
+    if changes.len() < total && examined.commits.is_none() {
+        let column = changes::OTHER_PERSON;
+        line += &format!(" For the rest, the column \"{column}\" says \"none\".");
+    }
+    changes.retain(|record| record.other_people.iter().all(|it| it.is_vouched_by_author));
+    if !changes.is_empty() {
+        let doubtful = counted(changes.len(), "change");
+        line += &format!(" For {doubtful}, only the author has vouched for that person's key.");
+    }
+    Some(line)
+}
+
+/// Says how many changes have their approvals. Has no full stop.
 fn approvals(examined: &Examination) -> String {
     let place = match examined.extent {
         Extent::All => refs(examined),
         Extent::Period => format!("{} in this period", refs(examined)),
     };
-    let changes = Vec::from_iter(examined.arrived());
+    let changes = examined.of_period();
     if changes.is_empty() {
         return format!("no approved change has landed on {place}");
     }
@@ -108,10 +172,13 @@ fn approvals(examined: &Examination) -> String {
         1 => "the 1 change".to_owned(),
         _ => format!("all {total} changes"),
     };
+    if changes.iter().any(|it| it.approval_rule.is_some()) {
+        return format!("the required members approved {share} on {place}");
+    }
     format!("a quorum approved {share} on {place}")
 }
 
-/// Accounts for the changes that no quorum approved, except gaps.
+/// Accounts for the changes that lack the required approvals, except gaps.
 fn without_quorum(examined: &Examination) -> Vec<String> {
     let mut lines = Vec::new();
     let mut replaced = 0;
@@ -126,7 +193,7 @@ fn without_quorum(examined: &Examination) -> Vec<String> {
     }
     if replaced > 0 {
         lines.push(format!(
-            "For {}, {} took the place of a quorum, which the rules allow.",
+            "For {}, {} took the place of the required approvals, which the rules allow.",
             counted(replaced, "other change"),
             with_or(by)
         ));
@@ -169,9 +236,15 @@ fn refs(examined: &Examination) -> String {
 
 fn failure(examined: &Examination, finding: &AuditFinding, how: Failure) -> String {
     let name = finding.name.as_ref().map_or("a ref", RefName::short);
+    // Under an approval rule, a quorum only votes.
+    let approved = if examined.has_approval_rule {
+        "decided on"
+    } else {
+        "approved"
+    };
     match how.kind {
         ViolationKind::NotBacked => match how.value {
-            None => format!("{name} is gone, and no quorum approved its deletion."),
+            None => format!("{name} is gone, and no quorum {approved} its deletion."),
             Some(value) if finding.kind == FindingKind::InsideChange => format!(
                 "{} is approved, but no decision ends there. That accuses nobody.",
                 value.short()
@@ -181,15 +254,17 @@ fn failure(examined: &Examination, finding: &AuditFinding, how: Failure) -> Stri
                 value.short()
             ),
             Some(_) if has_new_commits(examined, finding) => {
-                format!("{name} has commits that no quorum approved.")
+                format!("{name} has commits that no quorum {approved}.")
             }
             Some(value) => format!(
-                "no quorum approved {} as the state of {name}.",
+                "no quorum {approved} {} as the state of {name}.",
                 value.short()
             ),
         },
         ViolationKind::SetBack => format!("{name} has lost commits that it had."),
-        ViolationKind::NothingDecided => format!("no quorum has approved anything for {name} yet."),
+        ViolationKind::NothingDecided => {
+            format!("no quorum has {approved} anything for {name} yet.")
+        }
         ViolationKind::NothingLanded => format!("what was approved for {name} has not landed yet."),
         ViolationKind::DecisionDiffers => "some commits differ from what was approved.".to_owned(),
         ViolationKind::DecisionUnreadable => {

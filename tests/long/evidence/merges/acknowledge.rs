@@ -131,3 +131,24 @@ fn a_starting_point_accepts_a_force_push_only_at_the_present_value() {
     assert_eq!(point["to"], json!(scene.forge.main));
     assert_eq!(point["lost"]["shown"], json!([lost]));
 }
+
+#[test]
+fn the_exit_status_follows_the_verdict_in_each_period_around_an_acknowledgement() {
+    let mut scene = Scene::new();
+    scene.merge("first");
+    let gap = scene.push("hotfix");
+    let owner = scene.owner();
+    owner.ok(&["acknowledge", &gap, "-m", "Outage."]);
+    owner.ok(&["acknowledge", "--path", "/notes/", "-m", "The bot."]);
+    let auditor = scene.auditor();
+    for (from, status, verdict) in [
+        ("1999-01-01", 7, "Verified, with exceptions: "),
+        ("2999-01-01", 0, "Nothing verified: "),
+    ] {
+        let run = auditor.run(&["verify", "--strict", "--from", from]);
+        assert_eq!(run.code, status, "{run:?}");
+        assert!(run.out.starts_with(verdict), "{run:?}");
+        assert_eq!(run.out.contains("Needs attention"), status == 7, "{run:?}");
+        assert!(run.out.contains("Acknowledged gap"), "{run:?}");
+    }
+}

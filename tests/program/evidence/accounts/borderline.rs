@@ -200,7 +200,7 @@ fn detached_head(is_in_main: bool) -> Story {
 }
 
 /// Returns the status of each commit, by ref.
-fn accounts(report: &Value) -> Value {
+pub fn accounts(report: &Value) -> Value {
     let mut accounts = json!({});
     for row in report["commits"].as_array().unwrap() {
         let [name, commit] = ["ref", "commit"].map(|it| row[it].as_str().unwrap());

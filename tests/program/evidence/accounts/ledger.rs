@@ -195,7 +195,7 @@ impl Ledger {
             text: String::new(),
             title: "Add files".to_owned(),
             to,
-            touches: self.checks_of_every_change(),
+            touches: self.conditions_of_every_change(),
         }
     }
 
@@ -204,10 +204,12 @@ impl Ledger {
             .say(self.voters[0], vec![Statement::Propose(proposal)])
     }
 
-    fn checks_of_every_change(&self) -> Vec<MemberName> {
-        let mut checks = self.charter().rules().checks.clone();
-        checks.retain(|it| it.refs.is_empty());
-        checks.into_iter().map(|it| it.name).collect()
+    fn conditions_of_every_change(&self) -> Vec<MemberName> {
+        let rules = self.charter().rules().clone();
+        let mut all = [rules.checks, rules.requirements].concat();
+        all.retain(|it| it.refs.is_empty() && !it.charter);
+        all.sort_by_key(|it| it.name.clone());
+        all.into_iter().map(|it| it.name).collect()
     }
 
     pub fn charter(&self) -> Charter {

@@ -1,12 +1,15 @@
 //! Compares the audit with the truth, in generated histories with real commits and a hostile
 //! operator (`docs/internals/truth.md`).
 
+mod approval_rules;
 mod borderline;
 mod classes;
+mod crew;
 mod growth;
 mod history;
 mod judge;
 mod ledger;
+mod people;
 mod periods;
 mod project;
 mod sentences;

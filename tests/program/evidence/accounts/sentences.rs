@@ -161,3 +161,30 @@ fn a_long_title_moves_no_column_and_is_still_there() {
     assert!(columns.len() == 2 && columns[0] == columns[1], "{printed}");
     assert!(printed.contains(&title), "{printed}");
 }
+
+#[test]
+fn a_sighting_of_several_commits_says_which_of_them_the_ref_still_has() {
+    // The ids of the commits must not matter, so the witnesses see several pairs.
+    for ticks in 0..4 {
+        let mut project = Project::begun();
+        (0..ticks).for_each(|_| project.ledger.tick());
+        let undone = project.commit_on_main();
+        let kept = project.commit_on_main();
+        let on_top = project.ledger.commit(Some(kept), false);
+        let seen = if ticks % 2 == 0 {
+            [undone, kept]
+        } else {
+            [on_top; 2]
+        };
+        for (voter, value) in seen.into_iter().enumerate() {
+            project.ledger.sign_sighting(voter, MAIN, Some(value));
+        }
+        project.refs.insert(MAIN.to_owned(), kept);
+        let text = project.server().audit(&[]);
+        assert!(
+            text.contains(&format!("main still has only {}", kept.short())),
+            "{text}"
+        );
+        assert!(!text.contains("no longer has"), "{text}");
+    }
+}

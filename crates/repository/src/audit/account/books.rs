@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::dates::date_of;
 use super::moves::Decisions;
-use super::notices::has_honest_voter;
+use super::notices::include_honest_member;
 use super::starts::{StartValue, Starts, Values};
 use crate::audit::arrivals::{DecidedMove, latest_first};
 use crate::charter::{MemberName, RefName, RefPattern};
@@ -30,7 +30,7 @@ impl Book<'_> {
             .find(|it| it.name == *name)
     }
 
-    /// Returns the commits that the starts of more than f voters lack. A value
+    /// Returns the commits that the confirming starts lack. A value
     /// that cannot be read proves nothing.
     pub(super) fn confirmed_new(
         &self,
@@ -39,7 +39,7 @@ impl Book<'_> {
         seen: &[StartValue],
         commits: &BTreeSet<Oid>,
     ) -> BTreeSet<Oid> {
-        let confirm = |members: &[&MemberName]| has_honest_voter(self.tally, root, members);
+        let confirm = |members: &[&MemberName]| include_honest_member(self.tally, root, members);
         if !confirm(&Vec::from_iter(seen.iter().map(|it| &it.source))) {
             return BTreeSet::new();
         }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::accountant::Accountant;
 use super::books::{Book, Books, Mode};
 use super::cause::CommitStatus;
-use super::notices::{AcceptedMove, came_before, has_honest_voter};
+use super::notices::{AcceptedMove, came_before, include_honest_member};
 use super::row::Acceptance;
 use super::starts::StartValue;
 use crate::charter::{Charter, MemberName, RefName};
@@ -26,7 +26,7 @@ pub struct FirstMove<'a> {
     pub name: RefName,
     /// The charter with which the protection began.
     pub root: EntryId,
-    /// `None` if nobody has recorded it, or if more than f voters refute it.
+    /// `None` if nobody has recorded it, or if enough members refute it.
     pub start: Option<StartValue>,
     /// The first decision. `None` if there is none yet.
     pub next: Option<EntryId>,
@@ -45,7 +45,8 @@ pub struct Acknowledgement {
 }
 
 impl Acknowledgement {
-    /// Returns whether they are a quorum, with the holders of each requirement that the move touches.
+    /// Returns whether they could approve a change, with the holders of each requirement that the
+    /// move touches.
     pub fn counts(&self) -> bool {
         self.completed_in.is_some()
     }
@@ -266,8 +267,7 @@ impl<'a> FirstMove<'a> {
     }
 
     fn suffice(&self, charter: &Charter, signers: &BTreeMap<MemberName, String>) -> bool {
-        let voters = signers.keys().filter(|it| charter.votes(it));
-        voters.count() >= charter.threshold().q
+        charter.approval_of_changes().is_met_by(signers.keys())
             && self.unmet_requirements(charter, signers).is_empty()
     }
 
@@ -283,12 +283,12 @@ impl<'a> FirstMove<'a> {
         self.book.starts.seen(self.root, &self.name)
     }
 
-    /// Returns whether more than f voters saw the ref at its start.
+    /// Returns whether an honest member saw the ref at its start.
     fn is_confirmed(&self) -> bool {
         let seen = self.seen();
         let agreeing = seen.iter().filter(|it| it.value == self.start_value());
         let names = Vec::from_iter(agreeing.map(|it| &it.source));
-        has_honest_voter(self.book.tally, self.root, &names)
+        include_honest_member(self.book.tally, self.root, &names)
     }
 
     /// Returns whether the ref is neither at the handover, nor waits for an earlier decision to land.

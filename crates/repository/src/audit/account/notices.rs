@@ -150,15 +150,20 @@ fn comments_on_charters(tally: &Tally) -> Vec<(&Entry, &Comment)> {
     comments
 }
 
-/// Returns whether the signers are more than f voters of the `first` charter, or of a later one.
-pub(super) fn has_honest_voter(tally: &Tally, first: EntryId, signers: &[&MemberName]) -> bool {
+/// Returns whether the signers are more than f voters, or enough holders of the approval rule,
+/// under the `first` charter or a later one.
+pub(super) fn include_honest_member(
+    tally: &Tally,
+    first: EntryId,
+    signers: &[&MemberName],
+) -> bool {
     let dag = tally.dag();
     let Some(first) = dag.charter(first) else {
         return false;
     };
     dag.lineage(tally.charter_in_force()).any(|(_, node)| {
-        let voters = signers.iter().filter(|it| node.charter.votes(it));
-        node.depth >= first.depth && voters.count() > node.charter.threshold().f
+        let threshold = node.charter.approval_of_changes();
+        node.depth >= first.depth && threshold.has_honest_member(signers)
     })
 }
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::books::Book;
 use super::dates::date_of;
 use super::notebook::Noted;
-use super::notices::{Seen, Sighting, came_before, has_honest_voter};
+use super::notices::{Seen, Sighting, came_before, include_honest_member};
 use crate::charter::{MemberName, RefName};
 use crate::consensus::{Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
@@ -143,7 +143,7 @@ pub struct Sighted {
     pub time: u64,
     /// When this clone saw it. `None` if it did not, or if its member has signed that.
     pub seen_here: Option<u64>,
-    /// Whether more than f voters or this clone saw it. Otherwise it is a claim.
+    /// Whether an honest member or this clone saw it. Otherwise it is a claim.
     pub is_established: bool,
 }
 
@@ -247,6 +247,7 @@ impl Sighted {
             Some(_) => Some(self.after),
             None => tally.decision(self.after).map(|it| it.charter),
         };
-        charter.is_some_and(|it| has_honest_voter(tally, it, &Vec::from_iter(self.signed.keys())))
+        charter
+            .is_some_and(|it| include_honest_member(tally, it, &Vec::from_iter(self.signed.keys())))
     }
 }

@@ -107,6 +107,11 @@ impl<'a> Transition<'a> {
     }
 }
 
+/// Returns whether the starts and sightings of a member have weight under a charter.
+pub fn is_witness(charter: &Charter, member: &MemberName) -> bool {
+    charter.votes(member) || charter.approval_of_changes().has_holder(member)
+}
+
 fn is_direct(charter: &Charter, name: &RefName) -> bool {
     charter.protects(name) && charter.forge().branch(name).is_none()
 }
@@ -143,7 +148,7 @@ impl<'a> Witness<'a> {
             .find(|(id, _)| *id == start.charter)?;
         let transition = Transition::to(tally, start.charter)?;
         let is_proposer = dag.entry(dag.find(start.charter)?).member == *member;
-        let is_approver = is_timely && transition.before.is_some_and(|it| it.votes(member));
+        let is_approver = is_timely && transition.before.is_some_and(|it| is_witness(it, member));
         let is_whole = [0, GROUPS].contains(&start.digests.len());
         is_whole.then(|| Self {
             member: member.clone(),
@@ -251,11 +256,7 @@ impl<'a> Starts<'a> {
     pub fn of(&self, objects: &Objects, charter: EntryId, name: &RefName) -> Option<StartValue> {
         let mut witnesses = Vec::from_iter(&self.0);
         witnesses.retain(|it| it.has_say && it.start.charter == charter);
-        let f = witnesses
-            .first()?
-            .transition
-            .before
-            .map_or(0, |it| it.threshold().f);
+        let before = witnesses.first()?.transition.before;
         let proposed = witnesses
             .iter()
             .find(|it| it.is_proposer)
@@ -263,7 +264,10 @@ impl<'a> Starts<'a> {
         let told = Vec::from_iter(witnesses.iter().filter_map(|it| it.about(name)));
         let mut differing = told.clone();
         differing.retain(|it| proposed.as_ref().is_none_or(|own| own.value != it.value));
-        let mut chosen = if differing.len() > f {
+        let names = Vec::from_iter(differing.iter().map(|it| &it.source));
+        let is_outweighed =
+            before.is_some_and(|it| it.approval_of_changes().has_honest_member(&names));
+        let mut chosen = if is_outweighed {
             differing
                 .into_iter()
                 .reduce(|one, other| older(objects, one, other))?

@@ -20,7 +20,7 @@ use crate::hint::Hint;
 use crate::id::Oid;
 use crate::quote::shell_word;
 use crate::repo::objects::patch::Span;
-use crate::wording::with_commas;
+use crate::wording::{required_signers, with_commas};
 
 /// The word for a ref that does not exist.
 const ABSENT: &str = "absent";
@@ -48,8 +48,11 @@ pub struct AcknowledgedMove {
     pub content: MoveContent,
     /// The members that have accepted it.
     pub accepted_by: Vec<MemberName>,
-    /// How many voters must accept it.
+    /// How many voters must accept it, or how many holders of the approval rule.
     pub quorum: usize,
+    /// The same in words.
+    #[serde(skip)]
+    pub needed: String,
     /// The requirements whose holders have yet to accept it.
     pub unmet: Vec<MemberName>,
     /// Whether enough members have accepted it.
@@ -62,6 +65,7 @@ pub struct AcknowledgedMove {
 impl AcknowledgedMove {
     fn of(session: &Session, first: &FirstMove<'_>) -> Result<Self> {
         let (_, charter) = session.charter()?;
+        let threshold = charter.approval_of_changes();
         let signed = first.acknowledgement();
         let objects = session.loaded.objects();
         let content = match first.start {
@@ -73,7 +77,8 @@ impl AcknowledgedMove {
             from: first.start_value(),
             to: first.found,
             content,
-            quorum: charter.threshold().q,
+            quorum: threshold.needed(),
+            needed: required_signers(threshold),
             unmet: first.unmet_requirements(charter, &signed.reasons),
             is_accepted: signed.counts(),
             accepted_by: signed.reasons.keys().cloned().collect(),
@@ -262,8 +267,9 @@ fn is_value(session: &Session, typed: &str, value: Option<Oid>) -> Result<bool> 
 }
 
 impl Session {
-    /// Returns a note for each ref that this clone has seen leave its start, until a quorum has dealt
-    /// with that. Every daily command asks this, so it reads nothing more without such a sighting.
+    /// Returns a note for each ref that this clone has seen leave its start, until the members have
+    /// dealt with that. Every daily command asks this, so it reads nothing more without such a
+    /// sighting.
     pub(crate) fn notes_on_first_moves(&self) -> Result<Vec<Note>> {
         let dag = self.loaded.tally.dag();
         let mut names = Vec::new();

@@ -216,9 +216,12 @@ fn write_summary(
 ) -> Result<Attested> {
     let value = present_value(session, examination, name)?;
     let summary = summary_of(session, context, request, key, &value)?;
-    let grounds = grounds(&session.loaded.tally, summary.charter, summary.decision);
+    let tally = &session.loaded.tally;
+    let grounds = grounds(tally, summary.charter, summary.decision);
     let levels = if grounds.overriders.is_empty() {
-        summary.levels()
+        let required = tally.approval_threshold(summary.charter, summary.decision);
+        let missing = || Error::internal("The charter of a decision is not here.");
+        summary.levels_by_approvals(required.ok_or_else(missing)?)
     } else {
         summary.levels_by_override()
     };
@@ -351,7 +354,8 @@ fn check_level(asked: u8, highest: u8, name: &RefName) -> Result<()> {
     let why = if highest < WITHOUT_PERSONS {
         "the last decision replaced its history, or somebody moved it before without a decision"
     } else {
-        "the last decision did not have the agreement of two persons of different fault domains"
+        "the last decision did not have the agreement of two persons of different fault domains. A \
+         key does not count if only the change's author has vouched for it"
     };
     let message = format!("Source level {asked} does not fit {name}: {why}.");
     let next = format!("claim at most level {highest}");

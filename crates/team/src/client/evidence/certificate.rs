@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::audit::certificate::{Agreed, Certificate, Proved, certify, check_either};
 use crate::audit::grounds::grounds;
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, read_json, write_new};
@@ -18,6 +18,7 @@ use crate::client::{Code, Context, NextStep, Note};
 use crate::consensus::{Subject, Tally};
 use crate::id::{Digest, EntryId};
 use crate::repo::Repo;
+use crate::wording::required_approvers;
 
 /// What comes before an ed25519 key in the DER form that PEM files hold (RFC 8410).
 const KEY_HEADER: [u8; 12] = [
@@ -144,7 +145,28 @@ pub fn write_certificate(
     };
     let limits = Note::ToDo(LIMITS_OF_A_CLEARANCE.to_owned());
     let limits = decided.is_for_forge().then_some(limits);
-    Ok(Answer::yes(view).notes(session.notes).notes(limits))
+    let rule = note_on_rule(&certificate.charter, decided.slot.subject.is_charter());
+    Ok(Answer::yes(view)
+        .notes(session.notes)
+        .notes(limits)
+        .notes(rule))
+}
+
+/// Returns `None` if the voters had to approve the decision too.
+fn note_on_rule(charter: &Charter, is_about_charter: bool) -> Option<Note> {
+    let threshold = if is_about_charter {
+        charter.approval_of_charters()
+    } else {
+        charter.approval_of_changes()
+    };
+    if threshold.is_quorum() {
+        return None;
+    }
+    Some(Note::ToDo(format!(
+        "These signatures are automatic votes. The charter asks for the approval of {}, which the \
+         certificate does not prove. `git quorum why` shows who approved.",
+        required_approvers(threshold)
+    )))
 }
 
 /// What the file with the certificate of a decision holds. `None` if the proposal is not decided,
@@ -186,18 +208,22 @@ pub fn check_any_certificate(request: &CheckCertificate) -> Result<Answer<Checke
         );
         return Err(bad_proof(message));
     }
+    let rule = note_on_rule(
+        &certificate.charter,
+        agreed.name.is_none() && agreed.answer.is_none(),
+    );
     let pinned = asked.is_some();
     let view = match proved {
         Proved::Agreement(agreed) => Checked::Agreement(CheckedCertificate { agreed, pinned }),
         Proved::Clearance(clearance) => Checked::Clearance(CheckedClearance { clearance, pinned }),
     };
     if pinned {
-        return Ok(Answer::yes(view));
+        return Ok(Answer::yes(view).notes(rule));
     }
     let next = NextStep::CheckCertificate {
         file: request.file.clone(),
     };
-    Ok(Answer::no(Code::Unpinned, view).next(next))
+    Ok(Answer::no(Code::Unpinned, view).next(next).notes(rule))
 }
 
 fn parse_digest(text: &str) -> Result<Digest> {

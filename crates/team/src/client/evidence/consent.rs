@@ -15,7 +15,8 @@ pub struct Consent {
     pub signer: Option<MemberName>,
     /// Whether that member could override the earlier ledger's reviewers.
     pub by_owner: bool,
-    /// The other members whose keys have lost a vote or that right.
+    /// The other members whose keys have lost a vote, that right, or their place in an approval
+    /// rule.
     pub dropped: Vec<MemberName>,
 }
 
@@ -30,7 +31,12 @@ impl Consent {
             let loses_vote = member.vote && !heir.is_some_and(|it| it.vote);
             let loses_override = old.may_override(&member.name)
                 && !heir.is_some_and(|it| new.may_override(&it.name));
-            if loses_vote || loses_override {
+            let loses_rule = [Charter::approval_of_changes, Charter::approval_of_charters]
+                .iter()
+                .any(|rule| {
+                    rule(old).is_held_by(member) && !heir.is_some_and(|it| rule(new).is_held_by(it))
+                });
+            if loses_vote || loses_override || loses_rule {
                 dropped.push(member.name.clone());
             }
         }

@@ -79,6 +79,7 @@ pub(super) fn derive(
     let mut found = Examination {
         ledger: session.ledger(),
         is_pinned: session.pinned,
+        has_approval_rule: !session.charter()?.1.approval_of_changes().is_quorum(),
         entries: session.loaded.tally.dag().entries().len(),
         extent: if selection.has_all_times() {
             Extent::All

@@ -1,5 +1,7 @@
 //! All that `verify` and `audit` have found, as one value. Every format selects from it.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -22,6 +24,8 @@ use crate::id::EntryId;
 pub struct Examination {
     pub ledger: EntryId,
     pub is_pinned: bool,
+    /// Whether the charter in force has an approval rule for changes.
+    pub has_approval_rule: bool,
     pub entries: usize,
     pub extent: Extent,
     pub freshness: Freshness,
@@ -80,12 +84,17 @@ impl AuditVerdict {
 
 impl Examination {
     pub(super) fn add_findings(&mut self, findings: impl IntoIterator<Item = AuditFinding>) {
-        self.findings.extend(findings);
+        for mut finding in findings {
+            if finding.is_old {
+                finding.severity = Severity::Note;
+            }
+            self.findings.push(finding);
+        }
         self.findings.sort_by_key(|it| it.severity);
     }
 
     pub fn verdict(&self) -> AuditVerdict {
-        let has_changes = self.arrived().next().is_some();
+        let has_changes = !self.of_period().is_empty();
         AuditVerdict::of(&self.findings, self.is_pinned, has_changes)
     }
 
@@ -95,6 +104,17 @@ impl Examination {
             .records
             .iter()
             .filter(|it| it.has_come_in() && !self.freshness.may_lack(it))
+    }
+
+    /// The same, without the gaps that were settled outside the period.
+    pub fn of_period(&self) -> Vec<&ChangeRecord> {
+        let old = self.findings.iter().filter(|it| it.is_old);
+        let settled = old.filter_map(AuditFinding::record);
+        let gaps = BTreeSet::from_iter(settled.map(|it| (&it.name, it.commit)));
+        let own = self
+            .arrived()
+            .filter(|it| !gaps.contains(&(&it.name, it.commit)));
+        own.collect()
     }
 
     /// Returns the findings that say that a ref has or had commits without a known approval.

@@ -6,14 +6,16 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::amendments::{AmendmentFact, Amendments, ObjectionFact};
+use super::applied_rule::AppliedRule;
 use crate::audit::account::dates::date_of;
 use crate::audit::cherry_picks::cherry_picks;
 use crate::audit::evidence_line::MaintainerAct;
-use crate::audit::grounds::{Grounds, grounds};
+use crate::audit::grounds::judging_charter;
 use crate::audit::judgements::judging;
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::checks::by_hand::{is_by_hand, waives_ci};
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct};
+use crate::client::changes::forge::relayed_reviews::{approved_by, own_grounds};
 use crate::client::changes::forge::repeated::{Repeatable, Repeated};
 use crate::client::changes::reviewing::merged::{MergeFact, merges};
 use crate::client::changes::state::status::renewer;
@@ -58,6 +60,10 @@ pub struct ProposalFacts {
     /// The earliest first. For a part of a decided batch, the reports on the batch.
     pub checks: Vec<CheckFact>,
     pub conditions: Vec<ConditionReport>,
+    /// `None` if a quorum of the voters must approve it.
+    pub rule: Option<AppliedRule>,
+    /// The members whose approvals stand and count for anything.
+    pub approved_by: Vec<Signer>,
     pub merges: Vec<MergeFact>,
     pub overrides: Vec<AmendmentFact>,
     pub overrulings: Vec<AmendmentFact>,
@@ -131,36 +137,6 @@ impl ProposalFacts {
             })
         });
         last.into_values().collect()
-    }
-
-    /// Returns the members whose approvals stand and are no part of the quorum: holders of the
-    /// requirements and of `override`, and persons outside the author's fault domain.
-    pub(crate) fn approvers_without_vote(&self) -> Vec<&Signer> {
-        let mut members = BTreeMap::new();
-        for review in &self.reviews {
-            let member = &review.member;
-            let is_holder = self.conditions.iter().any(|condition| {
-                condition.kind == ConditionKind::Requirement && condition.by.contains(&member.name)
-            });
-            let is_other_person =
-                member.kind == Some(MemberKind::Human) && member.domain != self.proposer.domain;
-            if review.verdict == Verdict::Approve
-                && !self.is_taken_back(review)
-                && review.relayed().is_none()
-                && (is_holder
-                    || is_other_person
-                    || self.overrides.iter().any(|it| it.member == member.name))
-            {
-                members.insert(&member.name, member);
-            }
-        }
-        if let Some(decision) = &self.decision {
-            let voters = decision.approvals.iter().map(|voter| &voter.name);
-            for name in voters.chain(&decision.approved_later) {
-                members.remove(name);
-            }
-        }
-        members.into_values().collect()
     }
 }
 
@@ -266,12 +242,12 @@ pub struct DecisionFact {
     pub batch: Option<EntryId>,
     /// The charter that was in force.
     pub charter: EntryId,
-    /// How many members made a quorum.
+    /// How many votes made a quorum.
     pub quorum: usize,
     /// How many members could vote.
     pub voters: usize,
-    /// The members whose approvals counted for the quorum, without those that only passed on a
-    /// maintainer's act.
+    /// The members whose approvals counted for the quorum or the approval rule, without those that
+    /// only passed on a maintainer's act.
     pub approvals: Vec<Signer>,
     /// The members whose override replaced the approvals of a quorum, for a batch in any part.
     /// Absent if there are none.
@@ -335,6 +311,7 @@ pub fn signed_facts(tally: &Tally, id: EntryId) -> Option<ProposalFacts> {
         conditions.extend(of_batch.filter(|condition| condition.kind == ConditionKind::Check));
     }
     let amendments = Amendments::of(tally, id);
+    let judge = judging_charter(tally, id);
     let mut facts = ProposalFacts {
         proposal: id,
         subject: proposal.slot.subject.clone(),
@@ -350,6 +327,11 @@ pub fn signed_facts(tally: &Tally, id: EntryId) -> Option<ProposalFacts> {
         reviews: Vec::new(),
         checks: Vec::new(),
         conditions,
+        rule: AppliedRule::of(tally.approval_threshold(judge, id)?),
+        approved_by: approved_by(tally, id)
+            .iter()
+            .map(|name| signer(tally, judge, name))
+            .collect(),
         merges: Vec::new(),
         overrides: amendments.overrides(charter),
         overrulings: amendments.overrulings(),
@@ -418,17 +400,6 @@ fn add_judgements(tally: &Tally, facts: &mut ProposalFacts, entry: &Entry) {
             _ => {}
         }
     }
-}
-
-/// Returns the grounds of a decision, without the objectors that approved only for maintainers.
-pub(super) fn own_grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
-    let mut found = grounds(tally, charter, id);
-    if tally.is_for_forge(id) {
-        for relayed in Relayed::all_on(tally, id) {
-            found.approvers.remove(&relayed.member);
-        }
-    }
-    found
 }
 
 fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {

@@ -4,6 +4,7 @@ pub mod account_view;
 pub mod acknowledge;
 pub mod acknowledge_move;
 pub mod amendments;
+pub mod applied_rule;
 pub mod attest;
 pub mod attest_merges;
 pub mod audited_decision;

@@ -102,9 +102,8 @@ impl<'a> RowFacts<'a> {
 /// Returns `None` unless the proposal is decided.
 fn approved(tally: &Tally, id: EntryId) -> Option<Acceptance> {
     let facts = signed_facts(tally, id)?;
-    let decision = facts.decision?;
-    let mut by = decision.overridden_by;
-    by.extend(decision.approvals.into_iter().map(|it| it.name));
+    let mut by = facts.decision?.overridden_by;
+    by.extend(facts.approved_by.into_iter().map(|it| it.name));
     let reason = match facts.text.split("\n\n").next().unwrap_or_default().trim() {
         "" | MIRROR_MERGE => facts.title,
         text => format!("{}: {}", facts.title, text.replace('\n', " ")),

@@ -156,6 +156,17 @@ impl<'a> Selection<'a> {
             || sighted.seen_here.is_some_and(|it| self.has_time(it))
     }
 
+    /// Returns whether a record is a gap that was acknowledged before the period, or that came in
+    /// and was acknowledged after it.
+    pub fn is_settled_outside(&self, record: &ChangeRecord) -> bool {
+        let Some(accepted) = record.gap().and_then(|it| it.acknowledged.as_ref()) else {
+            return false;
+        };
+        let is_later = !self.has_term(accepted.entry, None);
+        let may_be_inside = parse_date(&record.time).is_none_or(|(time, _)| self.has_time(time));
+        !self.has_entry(accepted.entry) && !(is_later && may_be_inside)
+    }
+
     /// Gaps belong to every period.
     pub fn has_time_of(&self, record: &ChangeRecord) -> bool {
         if self.has_all_times() || record.state == ChangeState::Gap {

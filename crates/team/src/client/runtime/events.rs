@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use super::jobs::{CheckNews, CheckStage};
 use crate::charter::MemberName;
+use crate::client::changes::forge::relayed_reviews::approved_by;
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
@@ -200,6 +201,10 @@ pub struct Details {
     /// for a merge by a forge.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commit: Option<Oid>,
+    /// The members that have approved a change that has landed. Absent for other events, and for a
+    /// batch.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub approved_by: Vec<MemberName>,
 }
 
 impl Details {
@@ -211,6 +216,9 @@ impl Details {
         details.parts = tally.parts(id).to_vec();
         if matches!(event.kind, EventKind::Decided | EventKind::Landed) {
             details.batch = tally.deciding_batch(id);
+        }
+        if event.kind == EventKind::Landed && details.parts.is_empty() {
+            details.approved_by.extend(approved_by(tally, id));
         }
         if event.kind == EventKind::Landed && !tally.is_for_forge(id) {
             let decision = tally.ref_change(details.batch.unwrap_or(id));

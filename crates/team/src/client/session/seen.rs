@@ -8,7 +8,7 @@ use crate::audit::account::Book;
 use crate::audit::account::notebook::{Notebook, Noted};
 use crate::audit::account::notices::{Seen, Sighting, Topic};
 use crate::audit::account::sightings::{MOST_SIGHTINGS, Sighted};
-use crate::audit::account::starts::{Starts, Transition, Values};
+use crate::audit::account::starts::{Starts, Transition, Values, is_witness};
 use crate::charter::{Charter, MemberName, RefName, Version};
 use crate::client::clock::{Clock as _, SystemClock};
 use crate::client::{Error, Result};
@@ -187,14 +187,15 @@ impl Session {
         }))
     }
 
-    /// Notes where the refs stand when a voter first joins, which confirms the creator's start.
+    /// Notes where the refs stand when a voter or a holder of the approval rule first joins, which
+    /// confirms the creator's start.
     pub(crate) fn note_joining(&self, member: &MemberName, remote: Option<&str>) -> Result<()> {
         let tally = &self.loaded.tally;
         // A late start of the creator could make a bypass look old.
         let is_creator = self.loaded.creator().is_some_and(|it| it.name == *member);
         let is_new = !is_creator && tally.dag().authors().all(|it| it != member);
         if is_new
-            && self.charter()?.1.votes(member)
+            && is_witness(self.charter()?.1, member)
             && !self.is_fetch_incomplete()
             && self.reaches_home(remote)?
             && !self.has_noted_start(member, self.ledger())?

@@ -15,7 +15,7 @@ mod observation;
 mod overruling;
 pub(super) mod rejection;
 pub mod relayed;
-mod relayed_reviews;
+pub(crate) mod relayed_reviews;
 pub mod repeated;
 pub mod request;
 pub mod roster;

@@ -1,7 +1,10 @@
 //! Tells the approvals that were signed for maintainers from the opinions of members.
 
+use std::collections::BTreeSet;
+
 use super::relayed::{Relayed, RelayedAct};
 use crate::audit::evidence_line::MaintainerAct;
+use crate::audit::grounds::{Grounds, grounds, judging_charter};
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::client::changes::messages::notice_format::OverrulingReason;
@@ -12,6 +15,23 @@ use crate::client::session::witnesses::is_witness_name;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Review, Verdict};
+
+/// Returns the grounds of a proposal, without the objectors that approved only for maintainers.
+pub(crate) fn own_grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
+    let mut found = grounds(tally, charter, id);
+    if tally.is_for_forge(id) {
+        for relayed in Relayed::all_on(tally, id) {
+            found.approvers.remove(&relayed.member);
+            found.approved_by.remove(&relayed.member);
+        }
+    }
+    found
+}
+
+/// Returns the members that have approved a change (`ledger-spec/records.md`, section 8).
+pub(crate) fn approved_by(tally: &Tally, id: EntryId) -> BTreeSet<MemberName> {
+    own_grounds(tally, judging_charter(tally, id), id).approved_by
+}
 
 impl Relayed {
     /// Returns the latest reviews of a change that were signed for maintainers.

@@ -8,6 +8,7 @@ use super::response::ProposalAnswer;
 use super::show::charter_difference;
 use super::shown_rejections::ShownRejections;
 use super::withdrawn::check_not_withdrawn;
+use crate::audit::people_changes::is_consent;
 use crate::charter::ProposedCharter;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::rejection::complete_rejection;
@@ -91,7 +92,11 @@ pub fn review_with(
             check_objects(writer, id)?;
             check_seen(writer, id, options.seen.as_deref())?;
         }
-        writer.append(statements, None)?;
+        if approves {
+            append_approval(writer, &review, statements)?;
+        } else {
+            writer.append(statements, None)?;
+        }
     }
     if review.verdict == Verdict::Reject && writer.session().loaded.tally.is_for_forge(id) {
         let notes = complete_rejection(writer, &review)?;
@@ -99,6 +104,20 @@ pub fn review_with(
     }
     writer.finish(&[])?;
     ProposalAnswer::of(writer, id)
+}
+
+/// Appends an approval with its amendments. A person signs her consent to a change of people also
+/// if no rule counts it (`ledger-spec/accounts.md`, section 8).
+fn append_approval(writer: &mut Writer, review: &Review, statements: Vec<Statement>) -> Result<()> {
+    let approval = Statement::Review(review.clone());
+    if is_consent(&writer.session().loaded.tally, writer.member(), &approval)
+        && statements.len() == 1
+        && writer.check_counts(approval.clone()).is_err()
+    {
+        return writer.append_uncounted(approval);
+    }
+    writer.append(statements, None)?;
+    Ok(())
 }
 
 /// Whether these statements permit the renewal of a proposal that was rejected. Before format

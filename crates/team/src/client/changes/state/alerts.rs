@@ -1,7 +1,10 @@
 //! The notes that every daily command adds to its output.
 
+use std::collections::BTreeSet;
+
 use super::status::is_pending;
 use crate::analysis::absences::describe_absences;
+use crate::audit::people_changes::people_changes;
 use crate::audit::weakening::{takes_override_from, weakenings};
 use crate::charter::{Charter, MemberName};
 use crate::client::session::Session;
@@ -10,6 +13,7 @@ use crate::consensus::{Subject, own_tips};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::store::LaneEvent;
+use crate::wording::with_or;
 
 impl Session {
     /// Returns a positive result with its next step, and the daily notes for this clone's member.
@@ -54,6 +58,7 @@ impl Session {
         if let Some(member) = member.or(configured.as_ref()) {
             for charter in self.charters_new_to(member) {
                 notes.extend(self.weakening_notes(charter, member));
+                notes.extend(self.note_on_consent(charter, member));
             }
         }
         notes
@@ -91,6 +96,30 @@ impl Session {
             ids.extend(proposed.filter(|id| is_pending(tally, *id)));
         }
         ids
+    }
+
+    /// Tells the author of a charter, and the people whom it passes over, that it lacks their
+    /// consent.
+    fn note_on_consent(&self, charter: EntryId, member: &MemberName) -> Option<Note> {
+        let tally = &self.loaded.tally;
+        let changes = people_changes(tally, charter).into_iter();
+        let mut asked = BTreeSet::from_iter(changes.flat_map(|it| it.passed_over));
+        // A key that is gone can no longer consent.
+        asked.retain(|name| {
+            self.loaded
+                .charter()
+                .is_some_and(|it| it.member(name).is_some())
+        });
+        let is_author = tally.proposal(charter)?.author == *member;
+        if asked.is_empty() || !(is_author || asked.contains(member)) {
+            return None;
+        }
+        let id = charter.short();
+        Some(Note::ToDo(format!(
+            "Charter {id} changes the team's people. Audits list that as an exception, unless {} \
+             consents with: git quorum approve {id}",
+            with_or(asked)
+        )))
     }
 
     /// Returns a note for each rule of a member that a charter weakens without the member's consent.

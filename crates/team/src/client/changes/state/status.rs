@@ -18,6 +18,7 @@ use crate::client::NextStep;
 use crate::client::changes::checks::no_result::could_not_check;
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::forge::relayed::Relayed;
+use crate::client::changes::forge::relayed_reviews::approved_by;
 use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::landing::conflict_queue::{Ahead, ConflictQueue, QueuePlace};
 use crate::client::changes::landing::known_queue::known_queue;
@@ -162,6 +163,10 @@ pub struct Status {
     /// The objections that stop it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objections: Vec<ObjectionView>,
+    /// The members whose approvals stand and count, also if only for a requirement. Absent if there
+    /// are none.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub approved_by: BTreeSet<MemberName>,
     /// The members whose override replaces the approvals of a quorum.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overridden_by: Vec<MemberName>,
@@ -264,6 +269,7 @@ impl Status {
             open_batch: None,
             replaced_by: None,
             objections: Vec::new(),
+            approved_by: BTreeSet::new(),
             overridden_by: Vec::new(),
             relayed: Vec::new(),
             renewed_by: None,
@@ -302,6 +308,7 @@ impl Status {
                 .into_keys()
                 .cloned()
                 .collect(),
+            approved_by: approved_by(tally, proposal.id),
             renewed_by: renewer(proposal),
             ..Self::of(state)
         };

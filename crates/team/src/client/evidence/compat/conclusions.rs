@@ -72,7 +72,7 @@ pub struct FindingView {
     pub label: &'static str,
     /// Whether `verify` fails because of it, even without `--strict`.
     pub fails: bool,
-    /// Whether it was settled outside the period, so that `--strict` ignores it. Absent if not.
+    /// Whether it was settled outside the period, which makes it a note. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_old: bool,
     /// The ref. `None` if it is about the ledger or a member.

@@ -33,12 +33,11 @@ pub(crate) fn of_records(
         if !found.freshness.may_lack(record)
             && let Some(kind) = FindingKind::of_change(record)
         {
-            let acknowledged = record.gap().and_then(|it| it.acknowledged.as_ref());
             let why = record.proposal.and_then(|id| uncompared.remove(&id));
             let basis = Basis::Change(Box::new(record.clone()), why);
             findings.push(AuditFinding {
                 failure: failures.get(&(&record.name, record.commit)).copied(),
-                is_old: acknowledged.is_some_and(|it| !selection.has_entry(it.entry)),
+                is_old: selection.is_settled_outside(record),
                 proposal: record.proposal,
                 commits: Vec::from_iter(record.commit),
                 ..AuditFinding::on(kind, &record.name, basis)

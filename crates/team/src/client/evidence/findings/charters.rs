@@ -68,8 +68,11 @@ fn of_first_charter(earlier: &Tally, successor: &Tally) -> Option<AuditFinding> 
 
 /// Returns `None` if there is nothing to say.
 fn kind_of(changes: &[RuleChange], overridden: Option<&CharterOverride>) -> Option<FindingKind> {
-    if changes.iter().any(RuleChange::protects_less) {
+    let weaker = Vec::from_iter(changes.iter().filter(|it| it.protects_less()));
+    if weaker.iter().any(|it| !matches!(it, RuleChange::People(_))) {
         Some(FindingKind::RulesWeakened)
+    } else if !weaker.is_empty() {
+        Some(FindingKind::WithoutConsent)
     } else if overridden.is_some_and(CharterOverride::is_by_voter) {
         Some(FindingKind::RulesOverridden)
     } else if overridden.is_some() || !changes.is_empty() {

@@ -68,6 +68,8 @@ pub enum FindingKind {
     NotCompared,
     /// A charter protects less than the one before it.
     RulesWeakened,
+    /// A charter changes which people approve, and none of those who did so before has consented.
+    WithoutConsent,
     /// A voter's override has decided a charter, which protects as much as the one before it.
     RulesOverridden,
     /// Git takes another ref for a protected one.
@@ -128,6 +130,7 @@ impl FindingKind {
             | Self::Exception
             | Self::NotCompared
             | Self::RulesWeakened
+            | Self::WithoutConsent
             | Self::RulesOverridden
             | Self::Shadow
             | Self::DefaultBranch => Severity::Exception,

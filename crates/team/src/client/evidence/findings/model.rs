@@ -1,5 +1,6 @@
 //! Something that a reader of `verify` or `audit` must know, as typed facts.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::kind::{FindingKind, Severity};
@@ -27,7 +28,7 @@ pub struct AuditFinding {
     pub severity: Severity,
     /// `None` unless `verify` fails because of it, even without `--strict`.
     pub failure: Option<Failure>,
-    /// Whether it was settled outside the period, so that `--strict` ignores it.
+    /// Whether it was settled outside the period, which makes it a note.
     pub is_old: bool,
     /// `None` if it is about the ledger or a member.
     pub name: Option<RefName>,
@@ -47,7 +48,7 @@ pub enum Basis {
         sighted: Arc<Sighted>,
         content: MoveContent,
         /// `None` for a deletion, or if the present value was not checked.
-        is_on_ref: Option<bool>,
+        fate: Option<SightedFate>,
     },
     /// Any violation but a value that no decision backs, which is an incident.
     Violation(Violation),
@@ -106,6 +107,15 @@ pub enum Basis {
     Reported(String, Vec<String>),
 }
 
+/// What has become of the commits that members saw on a ref.
+#[derive(Debug, Clone)]
+pub enum SightedFate {
+    Kept,
+    Gone,
+    /// The ref still has these commits, and no others.
+    Partly(BTreeSet<Oid>),
+}
+
 /// The overrides that have decided a charter.
 #[derive(Debug, Clone)]
 pub struct CharterOverride {
@@ -115,9 +125,12 @@ pub struct CharterOverride {
 }
 
 impl CharterOverride {
-    /// An owner has no vote, so overriding is how she decides. A voter takes more than her share.
+    /// An owner has no vote, so overriding is how she decides. A voter takes more than her share,
+    /// and so does a holder of the rule for charters.
     pub fn is_by_voter(&self) -> bool {
-        self.acts.iter().any(|it| self.before.votes(&it.member))
+        let threshold = self.before.approval_of_charters();
+        let mut members = self.acts.iter().map(|it| &it.member);
+        members.any(|it| self.before.votes(it) || threshold.has_holder(it))
     }
 }
 
@@ -169,7 +182,7 @@ impl AuditFinding {
     }
 
     pub fn fails_strictly(&self) -> bool {
-        self.severity != Severity::Note && !self.is_old
+        self.severity != Severity::Note
     }
 
     /// Returns the record of the change that it is about.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::kind::FindingKind;
-use super::model::{AuditFinding, Basis};
+use super::model::{AuditFinding, Basis, SightedFate};
 use crate::audit::account::sightings::Sighted;
 use crate::audit::account::{Account, Books, CommitStatus, Row};
 use crate::audit::{Location, Violation};
@@ -15,6 +15,8 @@ use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::selection::{MoveDates, Selection};
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::evidence::violation::{Failure, ViolationKind, last_decided};
+use crate::id::Oid;
+use crate::repo::Ancestry;
 
 /// Gives violations and incidents their classes.
 pub(in crate::client::evidence) struct Classifier<'a> {
@@ -165,14 +167,7 @@ impl Classifier<'_> {
         let books = self.books;
         let values = sighted.values.iter().flatten();
         let mut commits = Vec::from_iter(values.map(|it| books.commit_of(*it)));
-        let mut is_on_ref = None;
-        if let Some(seen) = commits.first()
-            && !self.found.is_about_named_value()
-        {
-            // A commit that cannot be read is not on the ref.
-            let contains = |value| matches!(books.objects.is_ancestor(*seen, value), Ok(true));
-            is_on_ref = Some(books.value(&sighted.name).is_some_and(contains));
-        }
+        let fate = self.fate_of(&sighted, &commits);
         if sighted.is_established && !sighted.commits.is_empty() {
             commits.clone_from(&sighted.commits);
         }
@@ -184,12 +179,34 @@ impl Classifier<'_> {
         let basis = Basis::Sighting {
             sighted: Arc::clone(&sighted),
             content: MoveContent::of_commits(books.objects, &sighted.commits),
-            is_on_ref,
+            fate,
         };
         AuditFinding {
             commits,
             ..AuditFinding::on(kind, &sighted.name, basis)
         }
+    }
+
+    /// Members can have seen several values, so each commit has a fate of its own.
+    fn fate_of(&self, sighted: &Sighted, tips: &[Oid]) -> Option<SightedFate> {
+        if tips.is_empty() || self.found.is_about_named_value() {
+            return None;
+        }
+        let Some(value) = self.books.value(&sighted.name) else {
+            return Some(SightedFate::Gone);
+        };
+        let mut gone = BTreeSet::from_iter(tips.iter().chain(&sighted.commits).copied());
+        // A history that cannot be read says nothing about them.
+        let kept = Ancestry::new(self.books.objects)
+            .take_new(&mut gone, value, None)
+            .ok()?;
+        Some(if kept.is_empty() {
+            SightedFate::Gone
+        } else if gone.is_empty() {
+            SightedFate::Kept
+        } else {
+            SightedFate::Partly(kept)
+        })
     }
 
     /// A value that newer entries could back fails too, but accuses nobody.

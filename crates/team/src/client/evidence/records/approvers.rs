@@ -11,7 +11,7 @@ use crate::client::changes::reviewing::request_versions::{
     rejections_of_version, reviews_of_version,
 };
 use crate::client::evidence::facts::{ProposalFacts, ReviewFact};
-use crate::consensus::Tally;
+use crate::consensus::{State, Tally};
 use crate::ledger::Verdict;
 
 /// Who approved a change. An objector whose findings were accepted or dismissed is not among them.
@@ -22,7 +22,8 @@ pub struct Approvers {
     pub models: Vec<ModelApproval>,
     /// The people who approved.
     pub people: Vec<PersonApproval>,
-    /// The voters that approved in time for the decision, and have retracted that. Absent if empty.
+    /// The voters or holders that approved in time for the decision, and have retracted that.
+    /// Absent if empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub retracted: Vec<MemberName>,
 }
@@ -108,7 +109,7 @@ impl Approvers {
             retracted: retracted(testimony),
             ..Self::default()
         };
-        for review in own_approvals(facts) {
+        for review in own_approvals(tally, facts) {
             let member = &review.member.name;
             let is_late = !testimony.said_in_time(member, Verdict::Approve);
             if review.member.kind == Some(MemberKind::Human) {
@@ -162,7 +163,7 @@ fn retracted(testimony: &Testimony<'_>) -> Vec<MemberName> {
     }
     let mut reviews = testimony.timely_reviews();
     reviews.retain(|it| {
-        testimony.charter.votes(&it.member.name)
+        testimony.threshold.has_holder(&it.member.name)
             && testimony.facts.is_taken_back(it)
             && it.relayed().is_none()
     });
@@ -188,14 +189,18 @@ pub(super) fn rejections(testimony: &Testimony<'_>) -> Vec<Rejection> {
     found
 }
 
-/// Returns the standing approvals that are their members' own opinions. Of a decided change, it
-/// returns only those that the decision rests on.
-fn own_approvals(facts: &ProposalFacts) -> Vec<&ReviewFact> {
+/// Returns the standing approvals that are their members' own opinions. A change that has ended
+/// without a decision also keeps those that count for nothing any more.
+fn own_approvals<'a>(tally: &Tally, facts: &'a ProposalFacts) -> Vec<&'a ReviewFact> {
     let mut reviews = facts.last_reviews();
     reviews.retain(|it| it.verdict == Verdict::Approve && it.relayed().is_none());
-    if let Some(decision) = &facts.decision {
-        let mut counted = facts.approvers_without_vote();
-        counted.extend(&decision.approvals);
+    let is_open = !tally.is_for_forge(facts.proposal)
+        && matches!(
+            tally.state(facts.proposal),
+            Some(State::Open | State::Approved | State::Queued)
+        );
+    if facts.decision.is_some() || is_open {
+        let counted = &facts.approved_by;
         reviews.retain(|review| counted.iter().any(|it| it.name == review.member.name));
     }
     reviews

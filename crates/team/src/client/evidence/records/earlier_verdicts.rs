@@ -7,6 +7,7 @@ use super::record::{ChangeRecord, ChangeState};
 use super::rejected::is_accepted;
 use crate::audit::account::{Cause, EarlierVerdict, Fate};
 use crate::audit::grounds::DecidingVotes;
+use crate::audit::people_changes::lists_person;
 use crate::charter::RefName;
 use crate::client::changes::reviewing::earlier_rejections::{
     EarlierRejection, Link, RejectionSearch,
@@ -77,6 +78,13 @@ impl<'a> Judge<'a> {
             }
             for rejection in find(&mut self.search, id) {
                 if let Some(fate) = self.fate(id, decision, &rejection) {
+                    let entry = rejection.signed.entry;
+                    let node = self.tally.dag().charter(entry.charter);
+                    if fate == Fate::Outvoted
+                        && node.is_some_and(|it| lists_person(&it.charter, &entry.member))
+                    {
+                        record.outvoted_people.insert(entry.member.clone());
+                    }
                     record.earlier_verdicts.push(EarlierVerdict {
                         is_contained: matches!(rejection.link, Link::SameChange | Link::Commit),
                         ..verdict_of(rejection.change_id, rejection.signed, fate)
@@ -114,7 +122,7 @@ impl<'a> Judge<'a> {
             _ if rejection.link == Link::SameChange && self.is_later_copy(rejected, id) => {
                 Fate::Duplicate
             }
-            _ if self.is_named_by_quorum(id, decision, entry.id) => Fate::Outvoted,
+            _ if self.is_named_by_approvals(id, decision, entry.id) => Fate::Outvoted,
             _ => Fate::Unanswered,
         })
     }
@@ -144,14 +152,14 @@ impl<'a> Judge<'a> {
         false
     }
 
-    /// Returns whether the approvals of a quorum name a rejection. An author approves by proposing,
+    /// Returns whether the required approvals name a rejection. An author approves by proposing,
     /// before any tool could show her one, so her approval counts as it is.
-    fn is_named_by_quorum(&self, id: EntryId, decision: EntryId, rejection: EntryId) -> bool {
+    fn is_named_by_approvals(&self, id: EntryId, decision: EntryId, rejection: EntryId) -> bool {
         let tally = self.tally;
-        let charter = tally
+        let required = tally
             .decision(decision)
-            .and_then(|it| tally.dag().charter(it.charter));
-        let Some((node, proposal)) = charter.zip(tally.proposal(id)) else {
+            .and_then(|it| tally.approval_threshold(it.charter, id));
+        let Some((threshold, proposal)) = required.zip(tally.proposal(id)) else {
             return false;
         };
         let mut knowing = BTreeSet::new();
@@ -162,11 +170,10 @@ impl<'a> Judge<'a> {
                 knowing.insert(&signed.entry.member);
             }
         }
-        if node.charter.rules().own_approval_counts {
+        if !threshold.leaves_out_author() {
             knowing.insert(&proposal.author);
         }
-        knowing.retain(|it| node.charter.votes(it));
-        knowing.len() >= node.charter.threshold().q
+        threshold.is_met_by(knowing)
     }
 }
 

@@ -29,6 +29,7 @@ impl ChangeException {
             text: text.to_string(),
             responsible: Vec::new(),
             people: Vec::new(),
+            outvoted: None,
             reason: String::new(),
             claimed_by: Vec::new(),
         }
@@ -133,7 +134,7 @@ fn amendments(testimony: &Testimony<'_>) -> Vec<ChangeException> {
     let mut found = Vec::new();
     for fact in &facts.overrides {
         let text = format!(
-            "{} approved it by an override, in place of a quorum",
+            "{} approved it by an override, in place of the required approvals",
             fact.member
         );
         found.push(
@@ -230,6 +231,7 @@ fn objections(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<ChangeExc
         } else {
             ChangeException {
                 weight: Weight::Outvoted,
+                outvoted: Some(member.clone()),
                 ..ignored
             }
         });
@@ -279,7 +281,7 @@ fn checks(record: &ChangeRecord) -> impl Iterator<Item = ChangeException> {
 }
 
 /// A voter approves each of its own proposals, and the quorum allows for that. That is no exception.
-/// An approver does the same, which is a plain fact unless an override has replaced the quorum.
+/// An approver does the same, which is one only if an override has replaced the other approvals.
 fn self_approvals(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<ChangeException> {
     let facts = testimony.facts;
     let approvers = approvers(testimony.charter);
@@ -288,28 +290,24 @@ fn self_approvals(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<Chang
     for person in &record.approvers.people {
         let is_voter = person.basis == ApprovalBasis::Signed
             && voters.iter().any(|it| it.name.as_str() == person.name);
-        if person.is_author && !is_voter {
+        let is_routine = person.basis == ApprovalBasis::Signed
+            && approvers.iter().any(|it| it.as_str() == person.name)
+            && facts.overrides.is_empty();
+        if person.is_author && !is_voter && !is_routine {
             let text = format!(
                 "the approver {} is the author {}",
                 person.name, record.author
             );
-            let mut exception = ChangeException::new(Kind::SelfApproval, text).by([&person.name]);
-            if person.basis == ApprovalBasis::Signed
-                && approvers.iter().any(|it| it.as_str() == person.name)
-                && facts.overrides.is_empty()
-            {
-                exception.weight = Weight::Fact;
-            }
-            found.push(exception);
+            found.push(ChangeException::new(Kind::SelfApproval, text).by([&person.name]));
         }
     }
     found
 }
 
-/// Returns what the voters' programs said in time. A member without a vote could claim anything.
+/// Returns what the programs of voters or holders said in time. Others could claim anything.
 fn programs<'a>(testimony: &Testimony<'a>) -> Vec<(&'a MemberName, Provenance)> {
     let mut reviews = testimony.timely_reviews();
-    reviews.retain(|it| testimony.charter.votes(&it.member.name));
+    reviews.retain(|it| testimony.threshold.has_holder(&it.member.name));
     reviews
         .into_iter()
         .filter_map(|it| Some((&it.member.name, Provenance::of(&it.evidence)?)))

@@ -20,6 +20,7 @@ pub(crate) mod landings;
 pub mod maintainers;
 mod moved_line;
 mod observations;
+mod other_people;
 pub(crate) mod reader;
 #[doc(hidden)]
 pub mod record;
@@ -30,6 +31,7 @@ pub(crate) mod search;
 #[doc(hidden)]
 pub mod testimony;
 
+pub use super::applied_rule::AppliedRule;
 pub use super::merges::commits::RequestFact;
 pub use crate::audit::evidence_line::NoCi;
 pub use crate::client::changes::reviewing::findings::Finding;
@@ -37,4 +39,5 @@ pub use approvers::{ApprovalBasis, Approvers, ModelApproval, PersonApproval, Rej
 pub use checks::{CheckOutcome, CheckRecord};
 pub use defects::{KnownDefect, LineNow};
 pub use maintainers::{Maintainer, MaintainerList};
+pub use other_people::OtherPerson;
 pub use record::{ChangeException, ChangeRecord, ChangeState, ExceptionKind, Quorum, Weight};

@@ -1,13 +1,17 @@
 //! The record of one change, as plain data.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::approvers::{Approvers, Rejection};
 use super::checks::{AuthorsPass, CheckRecord};
 use super::defects::{KnownDefect, by_line};
+use super::other_people::OtherPerson;
 use crate::audit::account::{EarlierVerdict, Fate};
 use crate::charter::{MemberName, RefName};
+use crate::client::evidence::applied_rule::AppliedRule;
 use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
 use crate::client::session::witnesses::Claim;
 use crate::id::{EntryId, Oid};
@@ -68,10 +72,19 @@ pub struct ChangeRecord {
     pub has_forge_reviews: bool,
     /// How many approvals it needed. `None` without a proposal.
     pub quorum: Option<Quorum>,
+    /// The rule that took the place of a quorum's approvals. Absent if none did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub approval_rule: Option<AppliedRule>,
     /// Who approved it.
     #[serde(flatten)]
     pub approvers: Approvers,
-    /// Whether the approval of its own author counted for the quorum. Absent if not.
+    /// The people other than its author who approved it in time. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_people: Vec<OtherPerson>,
+    /// The people whose rejections were outvoted. Absent if there are none.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub outvoted_people: BTreeSet<MemberName>,
+    /// Whether the approval of its own author counted for the quorum or the rule. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub own_approval_counted: bool,
     /// `None` unless its author's pass on a batch counted for a check that excludes authors.
@@ -123,7 +136,8 @@ pub enum ChangeState {
     Unknown,
 }
 
-/// The size of a quorum.
+/// How many approvals a change needs. Under an approval rule, its holders take the place of the
+/// voters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Quorum {
@@ -159,6 +173,9 @@ pub struct ChangeException {
     #[serde(skip)]
     #[doc(hidden)]
     pub people: Vec<Claim>,
+    /// The member whose rejection was outvoted.
+    #[serde(skip)]
+    pub(super) outvoted: Option<MemberName>,
     /// The reason that they gave. Empty if they gave none.
     pub reason: String,
     /// The members on whose unconfirmed word it rests. Absent if it is established.
@@ -194,7 +211,7 @@ pub enum ExceptionKind {
     OverRequestedChanges,
     /// It replaced history.
     Rewrite,
-    /// An override replaced the approvals of a quorum.
+    /// An override replaced the required approvals.
     Override,
     /// A member overruled an objection.
     Overruled,

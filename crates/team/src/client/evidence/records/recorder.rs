@@ -1,18 +1,22 @@
 //! Makes the record of one change, from the tally and plain facts about commits.
 
+use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
-use super::approvers::{Approvers, author_as_member, rejections};
+use super::approvers::{ApprovalBasis, Approvers, author_as_member, rejections};
 use super::authors::{add_author, co_authors, git_author};
 use super::checks::{AuthorsPass, checks_of};
 use super::commits::Commits;
 use super::defects::{blocking_findings, known_defects};
 use super::exceptions;
 use super::observations::{Observations, Observed, observations_on};
+use super::other_people::{self, OtherPerson};
 use super::record::{ChangeRecord, ChangeState, ForgeCommit, Quorum};
 use super::testimony::Testimony;
+use crate::audit::people_changes::lists_person;
 use crate::charter::RefName;
 use crate::client::changes::checks::by_hand::command_of;
+use crate::client::evidence::applied_rule::AppliedRule;
 use crate::client::evidence::facts::{ProposalFacts, signed_facts};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::{Error, Result};
@@ -150,21 +154,23 @@ impl<'a> Recorder<'a> {
             // No vote has let it in, so only a merge can make a review late.
             testimony.set_deadline(observed.map_or(Vec::new(), |it| it.entries.clone()));
         }
-        let threshold = testimony.charter.threshold();
+        let threshold = testimony.threshold;
         record.name = facts.subject.ref_name().unwrap_or(self.name).clone();
         record.proposal = Some(id);
         record.change_id = Some(self.tally.first_version(id));
         record.decision = facts.decision.as_ref().map(|it| it.batch.unwrap_or(id));
         record.quorum = Some(Quorum {
-            needed: threshold.q,
-            voters: threshold.n,
+            needed: threshold.needed(),
+            voters: threshold.holders().count(),
             objections: testimony.charter.policy().objections,
         });
+        record.approval_rule = AppliedRule::of(threshold);
         record.title.clone_from(&facts.title);
         record.description.clone_from(&facts.text);
         record.decided = facts.decision.as_ref().map(|it| it.time.clone());
         add_author(record, &testimony, observation);
         record.approvers = Approvers::of(&testimony, observation);
+        record.other_people = self.other_people(record, id);
         let mut voters = facts.decision.iter().flat_map(|it| &it.approvals);
         record.own_approval_counted =
             voters.any(|it| Some(&it.name) == author_as_member(self.tally, facts));
@@ -186,7 +192,29 @@ impl<'a> Recorder<'a> {
             }
         }
         record.exceptions = exceptions::of_proposal(&testimony, record, &findings);
+        let outvoted = record
+            .exceptions
+            .iter()
+            .filter_map(|it| it.outvoted.clone());
+        record.outvoted_people = outvoted
+            .filter(|it| lists_person(testimony.charter, it))
+            .collect();
         Ok(())
+    }
+
+    fn other_people(&self, record: &ChangeRecord, id: EntryId) -> Vec<OtherPerson> {
+        let approvers = &record.approvers;
+        // What came in may differ from the proposal, so only a review of the merged head counts.
+        if record.state == ChangeState::Gap {
+            return other_people::on_forge(approvers, &[ApprovalBasis::Observed]);
+        }
+        if record.decision.is_none() {
+            return Vec::new();
+        }
+        let on_forge = [ApprovalBasis::Maintainer, ApprovalBasis::Observed];
+        let mut found = other_people::signers(self.tally, id, approvers);
+        found.extend(other_people::on_forge(approvers, &on_forge));
+        found
     }
 
     fn finish(&self, mut record: ChangeRecord) -> ChangeRecord {
@@ -219,7 +247,10 @@ impl<'a> Recorder<'a> {
             merger_account: None,
             has_forge_reviews: false,
             quorum: None,
+            approval_rule: None,
             approvers: Approvers::default(),
+            other_people: Vec::new(),
+            outvoted_people: BTreeSet::new(),
             own_approval_counted: false,
             authors_pass: None,
             rejections: Vec::new(),

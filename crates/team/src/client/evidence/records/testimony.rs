@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::audit::grounds::DecidingVotes;
 use crate::audit::provenance::panel_of;
-use crate::charter::{Charter, MemberName};
+use crate::charter::{ApprovalThreshold, Charter, MemberName};
 use crate::client::changes::forge::relayed::Relayed;
 use crate::client::evidence::facts::{ProposalFacts, ReviewFact};
 use crate::client::session::witnesses::{Claim, Witnesses};
@@ -20,6 +20,8 @@ pub struct Testimony<'a> {
     /// The charter of the decision, or else of the proposal.
     pub charter: &'a Charter,
     pub charter_id: EntryId,
+    /// Who must approve the proposal under that charter.
+    pub threshold: ApprovalThreshold<'a>,
     pub witnesses: Witnesses<'a>,
     /// A review is late if none of these entries knows it. Without any, no review is late.
     deadline: Vec<EntryIndex>,
@@ -48,6 +50,7 @@ impl<'a> Testimony<'a> {
             facts,
             charter: &tally.dag().charter(charter_id)?.charter,
             charter_id,
+            threshold: tally.approval_threshold(charter_id, facts.proposal)?,
             witnesses: Witnesses::for_proposal(tally, facts.proposal),
             deadline: DecidingVotes::of(tally, facts.proposal).into_entries(),
             named,
@@ -117,14 +120,14 @@ impl<'a> Testimony<'a> {
         self.are_enough(&Vec::from_iter(agreeing))
     }
 
-    /// Returns the members of the panels that the voters' reviews establish.
+    /// Returns the members of the panels that the reviews of voters or holders establish.
     pub fn panels(&self) -> Vec<BTreeSet<&'a MemberName>> {
         let mut panels: Vec<BTreeSet<&MemberName>> = Vec::new();
         for signer in self
             .named
             .keys()
             .copied()
-            .filter(|it| self.charter.votes(it))
+            .filter(|it| self.threshold.has_holder(it))
         {
             let mut members = BTreeSet::from([signer]);
             let all = self.charter.members().iter().map(|it| &it.name);

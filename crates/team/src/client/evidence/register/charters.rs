@@ -60,7 +60,7 @@ pub(crate) fn charter_periods(tally: &Tally) -> Vec<CharterPeriod> {
         let mut changes = before.map_or(Vec::new(), |before| charter_changes(before, charter));
         for weakening in weakenings(tally, id)
             .iter()
-            .filter(|it| !it.is_dropped && !it.is_new_key)
+            .filter(|it| !it.is_dropped && it.is_more_than_keys_or_people())
         {
             let kind = match weakening.kind {
                 ConditionKind::Check => "check",

@@ -109,7 +109,7 @@ pub enum Question {
     PassedByHand,
     /// Its author's pass on the batch counted for a check with `not_author`.
     CheckedByAuthor,
-    /// It is a charter that drops or weakens a requirement or check.
+    /// It is a charter that drops or weakens an approval rule, a requirement or a check.
     WeakensRule,
     /// A holder of `override` replaced the approvals of a quorum.
     Overridden,
@@ -189,8 +189,8 @@ impl Question {
             Self::Rewrite => "replaces history",
             Self::NotCompared => "its commits differ from what was decided, or are not here",
             Self::UnexplainedStart => "builds on a commit that came in without a decision",
-            Self::WeakensRule => "drops or weakens a requirement or check",
-            Self::Overridden => "an override replaced the approvals of a quorum",
+            Self::WeakensRule => "drops or weakens a rule for approvals or a check",
+            Self::Overridden => "an override replaced the required approvals",
             Self::Overruled => "an objection was overruled",
             Self::StandingObjection => "decided although an objection stands",
             Self::WeakensPolicy => "gives a member override, or ends objections",
@@ -322,10 +322,9 @@ impl ListedDecision {
         self.facts.decision.as_ref()?.batch
     }
 
-    /// The members whose approvals counted, and then those that approved without a vote.
+    /// The members that have approved it.
     pub fn approvers(&self) -> impl Iterator<Item = &Signer> {
-        let counted = self.facts.decision.iter().flat_map(|it| &it.approvals);
-        counted.chain(self.facts.approvers_without_vote())
+        self.facts.approved_by.iter()
     }
 }
 

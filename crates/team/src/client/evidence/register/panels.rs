@@ -9,7 +9,8 @@ use super::model::ListedDecision;
 use crate::client::evidence::records::testimony::Testimony;
 use crate::consensus::Tally;
 
-/// What the reviews of voters say about the machines that hold their keys.
+/// What the reviews of voters say about the machines that hold their keys. Under an approval rule,
+/// its holders take the place of the voters.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
 pub struct PanelCounts {
     /// The most panels that signed reviews for one decision. It is 0 if no review names a panel.
@@ -31,26 +32,27 @@ impl PanelCounts {
             let Some(testimony) = Testimony::of(tally, facts) else {
                 continue;
             };
-            let voters = BTreeSet::from_iter(testimony.charter.voters().map(|it| &it.name));
+            let threshold = testimony.threshold;
+            let holders = BTreeSet::from_iter(threshold.holders().map(|it| &it.name));
             if facts
                 .reviews
                 .iter()
-                .all(|it| !voters.contains(&it.member.name))
+                .all(|it| !holders.contains(&it.member.name))
             {
                 continue;
             }
             let panels = testimony.panels();
             counts.decisions += 1;
             counts.most = counts.most.max(panels.len());
-            match panels
+            if panels.is_empty() {
+                counts.unknown += 1;
+            } else if panels.iter().any(|it| it.is_superset(&holders)) {
+                counts.all_keys += 1;
+            } else if panels
                 .iter()
-                .map(|it| it.intersection(&voters).count())
-                .max()
+                .any(|it| threshold.is_met_by(it.iter().copied()))
             {
-                None => counts.unknown += 1,
-                Some(keys) if keys == voters.len() => counts.all_keys += 1,
-                Some(keys) if keys >= testimony.charter.threshold().q => counts.quorum_of_keys += 1,
-                Some(_) => {}
+                counts.quorum_of_keys += 1;
             }
         }
         counts

@@ -28,8 +28,7 @@ pub(super) fn questions_about(
     let Some(decision) = &facts.decision else {
         return Vec::new();
     };
-    let mut approvals = facts.approvers_without_vote();
-    approvals.extend(&decision.approvals);
+    let approvals = Vec::from_iter(&facts.approved_by);
     let domains: BTreeSet<_> = approvals.iter().map(|s| &s.domain).collect();
     let votes = decision.votes.iter().map(|vote| &vote.member.name);
     let names: BTreeSet<_> = votes.chain(approvals.iter().map(|s| &s.name)).collect();

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::model::{ListedDecision, Question};
 use super::questions::{Suspects, questions_about};
-use crate::audit::weakening::{weakenings, weakens_policy};
+use crate::audit::weakening::{RuleChange, rule_changes, weakens_policy};
 use crate::audit::{DecisionAudit, ObjectCheck, Verification, commits_let_in};
 use crate::charter::{Charter, MemberName};
 use crate::client::evidence::audited_decision::problem_of;
@@ -133,7 +133,10 @@ impl<'a> RowMaker<'a> {
         if self.unexplained.contains(&id) {
             exceptions.push(Question::UnexplainedStart);
         }
-        if weakenings(self.tally, id).iter().any(|it| !it.is_new_key) {
+        if rule_changes(self.tally, id)
+            .iter()
+            .any(RuleChange::weakens_a_rule)
+        {
             exceptions.push(Question::WeakensRule);
         }
         if weakens_policy(self.tally, id) {

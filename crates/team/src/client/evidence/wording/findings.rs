@@ -4,11 +4,11 @@ use super::incidents::{self, position};
 use super::{handovers, phrases, rules, violations};
 use crate::charter::RefName;
 use crate::client::evidence::findings::kind::FindingKind;
-use crate::client::evidence::findings::model::{AuditFinding, Basis, DecisionHead};
+use crate::client::evidence::findings::model::{AuditFinding, Basis, DecisionHead, SightedFate};
 use crate::client::evidence::merges::branch::{BranchProblem, RewriteView};
 use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::{Note, SHOWN, describe_lane_event};
-use crate::quote::{Untrusted, without_credentials};
+use crate::quote::{Untrusted, first_few, without_credentials};
 use crate::time::rfc3339;
 use crate::wording::{counted, fault_kind, fault_rule, fault_sentence, with_and};
 
@@ -126,10 +126,13 @@ pub fn details(finding: &AuditFinding) -> Vec<String> {
         Basis::Sighting {
             sighted,
             content,
-            is_on_ref,
+            fate,
         } => {
             let mut lines = phrases::content_lines(content);
-            lines.extend(is_on_ref.map(|it| fate_of_sighted(sighted.name.short(), it)));
+            lines.extend(
+                fate.as_ref()
+                    .map(|it| fate_of_sighted(sighted.name.short(), it)),
+            );
             lines
         }
         Basis::Branch(_, BranchProblem::Rewritten(RewriteView { lost, .. }))
@@ -219,11 +222,16 @@ fn charter(finding: &AuditFinding, subject: String) -> String {
     format!("{subject}: {}", phrases.join("; "))
 }
 
-fn fate_of_sighted(name: &str, is_on_ref: bool) -> String {
-    if is_on_ref {
-        format!("it is still on {name}, and any approval came only afterwards")
-    } else {
-        format!("{name} no longer has it")
+fn fate_of_sighted(name: &str, fate: &SightedFate) -> String {
+    match fate {
+        SightedFate::Kept => {
+            format!("it is still on {name}, and any approval came only afterwards")
+        }
+        SightedFate::Gone => format!("{name} no longer has it"),
+        SightedFate::Partly(kept) => format!(
+            "of these commits, {name} still has only {}, and any approval came only afterwards",
+            first_few(kept.iter().map(|it| it.short()), phrases::NAMED)
+        ),
     }
 }
 

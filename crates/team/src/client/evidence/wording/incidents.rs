@@ -102,11 +102,11 @@ pub fn way_out(key: &Key, way: WayOut) -> String {
     let word = shell_word(name.as_str());
     match way {
         WayOut::Ratify => format!(
-            "put {} back, or let a quorum keep it: git quorum propose --onto {word} --ratify -m TITLE",
+            "put {} back, or let the members keep it: git quorum propose --onto {word} --ratify -m TITLE",
             name.short()
         ),
         WayOut::Acknowledge => format!(
-            "undo the move of {}, or let a quorum accept it: git quorum acknowledge --all --ref {word}",
+            "undo the move of {}, or let the members accept it: git quorum acknowledge --all --ref {word}",
             name.short()
         ),
     }

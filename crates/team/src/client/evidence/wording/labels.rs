@@ -58,6 +58,7 @@ fn kind_label(kind: FindingKind) -> &'static str {
         FindingKind::Exception => "Exception",
         FindingKind::NotCompared => "Not compared",
         FindingKind::RulesWeakened => "Rules weakened",
+        FindingKind::WithoutConsent => "People changed without consent",
         FindingKind::RulesOverridden => "Rules changed by override",
         FindingKind::Shadow => "Shadowed ref",
         FindingKind::DefaultBranch => "Default branch",

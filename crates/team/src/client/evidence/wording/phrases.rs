@@ -82,9 +82,12 @@ pub fn witnesses(sighted: &Sighted) -> String {
 /// Says who accepted a bypass afterwards, when, and why.
 pub fn acceptance(accepted: &Acceptance) -> String {
     let when = accepted.time.as_ref().map(|it| format!(" on {}", day(it)));
+    let who = match accepted.by.as_slice() {
+        [] => "members who have retracted that".to_owned(),
+        names => with_and(names),
+    };
     format!(
-        "accepted by {}{}: {}",
-        with_and(&accepted.by),
+        "accepted by {who}{}: {}",
         when.unwrap_or_default(),
         Untrusted(&accepted.reason).quoted()
     )

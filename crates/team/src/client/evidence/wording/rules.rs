@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use crate::audit::approval_changes::{ApprovalChange, Approved};
+use crate::audit::people_changes::{PeopleChange, PeopleChangeKind};
 use crate::audit::weakening::RuleChange;
-use crate::charter::{Charter, Condition, RefName};
+use crate::charter::{ApprovalThreshold, Charter, Condition, RefName};
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::evidence::findings::model::CharterOverride;
 use crate::quote::{Untrusted, first_few};
-use crate::wording::{charter_changes, with_and, with_or};
+use crate::wording::{charter_changes, required_approvers, with_and, with_or};
 
 /// How many refs and how many conditions a summary names.
 const NAMED: usize = 4;
@@ -19,16 +21,15 @@ pub fn summary(charter: &Charter) -> String {
         patterns.map(|it| RefName::shorten(it.as_str()).to_owned()),
         NAMED,
     );
-    let threshold = charter.threshold();
-    let mut parts = vec![match threshold.n {
-        1 => format!("a change of {refs} needs the approval of the only voter"),
-        n => format!(
-            "a change of {refs} needs approvals from {} of the {n} voters",
-            threshold.q
-        ),
-    }];
     let rules = charter.rules();
-    if rules.own_approval_counts {
+    let threshold = charter.approval_of_changes();
+    let needed = match threshold.holders().count() {
+        _ if !threshold.is_quorum() => format!("the approval of {}", with_holders(threshold)),
+        1 => "the approval of the only voter".to_owned(),
+        n => format!("approvals from {} of the {n} voters", threshold.needed()),
+    };
+    let mut parts = vec![format!("a change of {refs} needs {needed}")];
+    if !threshold.leaves_out_author() {
         parts.push("its author's own approval counts".to_owned());
     }
     if charter.policy().objections {
@@ -45,10 +46,33 @@ pub fn summary(charter: &Charter) -> String {
     let overriders = with_or(names.filter(|it| charter.may_override(it)));
     if !overriders.is_empty() {
         parts.push(format!(
-            "{overriders} can replace the voters' approvals by an override"
+            "{overriders} can replace the required approvals by an override"
         ));
     }
     parts.join("; ")
+}
+
+/// Says who must approve, and names the members that can.
+fn with_holders(threshold: ApprovalThreshold<'_>) -> String {
+    let holders = with_or(threshold.holders().map(|it| &it.name));
+    format!("{} ({holders})", required_approvers(threshold))
+}
+
+/// Says who must approve changes and charters. Empty if a quorum must approve both.
+pub fn approval_rules(charter: &Charter) -> Vec<String> {
+    if charter.policy().approval.is_quorum() {
+        return Vec::new();
+    }
+    vec![
+        format!(
+            "a change needs the approval of {}",
+            with_holders(charter.approval_of_changes())
+        ),
+        format!(
+            "a new charter needs the approval of {}",
+            with_holders(charter.approval_of_charters())
+        ),
+    ]
 }
 
 fn check(charter: &Charter, rule: &Condition) -> String {
@@ -88,7 +112,8 @@ pub(super) fn override_lines(overridden: &CharterOverride) -> Vec<String> {
     let mut lines = Vec::new();
     for act in &overridden.acts {
         let member = &act.member;
-        let mut line = format!("{member} approved it by an override, in place of a quorum.");
+        let mut line =
+            format!("{member} approved it by an override, in place of the required approvals.");
         if !act.reason.trim().is_empty() {
             line += &format!(" Reason given: {}", Untrusted(act.reason.trim()).quoted());
         }
@@ -118,6 +143,8 @@ pub(super) fn phrase(change: &RuleChange) -> String {
             "new voters or keys are a quorum by themselves: {}",
             with_and(voters)
         ),
+        RuleChange::Approval(change) => approval_phrase(change),
+        RuleChange::People(change) => people_phrase(change),
         RuleChange::OwnApprovalCounts => {
             "approvals from the author's own fault domain now count".to_owned()
         }
@@ -151,5 +178,45 @@ pub(super) fn phrase(change: &RuleChange) -> String {
             format!("the rule \"{rule}\" no longer asks for a decided answer")
         }
         RuleChange::Policy => "gives a member override, or ends objections".to_owned(),
+    }
+}
+
+fn approval_phrase(change: &ApprovalChange) -> String {
+    let ApprovalChange { old, new, .. } = change;
+    let subject = match change.subject {
+        Approved::Changes => "a change",
+        Approved::Charters => "a new charter",
+    };
+    if old == new {
+        return format!(
+            "{subject} still needs the approval of {new}, but other members can give it"
+        );
+    }
+    format!("{subject} needs the approval of {new}, and no longer of {old}")
+}
+
+fn people_phrase(change: &PeopleChange) -> String {
+    let member = &change.member;
+    let what = match &change.kind {
+        PeopleChangeKind::FirstPerson => {
+            return format!("{member} is among the team's first people");
+        }
+        PeopleChangeKind::NewHolder => format!("{member} may now approve where only people may"),
+        PeopleChangeKind::NewKey(old) => format!("{old} has a new key, and is now {member}"),
+        PeopleChangeKind::NewPerson => format!("{member} is now listed as a person"),
+        PeopleChangeKind::NoLongerPerson => {
+            format!("{member} is no longer listed as a person, and still approves in place of one")
+        }
+    };
+    if change.lacks_consent() {
+        format!(
+            "{what}, WITHOUT the consent of {}",
+            with_or(&change.passed_over)
+        )
+    } else {
+        format!(
+            "{what}, with the consent of {}",
+            with_and(&change.consenting)
+        )
     }
 }

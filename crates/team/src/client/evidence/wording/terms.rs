@@ -50,8 +50,28 @@ const TERMS: &[Term] = &[
     Term {
         name: "Voter, quorum",
         signs: &[],
-        meaning: "A voter is a member whose approval counts. A quorum is as many voters as the \
-                  charter asks for.",
+        meaning: "A voter is a member that takes part in the automatic votes. A quorum is as many \
+                  voters as the charter asks for. A quorum must also approve each change, unless \
+                  the charter names other members or another number for that.",
+    },
+    Term {
+        name: "Approver",
+        signs: &["approver"],
+        meaning: "A person to whom the charter gives the task of approving changes. She need not \
+                  be a voter.",
+    },
+    Term {
+        name: "Other person",
+        signs: &["other person"],
+        meaning: "A person, and not a program, who approved a change that she did not write. The \
+                  column with this name says \"none\" if only programs or the author approved. An \
+                  approval that came after the decision does not count.",
+    },
+    Term {
+        name: "Vouched",
+        signs: &["vouched"],
+        meaning: "Whoever approves the charter that adds a key vouches for it. If only the author \
+                  of a change did so, nothing shows that the key is not the author's own.",
     },
     Term {
         name: "Decision, vote",
@@ -92,8 +112,8 @@ const TERMS: &[Term] = &[
     Term {
         name: "Override",
         signs: &["override"],
-        meaning: "One member's approval takes the place of a quorum's approvals. The charter says \
-                  who may do that. An override replaces no check.",
+        meaning: "One member's approval takes the place of the required approvals. The charter \
+                  says who may do that. An override replaces no check.",
     },
     Term {
         name: "Objection",
