@@ -29,7 +29,7 @@ pub fn describe_approvals(threshold: ApprovalThreshold<'_>) -> String {
 }
 
 /// Says who must approve changes and charters. Empty if a quorum must approve both.
-pub(super) fn describe_approval_rules(charter: &Charter) -> Vec<String> {
+pub fn describe_approval_rules(charter: &Charter) -> Vec<String> {
     if charter.policy().approval.is_quorum() {
         return Vec::new();
     }

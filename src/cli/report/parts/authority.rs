@@ -14,7 +14,7 @@ use crate::client::evidence::wording::phrases::day;
 use crate::client::evidence::wording::rules;
 use crate::id::EntryId;
 use crate::quote::Untrusted;
-use crate::wording::{counted, kind_name, with_and, with_commas};
+use crate::wording::{counted, describe_approval_rules, kind_name, with_and, with_commas};
 
 pub fn section(view: &Audited) -> Option<Section> {
     let table = &view.table;
@@ -37,7 +37,7 @@ pub fn section(view: &Audited) -> Option<Section> {
     for period in &view.register.charters {
         if let Some(charter) = view.authority.charter(period.charter) {
             let mut row = row(period, overriders(charter), &decisions);
-            row.notes.extend(rules::approval_rules(charter));
+            row.notes.extend(describe_approval_rules(charter));
             rows.push(row);
         }
     }

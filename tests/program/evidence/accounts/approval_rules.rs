@@ -36,7 +36,7 @@ fn every_report_states_the_rule_and_none_says_that_the_voters_approved() {
         ),
         (
             "audit",
-            "needs the approval of 1 approver other than the author (erin or frank)",
+            "needs the approval of erin or frank, other than the author",
         ),
         ("audit --format=html", RULE),
         (

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use crate::audit::approval_changes::{ApprovalChange, Approved};
 use crate::audit::people_changes::{PeopleChange, PeopleChangeKind};
 use crate::audit::weakening::RuleChange;
-use crate::charter::{ApprovalThreshold, Charter, Condition, RefName};
+use crate::charter::{Charter, Condition, RefName};
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::evidence::findings::model::CharterOverride;
 use crate::quote::{Untrusted, first_few};
-use crate::wording::{charter_changes, required_approvers, with_and, with_or};
+use crate::wording::{charter_changes, describe_approvals, with_and, with_or};
 
 /// How many refs and how many conditions a summary names.
 const NAMED: usize = 4;
@@ -24,7 +24,7 @@ pub fn summary(charter: &Charter) -> String {
     let rules = charter.rules();
     let threshold = charter.approval_of_changes();
     let needed = match threshold.holders().count() {
-        _ if !threshold.is_quorum() => format!("the approval of {}", with_holders(threshold)),
+        _ if !threshold.is_quorum() => describe_approvals(threshold),
         1 => "the approval of the only voter".to_owned(),
         n => format!("approvals from {} of the {n} voters", threshold.needed()),
     };
@@ -50,29 +50,6 @@ pub fn summary(charter: &Charter) -> String {
         ));
     }
     parts.join("; ")
-}
-
-/// Says who must approve, and names the members that can.
-fn with_holders(threshold: ApprovalThreshold<'_>) -> String {
-    let holders = with_or(threshold.holders().map(|it| &it.name));
-    format!("{} ({holders})", required_approvers(threshold))
-}
-
-/// Says who must approve changes and charters. Empty if a quorum must approve both.
-pub fn approval_rules(charter: &Charter) -> Vec<String> {
-    if charter.policy().approval.is_quorum() {
-        return Vec::new();
-    }
-    vec![
-        format!(
-            "a change needs the approval of {}",
-            with_holders(charter.approval_of_changes())
-        ),
-        format!(
-            "a new charter needs the approval of {}",
-            with_holders(charter.approval_of_charters())
-        ),
-    ]
 }
 
 fn check(charter: &Charter, rule: &Condition) -> String {
