@@ -88,7 +88,8 @@ pub struct InitArgs {
     /// Continue the pinned ledger, because too few of its members are left to decide anything. WHY
     /// is the reason. Nobody follows the new ledger before `git quorum switch-ledger`. Without
     /// --charter and --format, it keeps what --history, --lists, --lines-except, --objections and
-    /// --override say in the old charter, and its branches in pull-request mode.
+    /// --override say in the old charter, and its branches in pull-request mode. After a ledger of
+    /// format 5 it also keeps that format, the approval rules and the checks.
     #[arg(long, value_name = "WHY", value_parser = parse_text)]
     succeeds: Option<String>,
     /// The member that creates the ledger.
