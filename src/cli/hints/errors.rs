@@ -143,7 +143,8 @@ pub fn usual(code: Code) -> Hint {
             "a hook in this clone refused it: do what it asks for, then run the command again",
         ),
         Code::BadGenesis => Hint::words(
-            "the refs under refs/quorum/ were tampered with, or another ledger is pinned in \
+            "if its format version is not known, install a newer git-quorum\n\
+             otherwise the refs under refs/quorum/ were tampered with, or another ledger is pinned in \
              quorum.ledger; ask a member for the ledger id, and join with it in a new clone",
         ),
         Code::SignState => Hint::words(

@@ -359,9 +359,9 @@ pub fn step(next: &NextStep) -> Hint {
                 Hint::command(command)
             }
         }
-        NextStep::AskFounder => {
-            Hint::words("ask the ledger's creator for its id, and whether this is the right remote")
-        }
+        NextStep::AskFounder => Hint::words(
+            "ask the ledger's creator for its id, whether this is the right remote, and which version of git-quorum the team needs",
+        ),
         NextStep::Unpin => Hint::both(
             "git config --unset quorum.ledger, if that is really meant",
             "git config --unset quorum.ledger",

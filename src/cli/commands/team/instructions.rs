@@ -27,6 +27,11 @@ pub(super) fn summary(team: &Team, charter: &Charter, steps: &[String]) -> Strin
         lines.push("hooks installed in this clone".to_owned());
     }
     lines.push(describe_machines(charter));
+    if charter.version().has_approval && team.founded.pushed_to.is_some() {
+        let advice =
+            "Members and servers need git-quorum 0.9.0 or later. An older one finds no ledger.";
+        lines.push(advice.to_owned());
+    }
     lines.push("To put the team to work:".to_owned());
     for (number, step) in (1..).zip(steps) {
         lines.push(format!("  {number}. {step}"));
