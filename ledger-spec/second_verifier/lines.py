@@ -96,6 +96,8 @@ def edited_by_both(contents: list[bytes], is_list: bool) -> bool:
     anchors = set(find_anchors(files))
     for old, new, before, after in zip(*(cut(file, anchors) for file in files), strict=True):
         both_insert = is_list and only_inserts(old, new) and only_inserts(before, after)
-        if new != old and after not in (before, new) and not both_insert:
+        shared = (Counter(new) - Counter(old)) & (Counter(after) - Counter(before))
+        are_apart = both_insert and set(shared) <= {b"\n", b"\r\n"}
+        if new != old and after not in (before, new) and not are_apart:
             return True
     return False

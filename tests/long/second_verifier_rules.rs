@@ -385,4 +385,5 @@ pub const BROKEN_IN_VERSION_5: &[(&str, &str)] = &[
     ("is_list and only_inserts(old", "only_inserts(old"),
     (" and only_inserts(before, after)", ""),
     (" and only_inserts(old, new)", ""),
+    ("both_insert and set(shared)", "both_insert and set()"),
 ];

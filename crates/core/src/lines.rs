@@ -100,7 +100,7 @@ pub fn merge_as(
 
 /// Returns the pieces that a change from `old` to `new` edits, and another one from `before` to `after`
 /// edits too (`ledger-spec/stacks.md`, "Edits of others"). They may make the same edit, and in a list
-/// both may insert.
+/// both may insert different lines.
 pub fn edited_by_both(merging: Merging, mut files @ [old, ..]: [&[u8]; 4]) -> Vec<Conflict> {
     let mut conflicts = Vec::new();
     if LaterMutation::EditsOfOthers.is_active() {
@@ -110,8 +110,7 @@ pub fn edited_by_both(merging: Merging, mut files @ [old, ..]: [&[u8]; 4]) -> Ve
     for anchor in anchors(old, &files).into_iter().chain([&[][..]]) {
         let [old, new, before, after] = files.each_mut().map(|rest| take_piece(rest, anchor));
         let end = line + lines(new).count();
-        let both_insert =
-            merging == Merging::List && only_inserts(old, new) && only_inserts(before, after);
+        let both_insert = merging == Merging::List && insert_apart([old, new, before, after]);
         if old != new && before != after && after != new && !both_insert {
             conflicts.push(Conflict { lines: line..end });
         }
@@ -120,10 +119,28 @@ pub fn edited_by_both(merging: Merging, mut files @ [old, ..]: [&[u8]; 4]) -> Ve
     conflicts
 }
 
-/// Returns whether `after` is `before` with one run of whole lines added.
-fn only_inserts(before: &[u8], after: &[u8]) -> bool {
+/// Returns whether two changes of a piece only insert, and no line but empty ones is in both insertions.
+fn insert_apart([old, new, before, after]: [&[u8]; 4]) -> bool {
+    let (Some(own), Some(other)) = (inserted_run(old, new), inserted_run(before, after)) else {
+        return false;
+    };
+    // Such a line would come twice, or come back after a revert.
+    let own_lines = filled_lines(own);
+    !lines(other).any(|line| own_lines.contains(line))
+}
+
+/// Returns the one run of whole lines that `after` has more than `before`. Returns `None` if they
+/// differ in another way.
+fn inserted_run<'a>(before: &[u8], after: &'a [u8]) -> Option<&'a [u8]> {
     let (head, tail) = before.split_at(common_start(before, after));
-    insertion(after, head, tail).is_some()
+    insertion(after, head, tail)
+}
+
+/// Returns the lines that have more than a line break.
+fn filled_lines(piece: &[u8]) -> HashSet<&[u8]> {
+    lines(piece)
+        .filter(|line| !matches!(*line, b"\n" | b"\r\n"))
+        .collect()
 }
 
 /// Returns the lines that a change deletes in vain, because the latest file has none of them left.
@@ -176,9 +193,7 @@ fn both_insertions(
     if !own.ends_with(b"\n") {
         return None;
     }
-    let own_lines: HashSet<_> = lines(own)
-        .filter(|line| !matches!(*line, b"\n" | b"\r\n"))
-        .collect();
+    let own_lines = filled_lines(own);
     for piece in later() {
         // Such a line would come twice, or come back after a revert.
         let is_known = lines(insertion(piece, head, tail)?).any(|line| own_lines.contains(line));

@@ -199,6 +199,16 @@ const MOVES: &[(&str, &str, [bool; 2])] = &[
         [true, false],
     ),
     (
+        "both insert the same line beside the lower change",
+        "a,L,b, a,N,L,b, a,b, a,N,b,",
+        [true; 2],
+    ),
+    (
+        "both insertions have an empty line",
+        "a,b, a,N,,b, a,b, a,Y,,b,",
+        [true, false],
+    ),
+    (
         "an insertion is taken back",
         "a,b, a,N,b, a,N,b, a,b,",
         [true; 2],
