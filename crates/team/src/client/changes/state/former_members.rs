@@ -51,7 +51,10 @@ pub(super) fn is_closed(tally: &Tally, id: EntryId, in_ledger: State) -> bool {
         State::Approved | State::Decided => false,
         _ if tally.has_failed(id) || is_called_slow(tally, id) => true,
         State::Open => !tally.is_reviewed(id),
-        _ => !tally.is_reviewed(id) || tally.renewers(&proposal.slot).is_empty(),
+        _ => {
+            let version = tally.dag().version(tally.charter_in_force());
+            !tally.is_reviewed(id) || !version.lets_anybody_renew
+        }
     }
 }
 
