@@ -4,13 +4,14 @@
 
 use super::faulty::Misbehaviour;
 use super::member::open_changes;
-use super::work::{RUN, TIME_LIMIT, Work, is_decided};
+use super::work::{RUN, TIME_LIMIT, Work, is_decided, say};
 use super::world::{DAVE, World};
 use crate::charter::Version;
 use crate::client::changes::checks::giving_way::is_called_slow;
 use crate::client::changes::state::standing_out::{Habit, standing_out};
 use crate::id::EntryId;
-use crate::simulator::panel::schedule_count;
+use crate::ledger::Verdict;
+use crate::simulator::panel::{review, schedule_count};
 
 /// What ten honest changes cost, summed over all seeds.
 #[derive(Default)]
@@ -215,6 +216,25 @@ fn a_landing_renews_few_unreviewed_changes() {
             .filter(|id| world.tally().versions(**id).count() > 1);
         assert_eq!(renewed.count(), renewals);
     }
+}
+
+/// Neither the first slot of a ref nor the slot of a stacked change has a decision as its base.
+#[test]
+fn approved_changes_land_after_their_author_is_removed_whatever_their_slot() {
+    let mut world = World::new(Version::FIVE, 0);
+    let [lower, rival] = [(); 2].map(|()| world.propose(DAVE, Work::Good));
+    let upper = world.act(DAVE, |writer, _| Work::Good.propose_on(writer, lower));
+    let changes = [lower, rival, upper];
+    for member in 0..DAVE {
+        for id in changes {
+            world.act(member, |writer, _| {
+                say(writer, review(id, Verdict::Approve))
+            });
+        }
+    }
+    world.remove_dave();
+    assert!(!changes.iter().any(|id| is_decided(world.tally(), *id)));
+    world.decide(&changes);
 }
 
 #[test]

@@ -45,10 +45,15 @@ impl Work {
             .any(|it| tally.content_of(it).unwrap().title() == self.title())
     }
 
-    /// Proposes a new change of this kind, and approves it.
+    /// Proposes a new change of this kind, and approves it if that counts.
     pub fn propose(self, writer: &mut SimWriter) -> EntryId {
+        let base = open_slot(writer.workspace().tally()).base;
+        self.propose_on(writer, base)
+    }
+
+    /// The same on a decision, or on a lower change.
+    pub fn propose_on(self, writer: &mut SimWriter, base: EntryId) -> EntryId {
         let tally = writer.workspace().tally();
-        let base = open_slot(tally).base;
         let digest = Digest::of(&tally.dag().entries().len().to_le_bytes());
         let change = RefProposal {
             base,
@@ -68,7 +73,10 @@ impl Work {
             touches: vec![name(TESTS)],
         };
         let id = append_proposal(writer, change, None).unwrap();
-        say(writer, approval(id, "").into());
+        let approval = Statement::from(approval(id, ""));
+        if writer.check_counts(approval.clone()).is_ok() {
+            say(writer, approval);
+        }
         id
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::faulty::{Misbehaviour, removal};
 use super::member::{Machine, Watcher, review_next};
 use super::work::{TIME_LIMIT, Work, is_decided};
-use crate::charter::{MemberKind, Policy, Version, Workflow};
+use crate::charter::{Member, MemberKind, Policy, Version, Workflow};
 use crate::client::Timers;
 use crate::client::changes::landing::renew::vote_and_renew;
 use crate::client::charter::file::{RulesInput, assemble_in};
@@ -15,7 +15,7 @@ use crate::client::runtime::tick::Ticker;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::Verdict;
-use crate::simulator::panel::{Dice, EPOCH, Ledger, MAIN, Power, SimWriter, member, name};
+use crate::simulator::panel::{Dice, EPOCH, Ledger, MAIN, Power, SimWriter, member};
 
 const NAMES: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -26,6 +26,7 @@ pub const DAVE: usize = 3;
 const STEP: i64 = 10_000;
 
 pub struct Seat {
+    member: Member,
     pub machine: Machine,
     /// Whether its tool has only the duties of version 0.7.0.
     pub is_released: bool,
@@ -36,7 +37,7 @@ pub struct Seat {
 
 pub struct World {
     ledger: Ledger,
-    pub seats: [Seat; 4],
+    pub seats: Vec<Seat>,
     pub now: i64,
     pub dice: Dice,
     pub misbehaviour: Misbehaviour,
@@ -45,25 +46,29 @@ pub struct World {
 }
 
 impl World {
-    /// Returns an honest team whose tests have never run.
+    /// Returns an honest team of four voters whose tests have never run.
     pub fn new(version: Version, seed: u64) -> Self {
         let members = NAMES.map(|it| member(it, MemberKind::Agent, true, false));
-        let parts = (members.into(), vec![MAIN.parse().unwrap()], Vec::new());
-        let rules = (
-            RulesInput::default(),
-            Workflow::default(),
-            Policy::default(),
-        );
+        Self::of(members.into(), version, Policy::default(), seed)
+    }
+
+    /// The same for any members. Only the voters run watchers.
+    pub fn of(members: Vec<Member>, version: Version, policy: Policy, seed: u64) -> Self {
+        let parts = (members.clone(), vec![MAIN.parse().unwrap()], Vec::new());
+        let rules = (RulesInput::default(), Workflow::default(), policy);
         let plain = assemble_in(version, parts, rules).unwrap();
         let charter = with_tests(&plain, "make test", Vec::new()).unwrap();
+        let ledger = Ledger::new(&members[0].name, charter);
+        let seats = members.into_iter().map(|member| Seat {
+            member,
+            machine: Machine::default(),
+            is_released: false,
+            timers: Timers::new(None, BTreeMap::new()),
+            junk_in_a_row: 0,
+        });
         Self {
-            ledger: Ledger::new(&name(NAMES[0]), charter),
-            seats: NAMES.map(|_| Seat {
-                machine: Machine::default(),
-                is_released: false,
-                timers: Timers::new(None, BTreeMap::new()),
-                junk_in_a_row: 0,
-            }),
+            ledger,
+            seats: seats.collect(),
             // Other times give other ids, and so another order of turns.
             now: EPOCH + seed as i64 * 1000,
             dice: Dice::new(seed),
@@ -79,9 +84,9 @@ impl World {
     pub fn act<T>(&mut self, number: usize, act: impl FnOnce(&mut SimWriter, &mut Seat) -> T) -> T {
         let seat = &mut self.seats[number];
         let timers = seat.timers.clone();
-        let mut writer =
-            self.ledger
-                .writer(&name(NAMES[number]), self.now, timers, Power::default());
+        let mut writer = self
+            .ledger
+            .writer(&seat.member.name, self.now, timers, Power::default());
         let result = act(&mut writer, seat);
         let (desk, timers) = writer.into_parts();
         self.ledger = desk.ledger;
@@ -95,11 +100,13 @@ impl World {
 
     /// Lets the members act once each, beginning with a random one.
     pub fn step(&mut self) {
-        let first = self.dice.below(4) as usize;
-        for number in (first..first + 4).map(|it| it % 4) {
-            self.now += STEP / 4;
+        let count = self.seats.len();
+        let first = self.dice.below(count as u64) as usize;
+        for number in (first..first + count).map(|it| it % count) {
+            self.now += STEP / count as i64;
+            let name = &self.seats[number].member.name;
             match self.misbehaviour {
-                _ if self.ledger.charter().member(&name(NAMES[number])).is_none() => {}
+                _ if self.ledger.charter().member(name).is_none() => {}
                 _ if number != DAVE => self.work(number),
                 Misbehaviour::None => self.work(number),
                 Misbehaviour::Silent => {}
@@ -118,6 +125,9 @@ impl World {
                 Some(Verdict::Reject) => seat.junk_in_a_row + 1,
                 _ => 0,
             };
+            if !seat.member.vote {
+                return;
+            }
             let machine = &mut seat.machine;
             let mut watcher = Watcher {
                 writer,
