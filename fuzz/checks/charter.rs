@@ -24,6 +24,7 @@ pub fn check(input: &[u8]) {
         check_alone(&charter);
         check_policy(&charter);
         super::forge::check_charter(&charter);
+        super::approvals::check_charter(&charter);
         match line.last() {
             Some(before) if charter.check_follows(before).is_ok() => line.push(charter),
             Some(_) => return,

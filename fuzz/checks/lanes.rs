@@ -28,9 +28,9 @@ use git_quorum::ledger::{
 };
 use serde_json::json;
 
-use super::forge;
 use super::known::signing_key;
 use super::told::told_of_forge;
+use super::{approvals, forge, stacks};
 
 /// The most entries that an input makes.
 pub const ENTRIES: usize = 20;
@@ -50,7 +50,8 @@ const ROUNDS: [u32; 8] = [0, 1, 2, 3, 4, 5, u32::MAX - 1, u32::MAX];
 /// For any entries in any order of arrival, the verdicts, decisions and evidence are the same.
 /// Decisions stay. The tally can be written to bytes and read again. An honest member is never
 /// convicted, and its statements always count. Agreement holds while at most f members lie, and
-/// when it breaks, enough members are convicted.
+/// when it breaks, enough members are convicted. Each decision has its approvals, and comes after
+/// the changes below it.
 pub fn check(input: &[u8]) {
     if let Some(world) = World::of(input) {
         world.check(Shares::All);
@@ -121,6 +122,9 @@ pub struct Reached {
     /// Decided forge proposals, and the kinds of statements about forge branches that count.
     pub cleared: usize,
     pub forge_kinds: HashSet<Discriminant<ForgeStatement>>,
+    /// Decisions with fewer approvals than a quorum, and those that bring a stacked change.
+    pub by_rule: usize,
+    pub stacked: usize,
     /// Pairs of votes that convict, and slots with two decisions.
     pub convicting: usize,
     pub broken: usize,
@@ -164,6 +168,17 @@ pub fn reached(input: &[u8]) -> Reached {
             .iter()
             .map(|it| discriminant(it.statement))
             .collect(),
+        by_rule: decisions
+            .iter()
+            .filter(|d| {
+                let threshold = tally.approval_threshold(d.charter, d.proposal);
+                threshold.is_some_and(|it| it.needed() < d.precommits.len())
+            })
+            .count(),
+        stacked: decisions
+            .iter()
+            .filter(|d| tally.lower_change(d.proposal).is_some())
+            .count(),
         convicting: tally.evidence().len(),
         broken: tally.broken_slots().count(),
         refused: tally
@@ -176,8 +191,8 @@ pub fn reached(input: &[u8]) -> Reached {
 
 /// The setting of an input. Byte 0: number of members (bits 0 to 2), whether own approvals count
 /// (3), whether the quorum is larger (4), whether the first charter has a policy (5), whether it
-/// also lists a forge branch (6). Byte 1: the liars, one bit each. Byte 2: the order of the second
-/// arrival. Byte 3: where the written bytes of the tally are damaged.
+/// also lists a forge branch (6) or else has approval rules (7). Byte 1: the liars, one bit each.
+/// Byte 2: the order of the second arrival. Byte 3: where the written bytes of the tally are damaged.
 #[derive(Clone, Copy)]
 struct Setting([u8; SETTING]);
 
@@ -196,6 +211,10 @@ impl Setting {
 
     fn has_forge(self) -> bool {
         self.has_policy() && self.0[0] >> 6 & 1 == 1
+    }
+
+    fn has_approval(self) -> bool {
+        self.has_policy() && !self.has_forge() && self.0[0] >> 7 == 1
     }
 
     fn rules(self, voters: usize) -> CharterRules {
@@ -318,6 +337,9 @@ fn founded(setting: Setting) -> Tally {
         if setting.has_forge() {
             charter = forge::listed_in(charter, 1).expect("a good forge");
         }
+        if setting.has_approval() {
+            charter = approvals::with_rules(charter, 1).expect("a good rule");
+        }
         let genesis = GenesisPayload {
             succeeds: None,
             v: charter.version().number,
@@ -339,12 +361,7 @@ fn founded(setting: Setting) -> Tally {
         let oid = oid_of(parsed.id);
         Tally::found(parsed, oid).expect("a ledger")
     };
-    KNOWN.with_borrow_mut(|known| {
-        known
-            .entry(setting.0[0] & 0x7f)
-            .or_insert_with(make)
-            .clone()
-    })
+    KNOWN.with_borrow_mut(|known| known.entry(setting.0[0]).or_insert_with(make).clone())
 }
 
 /// Returns the entry of a payload. The result is cached, because making an entry costs more than
@@ -399,7 +416,9 @@ fn fingerprint(payload: &Payload, signer: usize) -> u64 {
         .hash(&mut hasher);
     for statement in &payload.statements {
         match statement {
-            Statement::Propose(p) => (0, p.base, &p.name, p.change, p.from).hash(&mut hasher),
+            Statement::Propose(p) => {
+                (0, p.base, &p.name, p.change, p.from, p.to, p.renews).hash(&mut hasher)
+            }
             // The title names the variation.
             Statement::ProposeCharter(p) => (1, p.base, &p.title).hash(&mut hasher),
             Statement::Review(r) => (2, r.proposal, r.verdict as u8).hash(&mut hasher),
@@ -787,9 +806,9 @@ impl World {
             let proposal = self.target(back);
             let round = Round::new(ROUNDS[usize::from(arg & 7)]);
             let next = match kind {
-                1 if said.is_empty() => {
-                    Some(Statement::Propose(self.propose(tally, proposal, arg)))
-                }
+                1 if said.is_empty() => Some(Statement::Propose(
+                    self.propose(tally, charter, proposal, arg),
+                )),
                 2 if said.is_empty() => propose_charter(self.setting, tally, charter, arg),
                 3 => Some(review(proposal, Verdict::Approve)),
                 4 => Some(match arg % 3 {
@@ -816,8 +835,8 @@ impl World {
     }
 
     /// Returns a proposal. Its argument has the ref (bits 0, 1), the base (2, 3), and one of
-    /// several moves (4 to 7).
-    fn propose(&self, tally: &Tally, proposal: EntryId, arg: u8) -> RefProposal {
+    /// several moves (4 to 7). From version 5 on, the base 1 makes it a renewal.
+    fn propose(&self, tally: &Tally, charter: EntryId, proposal: EntryId, arg: u8) -> RefProposal {
         let name: git_quorum::charter::RefName =
             REFS[usize::from(arg & 3)].parse().expect("a name");
         let next = tally
@@ -829,7 +848,7 @@ impl World {
             _ => proposal,
         };
         let n = 1 + (arg >> 4);
-        RefProposal {
+        let plain = RefProposal {
             base,
             change: Digest::new([n; 32]),
             from: Some(Oid::new([0xaa; 20])),
@@ -843,6 +862,14 @@ impl World {
             title: "t".to_owned(),
             to: Some(Oid::new([n; 20])),
             touches: vec![],
+        };
+        if !tally.dag().version(charter).has_stacks {
+            return plain;
+        }
+        let change = stacks::on_its_base(tally, plain);
+        match arg >> 2 & 3 {
+            1 => stacks::renewing(tally, proposal, change),
+            _ => change,
         }
     }
 }
@@ -904,12 +931,16 @@ fn propose_charter(setting: Setting, tally: &Tally, base: EntryId, arg: u8) -> O
             version,
             value: json!({"v": version}),
         },
-        // Bits 4 to 6 name the holder of `override`. Bits 3 and 7 choose the forge branches.
+        // Bits 4 to 6 name the holder of `override`. Bits 3 and 7 choose the forge branches, or
+        // the approval rules.
         _ if before.version().has_policy => {
             let plain = Charter::new(members, protect, removed, rules).ok()?;
             let mut next = plain.with_policy(policy(usize::from(arg >> 4 & 7))).ok()?;
-            if before.version().has_forge {
-                next = forge::listed_in(next, (arg >> 3 & 1) + (arg >> 7) * 2)?;
+            let choice = (arg >> 3 & 1) + (arg >> 7) * 2;
+            if before.version().has_approval {
+                next = approvals::with_rules(next, choice)?;
+            } else if before.version().has_forge {
+                next = forge::listed_in(next, choice)?;
             }
             ProposedCharter::Known(Box::new(next))
         }
@@ -1000,6 +1031,8 @@ impl World {
         let evidence = self.tally.evidence();
         self.check_honest(&evidence);
         self.check_agreement(&evidence);
+        approvals::check_decisions(&self.tally);
+        stacks::check_decisions(&self.tally);
         assert!(
             self.decided.iter().all(|p| self.tally.is_decided(*p)),
             "a decision is gone"

@@ -3,6 +3,7 @@
 #![allow(dead_code, reason = "each program uses a part of it")]
 
 pub mod answer;
+pub mod approvals;
 pub mod charter;
 pub mod dsse;
 pub mod entry;
@@ -15,6 +16,7 @@ pub mod proof;
 pub mod seeds;
 pub mod snapshot;
 pub mod sshsig;
+pub mod stacks;
 #[path = "../../crates/testutils/src/told.rs"]
 pub mod told;
 

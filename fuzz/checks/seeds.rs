@@ -7,13 +7,13 @@ use std::path::Path;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ed25519_dalek::Signer as _;
-use git_quorum::charter::PublicKey;
+use git_quorum::charter::{Charter, PublicKey};
 use git_quorum::consensus::{Draft, agreement_statement, pre_authentication_encoding};
 use git_quorum::id::Oid;
 use git_quorum::ledger::Round;
 use serde_json::{Value, json};
 
-use super::{answer, dsse, forge, known, proof};
+use super::{answer, approvals, dsse, forge, known, proof};
 
 /// The largest vector to use, in bytes. A search needs many small inputs, and other tests cover the
 /// limits.
@@ -107,9 +107,18 @@ fn charters(spec: &Path) -> Vec<Vec<u8>> {
         .cloned()
         .chain(pairs.take(24))
         .chain(lines)
+        .chain(with_rules(&first))
         .chain(texts)
         .chain(refs);
     all.map(String::into_bytes).collect()
+}
+
+/// Returns the first charter in version 5, followed by the same one with each kind of approval rule.
+fn with_rules(first: &Value) -> Vec<String> {
+    let charter: Charter = serde_json::from_value(first.clone()).expect("a charter");
+    let [quorum, rules @ ..] =
+        [0, 1, 2, 3].map(|choice| json!(approvals::with_rules(charter.clone(), choice)));
+    rules.map(|next| format!("{quorum}\n{next}")).into()
 }
 
 /// Returns sequences of charters. The last member of the first charter leaves, is forgotten, comes
@@ -234,6 +243,13 @@ const POLICY: u8 = 1 << 5;
 /// The bits of a setting that also give it a forge branch.
 const FORGE: u8 = POLICY | 1 << 6;
 
+/// The bits of a setting that give it approval rules instead.
+const RULES: u8 = POLICY | 1 << 7;
+
+/// The arguments of a proposal that make it a renewal, or stack it on another one.
+const RENEWAL: u8 = 1 << 2 | 4 << 4;
+const STACKED: u8 = 3 << 2 | 1 << 4;
+
 /// The variation of a charter that is its upgrade to the next format version.
 const UPGRADE: u8 = 15;
 
@@ -345,6 +361,31 @@ fn lanes() -> Vec<Vec<u8>> {
         each(0..1, &[(PREVOTE | 8, 0)]),
     ];
     seeds.push(build([3 | POLICY, 0xff, 0, 0], &ops.concat()));
+    // One approval is enough. Then the rule changes between an approval and the votes.
+    let approved = [proposed(0), each(1..2, &[(APPROVE, 0)])].concat();
+    seeds.push(build(
+        [3 | RULES, 0, 0, 0],
+        &[approved.clone(), votes].concat(),
+    ));
+    for rule in [0, 1 << 7, 1 << 7 | 8] {
+        let late = each(0..3, &[(PREVOTE | 8, 0)]);
+        let ops = [approved.clone(), changed(3, 4 | rule), late];
+        seeds.push(build([3 | RULES, 0xff, 0, 0], &ops.concat()));
+    }
+    // A stacked change gets votes and a renewal too early. Then it lands, and is renewed once more.
+    let renewed = |back: u8| vec![op(0, 0, &[(PROPOSE | back << 3, RENEWAL | back << 4)])];
+    let lower_decided = [APPROVE, PREVOTE, PRECOMMIT].map(|kind| (kind | 2 << 3, 0));
+    let ops = [
+        proposed(0),
+        proposed(STACKED),
+        voted(1),
+        renewed(0),
+        each(0..1, &lower_decided),
+        renewed(1),
+        voted(1),
+        renewed(2),
+    ];
+    seeds.push(build([RULES, 0xff, 0, 0], &ops.concat()));
     // A request is cleared and gets each statement, from honest members and from liars.
     let requested = vec![op(0, 0, &[(PROPOSE, 0), (AMEND, forge::REQUEST)])];
     let merged = [forge::TIP, forge::RECEIPT, forge::REVOKE].map(|arg| (AMEND, arg));

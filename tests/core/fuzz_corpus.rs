@@ -90,6 +90,10 @@ fn the_stored_ledgers_contain_decisions_charter_changes_and_faults() {
             .any(|r| r.cleared > 0 && r.forge_kinds.len() == 5),
         "no input has a clearance with all five statements about a forge branch"
     );
+    assert!(
+        reached.iter().any(|r| r.by_rule > 0) && reached.iter().any(|r| r.stacked > 0),
+        "no input has a decision by an approval rule, or none brings a stacked change"
+    );
     let refused: BTreeSet<_> = reached
         .iter()
         .flat_map(|r| r.refused.iter().copied())
@@ -105,12 +109,11 @@ fn the_stored_ledgers_contain_decisions_charter_changes_and_faults() {
             "UNKNOWN_QUESTION",
             "ANSWER_NOT_DECIDED",
             "NO_ANSWER_CITED",
-            "NOT_A_RENEWAL",
             "NOT_A_BATCH",
             "NOT_A_REPORTER",
             "BAD_AGREEMENT_SIGNATURE"
         ],
-        "this target has no signatures (`dsse` has them), renewals, questions or checks"
+        "this target has no signatures (`dsse` has them), batches, questions or checks"
     );
 }
 
