@@ -787,6 +787,11 @@ fn it_agrees_on_random_ledgers() {
                 &format!("version-4-{seed}"),
                 random_ledgers::ledger_of_version_4(*seed),
             );
+            save(
+                directory.path(),
+                &format!("version-5-{seed}"),
+                random_ledgers::ledger_of_version_5(*seed),
+            );
             let length = |field: &str| {
                 [&lie, &random]
                     .map(|e| e[field].as_array().map_or(0, Vec::len))
@@ -804,7 +809,7 @@ fn it_agrees_on_random_ledgers() {
         }
         let (agrees, text) = check(&python, Path::new(VERIFIER), &[directory.path().to_owned()]);
         assert!(
-            agrees && text == format!("{} ledgers: 0 differ\n", 5 * seeds.len()),
+            agrees && text == format!("{} ledgers: 0 differ\n", 6 * seeds.len()),
             "{text}"
         );
     }

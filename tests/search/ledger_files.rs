@@ -27,7 +27,8 @@ mod on_demand {
                 2 => random_ledgers::ledger_of_version_2(seed),
                 3 => random_ledgers::ledger_of_version_3(seed),
                 4 => random_ledgers::ledger_of_version_4(seed),
-                other => panic!("LEDGERS_VERSION is {other}, and not 1 to 4"),
+                5 => random_ledgers::ledger_of_version_5(seed),
+                other => panic!("LEDGERS_VERSION is {other}, and not 1 to 5"),
             };
             let vector = LedgerVector {
                 about: format!("the random ledger of seed {seed}"),

@@ -14,3 +14,4 @@ mod model_traces;
 mod oracle;
 mod simulator;
 mod snapshot;
+mod stacks;

@@ -8,14 +8,15 @@
 //! `ORACLE_CASES=5000 cargo test --release --test search oracle::` runs more cases. `ORACLE_SEED=n`
 //! sets the first seed.
 
+mod approvals;
 mod forge;
 mod objections;
+mod stacks;
+mod version_5;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::{
-    Charter, Condition, Holders, Member, MemberName, ProposedCharter, RefName,
-};
+use git_quorum::charter::{Charter, Condition, Holders, MemberName, ProposedCharter, RefName};
 use git_quorum::consensus::{Admission, Decision, DiscountReason, Evidence, EvidenceRule, Tally};
 use git_quorum::id::{Digest, EntryId};
 use git_quorum::ledger::{
@@ -82,6 +83,8 @@ struct Oracle {
     verdicts: BTreeMap<Place, Result<(), Code>>,
     /// The entries that members still build on.
     admitted: BTreeSet<EntryId>,
+    /// The valid stacked proposals, each with the base of its ground.
+    grounds: BTreeMap<EntryId, EntryId>,
 }
 
 /// A slot: its subject, written as in the slot id, and its base.
@@ -103,6 +106,7 @@ impl Oracle {
             ancestors: BTreeMap::new(),
             verdicts: BTreeMap::new(),
             admitted: BTreeSet::new(),
+            grounds: BTreeMap::new(),
         };
         let admission = Admission::of(tally);
         for (index, entry) in dag.entries() {
@@ -134,6 +138,7 @@ impl Oracle {
             for n in 0..entry.statements.len() {
                 let verdict = oracle.judge((entry.id, n));
                 oracle.verdicts.insert((entry.id, n), verdict);
+                oracle.record_ground((entry.id, n));
             }
         }
         oracle
@@ -141,6 +146,10 @@ impl Oracle {
 
     fn statement(&self, at: Place) -> &Statement {
         &self.said[&at.0].statements[at.1]
+    }
+
+    fn all(&self) -> BTreeSet<Place> {
+        self.verdicts.keys().copied().collect()
     }
 
     fn known(&self, at: Place) -> BTreeSet<Place> {
@@ -249,8 +258,9 @@ impl Oracle {
     }
 
     fn slot(&self, proposal: EntryId) -> SlotOf {
+        let has_own_slot = self.is_for_forge(proposal) || self.grounds.contains_key(&proposal);
         match self.statement((proposal, 0)) {
-            Statement::Propose(p) if self.is_for_forge(proposal) => (p.name.to_string(), proposal),
+            Statement::Propose(p) if has_own_slot => (p.name.to_string(), proposal),
             Statement::Propose(p) => (p.name.to_string(), p.base),
             Statement::ProposeCharter(p) => change_of(p.base),
             Statement::ProposeAnswer(p) => (format!("question/{}", p.question), p.base),
@@ -404,7 +414,7 @@ impl Oracle {
             if !fits {
                 return Err("WRONG_BASE");
             }
-            if !self.is_decided(p.base, votes) {
+            if !self.is_decided(p.base, votes) && self.ground(charter, p, votes).is_none() {
                 return Err("BASE_NOT_DECIDED");
             }
         }
@@ -445,7 +455,7 @@ impl Oracle {
     }
 
     fn change(&self, proposal: EntryId) -> Option<&RefProposal> {
-        match self.statement((proposal, 0)) {
+        match self.said[&proposal].statements.first()? {
             Statement::Propose(change) => Some(change),
             _ => None,
         }
@@ -502,17 +512,20 @@ impl Oracle {
                 is_version && self.scopes(self.said[*id].charter) == self.scopes(charter);
             is_alike
                 && [member, self.author(first)].contains(&&self.said[*id].member)
-                && self.change(**id).is_some_and(|twin| twin.base == p.base)
+                && self.slot(**id).1 == p.base
         };
         if self.said.keys().any(|id| is_twin(&id)) {
             return false;
         }
-        old.base == p.base || self.comes_later(first, p.base, old_root)
+        self.slot(first).1 == p.base || self.comes_later(first, p.base, old_root)
     }
 
     /// Returns whether the slot on `base` comes after the slot of `first`, and no decision from
     /// there on contains the change of `first`.
     fn comes_later(&self, first: EntryId, base: EntryId, root: Option<EntryId>) -> bool {
+        if self.grounds.contains_key(&first) {
+            return self.can_bring_stacked(first, base);
+        }
         let old = self.change(first).unwrap();
         let mut decided = base;
         for _ in 0..256 {
@@ -606,7 +619,7 @@ impl Oracle {
         let required = requirements
             .iter()
             .any(|c| touched.contains(&c.name) && self.holds(member, charter, proposal, c));
-        match self.charter(charter).votes(member) {
+        match self.holds_rule(member, charter, proposal) {
             _ if required || self.is_elector(member, charter, proposal) => Ok(()),
             _ if self.holds_override(member, charter) => Ok(()),
             true => Err("OWN_APPROVAL"),
@@ -629,14 +642,6 @@ impl Oracle {
             .or(listed(self.first_version(proposal)))
             .unwrap()
             .domain
-    }
-
-    /// Returns whether the member's approval counts for the quorum.
-    fn is_elector(&self, member: &MemberName, charter: EntryId, proposal: EntryId) -> bool {
-        let charter = self.charter(charter);
-        let is_own = |m: &Member| m.domain == *self.author_domain(proposal);
-        let member = charter.member(member).filter(|m| m.vote);
-        member.is_some_and(|m| charter.rules().own_approval_counts || !is_own(m))
     }
 
     /// Returns whether the member is a holder of the condition, and the condition admits this
@@ -725,15 +730,8 @@ impl Oracle {
     /// Acceptance of a proposal that is no batch, apart from its checks.
     fn is_reviewed(&self, charter: EntryId, proposal: EntryId, known: &BTreeSet<Place>) -> bool {
         let rules = self.charter(charter).rules();
-        let electors: BTreeSet<_> = self
-            .approvals(charter, proposal, known)
-            .into_iter()
-            .filter(|(m, under)| self.charter(*under).votes(m))
-            .map(|(m, _)| m)
-            .filter(|m| self.is_elector(m, charter, proposal))
-            .collect();
         let is_overridden = !self.overrides(charter, proposal, known).is_empty();
-        (electors.len() >= self.quorum(charter) || is_overridden)
+        (self.meets_rule(charter, proposal, known) || is_overridden)
             && self.scopes(charter) == self.scopes(self.said[&proposal].charter)
             && self.touched(charter, proposal).iter().all(|name| {
                 let condition = rules.conditions().find(|c| c.name == *name);
@@ -751,20 +749,11 @@ impl Oracle {
         c: &Condition,
         known: &BTreeSet<Place>,
     ) -> bool {
-        let mut heard = known.clone();
-        if c.not_author && self.version(charter) >= 2 {
-            for earlier in known
-                .iter()
-                .filter(|at| self.is_earlier_proposal(**at, proposal))
-            {
-                heard.retain(|at| {
-                    let member = self.charter(charter).member(&self.said[&at.0].member);
-                    let is_author =
-                        member.is_some_and(|m| m.domain == *self.author_domain(earlier.0));
-                    !(is_author && self.knows(*at, *earlier))
-                });
-            }
-        }
+        let heard = if c.not_author && self.version(charter) >= 2 {
+            self.without_earlier_authors(charter, proposal, known)
+        } else {
+            known.clone()
+        };
         let who = if self.charter(charter).rules().checks.contains(c) {
             let passed = self.passed(charter, proposal, &c.name, &heard);
             passed.into_iter().map(|m| (m, charter)).collect()
@@ -777,6 +766,27 @@ impl Oracle {
             .map(|(m, _)| &self.charter(charter).member(m).unwrap().domain)
             .collect();
         domains.len() >= c.count
+    }
+
+    /// Leaves out the statements that know an earlier proposal from their own fault domain.
+    fn without_earlier_authors(
+        &self,
+        charter: EntryId,
+        proposal: EntryId,
+        known: &BTreeSet<Place>,
+    ) -> BTreeSet<Place> {
+        let mut heard = known.clone();
+        for earlier in known
+            .iter()
+            .filter(|at| self.is_earlier_proposal(**at, proposal))
+        {
+            heard.retain(|at| {
+                let member = self.charter(charter).member(&self.said[&at.0].member);
+                let is_author = member.is_some_and(|m| m.domain == *self.author_domain(earlier.0));
+                !(is_author && self.knows(*at, *earlier))
+            });
+        }
+        heard
     }
 
     /// `deciding.md`, "Earlier authors".
@@ -1093,18 +1103,13 @@ impl Oracle {
             && self.knows_withdrawal(last.0, proposal)
     }
 
-    /// Returns the voting members whose approvals of a proposal stand.
+    /// Returns the members whose approvals of a proposal count for its rule, and stand.
     fn standing(&self, charter: EntryId, proposal: EntryId) -> BTreeSet<MemberName> {
-        let all: BTreeSet<Place> = self.verdicts.keys().copied().collect();
-        let approvals = self.approvals(charter, proposal, &all).into_iter();
-        approvals
-            .filter(|(member, under)| self.charter(*under).votes(member))
-            .map(|(member, _)| member)
-            .filter(|member| self.is_elector(member, charter, proposal))
-            .filter(|member| {
-                self.mutant == Mutant::NoTakingBack || self.approval_stands(member, proposal)
-            })
-            .collect()
+        let mut electors = self.electors(charter, proposal, &self.all());
+        electors.retain(|member| {
+            self.mutant == Mutant::NoTakingBack || self.approval_stands(member, proposal)
+        });
+        electors
     }
 
     /// Section 6. Builds the agreement statement and verifies its signature.
@@ -1172,8 +1177,7 @@ impl Oracle {
 
     /// Rule 7: returns all evidence.
     fn pairs(&self) -> BTreeSet<Evidence> {
-        let all: BTreeSet<Place> = self.verdicts.keys().copied().collect();
-        let mut cast = self.cast(&all);
+        let mut cast = self.cast(&self.all());
         cast.retain(|vote| self.verdicts[&vote.place] != Err("CHARTER_NOT_DECIDED"));
         let mut pairs = BTreeSet::new();
         for a in &cast {
@@ -1218,7 +1222,7 @@ impl Oracle {
     }
 
     fn decided(&self) -> BTreeMap<EntryId, BTreeSet<(EntryId, u32)>> {
-        let votes = self.valid_votes(&self.verdicts.keys().copied().collect());
+        let votes = self.valid_votes(&self.all());
         let mut decided: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
         for (charter, round, proposal) in self.quorums(&votes, true) {
             decided
@@ -1438,6 +1442,12 @@ fn check_same(one: &Tally, other: &Tally, seed: u64) {
             "seed {seed}: objections by order"
         );
     }
+    let unsettled = |tally: &Tally| Vec::from_iter(tally.unsettled().map(|it| it.id));
+    assert_eq!(
+        unsettled(one),
+        unsettled(other),
+        "seed {seed}: unsettled proposals by order"
+    );
     assert_eq!(
         told_of_forge(one),
         told_of_forge(other),

@@ -14,7 +14,7 @@ use git_quorum::ledger::{LedgerRefs, Precommit, Statement, encode, signed_data};
 use git_quorum::repo::{Environment, Expect, RefEdit, Repo};
 use git_quorum::store::{Loaded, Trust, load};
 use testutils::lab::*;
-use testutils::random_ledgers::{ledger_of_version_3, ledger_of_version_4};
+use testutils::random_ledgers::{ledger_of_version_3, ledger_of_version_4, ledger_of_version_5};
 use testutils::rng::{Rng, cases};
 use testutils::test_dir::TestDir;
 use testutils::told;
@@ -320,8 +320,16 @@ fn load_through_snapshot(mut lab: Lab, seed: u64) -> Tally {
     let first = lab.made.len() - 8;
     // A short ledger gets no snapshot, and these entries know nothing of the last eight.
     let mut padding = vec![lab.ledger];
+    let members = lab
+        .tally
+        .dag()
+        .charter(lab.ledger)
+        .unwrap()
+        .charter
+        .members();
+    let third = members[2].name.to_string();
     for n in 0..70 {
-        padding.push(lab.entry("c", lab.ledger, &[padding[n]], vec![]));
+        padding.push(lab.entry(&third, lab.ledger, &[padding[n]], vec![]));
     }
     let place = Place::holding(lab);
     let (made, dag) = (&place.lab.made, place.lab.tally.dag());
@@ -347,6 +355,23 @@ fn load_through_snapshot(mut lab: Lab, seed: u64) -> Tally {
         "seed {seed}"
     );
     tally
+}
+
+#[test]
+fn the_snapshot_changes_no_result_in_version_5() {
+    let (mut stacked, mut with_rule) = (0, 0);
+    for seed in 4..4 + cases("SNAPSHOT_CASES", 4) {
+        let tally = load_through_snapshot(ledger_of_version_5(seed), seed);
+        for p in tally.proposals() {
+            let threshold = tally.approval_threshold(p.charter, p.id).unwrap();
+            stacked += usize::from(p.is_stacked());
+            with_rule += usize::from(!threshold.is_quorum());
+        }
+    }
+    assert!(
+        stacked > 0 && with_rule > 0,
+        "too tame: {stacked} stacked proposals, {with_rule} under a rule"
+    );
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Random ledgers. Members mostly follow the rules, with liars, forks and charter changes among
 //! them. A seed determines the bytes of a ledger.
 
+mod colluding;
 mod forges;
 mod policies;
 mod workflows;
@@ -8,7 +9,8 @@ mod workflows;
 use std::collections::BTreeSet;
 
 use git_quorum::charter::{
-    Charter, CharterRules, Condition, Holders, MemberKind, MemberName, ProposedCharter, Removal,
+    ApprovalRule, Charter, CharterRules, Condition, Holders, MemberKind, MemberName,
+    ProposedCharter, Removal,
 };
 use git_quorum::consensus::{Draft, DueVote, Patience, Slot, Subject};
 use git_quorum::id::{EntryId, ObjectFormat};
@@ -16,6 +18,7 @@ use git_quorum::ledger::{
     CharterProposal, CheckReport, Prevote, RefProposal, Statement, Verdict, Withdraw,
 };
 
+use self::colluding::Theme;
 use crate::lab::*;
 use crate::rng::Rng;
 
@@ -29,6 +32,7 @@ enum Versions {
     Upgraded,
     Three,
     UpgradedToThree,
+    Five,
 }
 
 struct Gen {
@@ -70,6 +74,26 @@ pub fn ledger_of_version_4(seed: u64) -> Lab {
     forges::ledger(seed)
 }
 
+/// Returns a random ledger that begins with version 5, or in which members vote for upgrades to it.
+pub fn ledger_of_version_5(seed: u64) -> Lab {
+    match seed % 8 {
+        0 => ledger_in(Versions::Five, seed),
+        1..5 => colluding::ledger(Theme::Rules, seed),
+        _ => colluding::ledger(Theme::Stacks, seed),
+    }
+}
+
+/// Returns the charter in version 5, where one or two voters must approve, or members with a role.
+fn with_rules(rng: &mut Rng, charter: &Charter) -> Charter {
+    let five = forge::in_version_4(&with_policy(charter)).next_upgrade();
+    let [changes, of_charters] = [rng.chance(50), false].map(|not_author| {
+        let by = rng.pick(&[None, Some(Holders::Role(name("lead")))]);
+        ApprovalRule::new(by, 1 + rng.below(2), not_author)
+    });
+    let approval = serde_json::json!({"changes": changes, "charter": of_charters});
+    edited(&five.unwrap(), "/approval", approval)
+}
+
 /// Returns the charter in version 3, with objections and a holder of `override`.
 fn with_policy(charter: &Charter) -> Charter {
     let holders = serde_json::json!({"member": charter.members()[0].name});
@@ -84,6 +108,7 @@ fn ledger_in(versions: Versions, seed: u64) -> Lab {
     let lab = match versions {
         Versions::Two | Versions::UpgradedToThree => Lab::found("a", first.upgraded()),
         Versions::Three => Lab::found("a", with_policy(&first)),
+        Versions::Five => Lab::found("a", with_rules(&mut rng, &first)),
         _ => Lab::found("a", first),
     };
     let disorder = rng.pick(&[0, 10, 30, 60]);
@@ -339,6 +364,11 @@ impl Gen {
         let Statement::Propose(mut p) = propose(base, number) else {
             return;
         };
+        if self.versions == Versions::Five
+            && let Some(lower) = self.lab.tally.ref_change(base)
+        {
+            p.from = lower.to;
+        }
         p.touches = self.touched();
         p.because = self.cited();
         if self.rng.chance(15) {
@@ -442,7 +472,10 @@ impl Gen {
         if self.rng.chance(5) {
             p.title.push('!');
         }
-        let is_anybody = matches!(self.versions, Versions::Three | Versions::UpgradedToThree);
+        let is_anybody = matches!(
+            self.versions,
+            Versions::Three | Versions::UpgradedToThree | Versions::Five
+        );
         let author = author.filter(|_| self.rng.chance(if is_anybody { 40 } else { 95 }));
         let author = author.unwrap_or_else(|| NAMES[0].to_owned());
         self.entry(&author, vec![Statement::Propose(p)]);
@@ -510,6 +543,7 @@ impl Gen {
             Versions::Upgraded => first.upgraded(),
             Versions::Three => with_policy(&patient),
             Versions::UpgradedToThree => in_version_3(&first),
+            Versions::Five => with_rules(&mut self.rng, &patient),
         };
         let said = CharterProposal {
             base: self.lab.ledger,
@@ -557,6 +591,9 @@ impl Gen {
                 version,
                 value: serde_json::json!({"v": version}),
             },
+            false if before.version().has_approval => {
+                ProposedCharter::Known(Box::new(with_rules(&mut self.rng, &next)))
+            }
             false if before.version().has_policy && self.rng.chance(80) => {
                 ProposedCharter::Known(Box::new(with_policy(&next)))
             }

@@ -1,7 +1,8 @@
-//! The oracle's reading of the duties of format version 3: who has withdrawn, which amendments
+//! The oracle's reading of the duties from format version 3 on: who has withdrawn, which amendments
 //! stand, and who objects.
 
 use std::collections::BTreeSet;
+use std::slice::from_ref;
 
 use git_quorum::charter::{MemberName, Threshold};
 use git_quorum::consensus::Tally;
@@ -19,8 +20,7 @@ impl Oracle {
 
     /// Returns the members whose overrides stand.
     fn overriders(&self, charter: EntryId, proposal: EntryId) -> BTreeSet<MemberName> {
-        let all = self.verdicts.keys().copied().collect();
-        let overrides = self.overrides(charter, proposal, &all).into_iter();
+        let overrides = self.overrides(charter, proposal, &self.all()).into_iter();
         overrides
             .filter(|at| self.amendment_stands(*at, proposal))
             .map(|at| self.said[&at.0].member.clone())
@@ -64,9 +64,34 @@ impl Oracle {
         replaced
     }
 
+    /// Returns the names that count for a member's objection. Under an approval rule, these are all
+    /// that it has had since its first rejection.
+    pub(super) fn objecting_names(
+        &self,
+        member: &MemberName,
+        charter: EntryId,
+        proposal: EntryId,
+    ) -> Vec<MemberName> {
+        if self.rule(charter, proposal).is_none() {
+            return vec![member.clone()];
+        }
+        let mut names = self.names(member, charter);
+        while let [_, .., oldest] = &names[..]
+            && self.rejections(from_ref(oldest), self.first_version(proposal)) == [[], []]
+        {
+            names.pop();
+        }
+        names
+    }
+
+    fn reviews_by_any(&self, names: &[MemberName], proposal: EntryId) -> Vec<(Place, Verdict)> {
+        let reviews = names.iter().flat_map(|it| self.reviews(it, proposal));
+        reviews.collect()
+    }
+
     /// Returns a member's direct rejections, and those that pass on. Each has the first version that
     /// it is about.
-    fn rejections(&self, member: &MemberName, first: EntryId) -> [Vec<(EntryId, Place)>; 2] {
+    fn rejections(&self, names: &[MemberName], first: EntryId) -> [Vec<(EntryId, Place)>; 2] {
         let same = self.same_change(first);
         let mut bearing = same.clone();
         for old in self.replaced(first) {
@@ -76,7 +101,7 @@ impl Oracle {
         let mut kinds = [vec![], vec![]];
         for id in bearing {
             let is_direct = same.contains(&id) && self.author(id) == self.author(first);
-            for (at, verdict) in self.reviews(member, id) {
+            for (at, verdict) in self.reviews_by_any(names, id) {
                 if verdict == Verdict::Reject {
                     kinds[usize::from(!is_direct)].push((id, at));
                 }
@@ -85,71 +110,110 @@ impl Oracle {
         kinds
     }
 
-    fn objects(&self, member: &MemberName, first: EntryId) -> bool {
+    fn objects(&self, names: &[MemberName], first: EntryId) -> bool {
         let is_open = |rejections: &[(EntryId, Place)], also_on: &BTreeSet<EntryId>| {
             let is_answered = |(rejected, rejection): &(EntryId, Place)| {
                 let proposals = also_on.iter().chain([&first, rejected]);
                 proposals
-                    .flat_map(|id| self.reviews(member, *id))
+                    .flat_map(|id| self.reviews_by_any(names, *id))
                     .any(|(at, verdict)| verdict != Verdict::Reject && self.knows(at, *rejection))
             };
             rejections.len() >= 5 || !rejections.iter().all(is_answered)
         };
-        let [direct, passed_on] = self.rejections(member, first);
+        let [direct, passed_on] = self.rejections(names, first);
         is_open(&direct, &BTreeSet::new())
-            || self.reviews(member, first).is_empty() && is_open(&passed_on, &self.replaced(first))
+            || self.reviews_by_any(names, first).is_empty()
+                && is_open(&passed_on, &self.replaced(first))
     }
 
     /// Returns whether a statement knows a rejection that an overruling must know.
-    fn knows_rejection(&self, at: Place, member: &MemberName, first: EntryId) -> bool {
-        let [direct, passed_on] = self.rejections(member, first);
+    fn knows_rejection(&self, at: Place, names: &[MemberName], first: EntryId) -> bool {
+        let [direct, passed_on] = self.rejections(names, first);
         let rejections = if direct.is_empty() { passed_on } else { direct };
         rejections
             .iter()
             .any(|(_, rejection)| self.knows(at, *rejection))
     }
 
-    fn is_overruled(&self, member: &MemberName, charter: EntryId, proposal: EntryId) -> bool {
-        let (first, in_force) = (self.first_version(proposal), self.charter(charter));
-        let mut voters = BTreeSet::new();
-        for (at, verdict) in &self.verdicts {
-            if let Statement::Overrule(said) = self.statement(*at)
-                && verdict.is_ok()
-                && (&said.member, self.first_version(said.proposal)) == (member, first)
-                && let Some(by) = in_force.member(&self.said[&at.0].member)
-                && by.vote
-                && by.name != *member
-                && by.domain != *self.author_domain(proposal)
-                && !self.verdicts.keys().any(|earlier| {
-                    self.is_earlier_proposal(*earlier, proposal)
-                        && by.domain == *self.author_domain(earlier.0)
-                })
-                && self.amendment_stands(*at, proposal)
-                && self.knows_rejection(*at, member, first)
-            {
-                voters.insert(&by.name);
+    /// Returns the members whose overrulings of an objector count.
+    fn may_overrule(
+        &self,
+        objector: &MemberName,
+        charter: EntryId,
+        proposal: EntryId,
+    ) -> BTreeSet<MemberName> {
+        let mut authors = BTreeSet::new();
+        if !self.is_charter(proposal) || self.rule(charter, proposal).is_none() {
+            authors.insert(self.author_domain(proposal));
+            for at in self.verdicts.keys() {
+                if self.is_earlier_proposal(*at, proposal) {
+                    authors.insert(self.author_domain(at.0));
+                }
             }
         }
-        voters.len() > Threshold::of(in_force.voters().count()).f
-            && !self.holds_override(member, charter)
+        let members = self.charter(charter).members().iter();
+        members
+            .filter(|it| it.name != *objector && !authors.contains(&it.domain))
+            .map(|it| it.name.clone())
+            .filter(|it| self.holds_rule(it, charter, proposal))
+            .collect()
+    }
+
+    pub(super) fn is_overruled(
+        &self,
+        member: &MemberName,
+        charter: EntryId,
+        proposal: EntryId,
+    ) -> bool {
+        if self.holds_override(member, charter) {
+            return false;
+        }
+        let first = self.first_version(proposal);
+        let names = self.objecting_names(member, charter, proposal);
+        let others = self.may_overrule(member, charter, proposal);
+        let mut overruling = BTreeSet::new();
+        for (at, verdict) in &self.verdicts {
+            let by = &self.said[&at.0].member;
+            if let Statement::Overrule(said) = self.statement(*at)
+                && verdict.is_ok()
+                && names.contains(&said.member)
+                && self.first_version(said.proposal) == first
+                && others.contains(by)
+                && self.amendment_stands(*at, proposal)
+                && self.knows_rejection(*at, &names, first)
+            {
+                overruling.insert(by.clone());
+            }
+        }
+        let f = Threshold::of(self.charter(charter).voters().count()).f;
+        let Some(rule) = self.rule(charter, proposal) else {
+            return overruling.len() > f;
+        };
+        let domains = self.count_domains(&overruling, charter);
+        let are_all = domains > 0 && domains == self.count_domains(&others, charter);
+        (domains >= rule.count || are_all) && (rule.by.is_some() || domains > f)
     }
 
     /// Returns the members that may object and do, whether or not their objections stand.
-    fn objectors(&self, charter: EntryId, proposal: EntryId) -> BTreeSet<MemberName> {
+    pub(super) fn objectors(&self, charter: EntryId, proposal: EntryId) -> BTreeSet<MemberName> {
         let (in_force, touched) = (self.charter(charter), self.touched(charter, proposal));
         if !in_force.policy().objections {
             return BTreeSet::new();
         }
         let may_object = |member: &MemberName| {
             let mut requirements = in_force.rules().requirements.iter();
-            in_force.votes(member)
+            self.holds_rule(member, charter, proposal)
                 || self.holds_override(member, charter)
                 || requirements
                     .any(|c| touched.contains(&c.name) && self.is_named(member, charter, c))
         };
         let members = in_force.members().iter().map(|m| m.name.clone());
         members
-            .filter(|m| may_object(m) && self.objects(m, self.first_version(proposal)))
+            .filter(may_object)
+            .filter(|m| {
+                let names = self.objecting_names(m, charter, proposal);
+                self.objects(&names, self.first_version(proposal))
+            })
             .collect()
     }
 
@@ -231,7 +295,7 @@ pub const CASES: [&str; 12] = [
 /// Returns the cases that occur in a ledger.
 pub(super) fn cases(tally: &Tally, oracle: &Oracle) -> BTreeSet<&'static str> {
     let charter = tally.charter_in_force();
-    let all: BTreeSet<Place> = oracle.verdicts.keys().copied().collect();
+    let all = oracle.all();
     let prevotes = oracle.valid_votes(&all);
     let mut found = BTreeSet::new();
     for id in compared(tally) {
@@ -261,13 +325,13 @@ pub(super) fn cases(tally: &Tally, oracle: &Oracle) -> BTreeSet<&'static str> {
                 .any(|m| oracle.is_overruled(m, charter, id)),
             !silent.is_empty() && oracle.replaced(first).is_empty(),
             silent.iter().any(|m| {
-                let [_, passed_on] = oracle.rejections(m, first);
+                let [_, passed_on] = oracle.rejections(from_ref(m), first);
                 passed_on
                     .iter()
                     .any(|(old, _)| !oracle.same_change(first).contains(old))
             }),
             objectors.iter().any(|m| {
-                oracle.rejections(m, first)[0]
+                oracle.rejections(from_ref(m), first)[0]
                     .iter()
                     .any(|(other, _)| *other != first)
             }),

@@ -16,7 +16,7 @@ use crate::simulator::archive::{No, Replica};
 use crate::simulator::member::propose;
 use crate::simulator::plan::{Fault, Manner, Task};
 use crate::simulator::timeline::World;
-use crate::simulator::{carrying, policy, reporting};
+use crate::simulator::{carrying, policy, reporting, rules, stacks};
 
 /// Limits for each liar. Without them a run would never end.
 const MOST_ENTRIES: usize = 60;
@@ -38,6 +38,9 @@ pub fn act(world: &mut World, seat: usize) {
     }
     if world.plan.cast.is_some() && manner != Manner::Silent && world.rng.chance(70) {
         policy::meddle(world, seat);
+    }
+    if world.plan.rules.is_some() && manner != Manner::Silent && world.rng.chance(30) {
+        stacks::meddle(world, seat);
     }
     let manner = match manner {
         Manner::Anything => world.rng.pick(&Manner::ALL[1..8]),
@@ -120,11 +123,10 @@ fn approvals(
     name: &git_quorum::charter::MemberName,
     charter: EntryId,
 ) -> Vec<Statement> {
-    let votes = tally
-        .dag()
-        .charter(charter)
-        .is_some_and(|node| node.charter.votes(name));
-    let new = |id: &EntryId| votes && !tally.approvers(charter, *id).contains(name);
+    let new = |id: &EntryId| {
+        rules::may_approve(tally, charter, *id, name)
+            && !tally.approvers(charter, *id).contains(name)
+    };
     tally
         .proposals()
         .map(|p| p.id)

@@ -12,7 +12,7 @@ use crate::simulator::archive::Replica;
 use crate::simulator::member::Seat;
 use crate::simulator::succession;
 use crate::simulator::timeline::{Violation, World};
-use crate::simulator::{carrying, policy, reporting};
+use crate::simulator::{carrying, policy, reporting, rules, stacks};
 
 /// Checks that each slot has at most one decision if no more than f members are faulty.
 pub fn agreement(world: &World) -> Result<(), Violation> {
@@ -42,6 +42,7 @@ pub fn at_end(world: &mut World) -> Result<(), Violation> {
     every_decision_is_checked(world)?;
     nothing_unseen_is_decided(world)?;
     policy::check_decisions(world)?;
+    stacks::check_order(world)?;
     for seat in &world.seats {
         for replica in seat.clones.iter().chain(seat.faces.values()) {
             agrees(world, replica)?;
@@ -56,6 +57,7 @@ pub fn at_end(world: &mut World) -> Result<(), Violation> {
         succession::nothing_is_left_out(world)?;
     }
     note_what_happened(world, &evidence);
+    rules::note_what_happened(world);
     Ok(())
 }
 
@@ -97,7 +99,7 @@ fn nobody_honest_is_convicted(world: &World, evidence: &[Evidence]) -> Result<()
     }
 }
 
-/// Checks that every decision has q approvals under the charter at which its chain of hand-overs
+/// Checks that every decision has its approvals under the charter at which its chain of hand-overs
 /// started.
 fn every_decision_is_approved(world: &World) -> Result<(), Violation> {
     let union = &world.archive.union;
@@ -106,16 +108,15 @@ fn every_decision_is_approved(world: &World) -> Result<(), Violation> {
             continue;
         };
         let mut lineage = union.dag().lineage(decision.charter);
-        let enough = lineage.any(|(id, node)| {
-            let q = node.charter.threshold().q;
-            union.approvers(id, proposal.id).len() >= q
-                || policy::is_approved(world, proposal.id, id, q)
+        let enough = lineage.any(|(charter, _)| {
+            policy::has_approvals(union, charter, proposal.id)
+                || policy::is_approved(world, proposal.id, charter)
         });
         if !enough {
             let no = world.archive.number(proposal.id);
             return Err(Violation::new(
                 "validity",
-                format!("e{no} is decided without q approvals"),
+                format!("e{no} is decided without its approvals"),
             ));
         }
     }

@@ -1,7 +1,7 @@
 //! Checks that the simulator finds bugs. Without a rule or without sign states, it must find a
 //! broken promise within a few seeds.
 
-use git_quorum::mutation::Mutation;
+use git_quorum::mutation::{LaterMutation, Mutation};
 use testutils::rng::cases;
 
 use crate::simulator::plan::Plan;
@@ -47,6 +47,14 @@ fn without_a_rule_of_version_3_a_promise_is_broken() {
         let found = found.unwrap_or_else(|| panic!("without {mutation:?} nothing is broken"));
         assert_eq!(found.1.promise, promise, "{mutation:?}: {found:?}");
     }
+}
+
+#[test]
+#[ignore = "takes long"]
+fn without_the_rule_on_lower_changes_a_stack_lands_out_of_order() {
+    let _active = LaterMutation::LowerChangeFirst.activate();
+    let (_, violation) = first_broken(0..100, Plan::draw_with_rules).unwrap();
+    assert_eq!(violation.promise, "stacks", "{violation:?}");
 }
 
 /// If a tool does not remember what it has signed and its clone is lost, evidence names its member.

@@ -27,7 +27,7 @@ use crate::simulator::carrying::{is_false, is_sound};
 use crate::simulator::plan::{Fault, Intent, Task};
 use crate::simulator::server::Lanes;
 use crate::simulator::timeline::{Answer, Violation, World, ref_name};
-use crate::simulator::{checks, policy, reporting};
+use crate::simulator::{checks, policy, reporting, rules, stacks};
 
 /// The start of a run by a correct clock, in milliseconds since 1970.
 const EPOCH: i64 = 1_700_000_000_000;
@@ -435,13 +435,6 @@ impl World {
         let Seat { name, clones, .. } = &self.seats[seat];
         let tally = &clones[clone].tally;
         let charter = tally.charter_in_force();
-        let votes = tally
-            .dag()
-            .charter(charter)
-            .is_some_and(|node| node.charter.votes(name));
-        if !votes {
-            return vec![];
-        }
         let approved = |p: &Proposal| tally.approvers(charter, p.id).contains(name);
         let mut taken: BTreeSet<&Slot> = tally
             .proposals()
@@ -451,7 +444,8 @@ impl World {
         let mild = self.now >= self.plan.mild;
         let wanted = tally
             .proposals()
-            .filter(|p| !approved(p) && self.is_wanted(tally, p));
+            .filter(|p| !approved(p) && self.is_wanted(tally, p))
+            .filter(|p| rules::may_approve(tally, charter, p.id, name));
         wanted
             .filter(|p| taken.insert(&p.slot) || mild)
             .map(|p| p.id)
@@ -483,7 +477,8 @@ impl World {
             }
     }
 
-    /// Returns whether a charter has at most f faulty members, and enough honest ones for a quorum.
+    /// Returns whether a charter has at most f faulty members, and enough honest ones for a quorum
+    /// and for its rules.
     fn is_bearable(&self, charter: &Charter) -> bool {
         let known = charter
             .voters()
@@ -492,7 +487,8 @@ impl World {
             .filter(|member| self.plan.faulty.contains_key(member))
             .count();
         let Threshold { n, f, q } = charter.threshold();
-        self.plan.hopeless() || (faulty <= f && n - faulty >= q)
+        self.plan.hopeless()
+            || (faulty <= f && n - faulty >= q && rules::has_honest_holders(self, charter))
     }
 
     /// Returns the statement for a task, or `None` if the task is impossible in this clone.
@@ -501,7 +497,10 @@ impl World {
         let tally = &clones[clone].tally;
         match task {
             Task::Propose(name, number) => propose(tally, name, number),
-            Task::Welcome(_) | Task::Remove(_) | Task::Protect => self.propose_charter(tally, task),
+            Task::Stack(number) => stacks::on_latest(tally, number),
+            Task::Welcome(_) | Task::Remove(_) | Task::Protect | Task::SetRule(_) => {
+                self.propose_charter(tally, task)
+            }
             Task::Settle => Some(settle(tally)),
             Task::Withdraw => {
                 let mine = tally
@@ -543,7 +542,9 @@ impl World {
     pub fn changed(&self, tally: &Tally, charter: &Charter, task: Task) -> Option<Charter> {
         let mut members = charter.members().to_vec();
         let (mut protect, mut removed) = (charter.protected().to_vec(), charter.removed().to_vec());
+        let mut policy = charter.policy().clone();
         match task {
+            Task::SetRule(rule) => policy.approval = rule.approval(),
             Task::Welcome(seat) => {
                 let newcomer = self.names.get(seat)?;
                 members.push(lab::voter(newcomer.as_str()));
@@ -568,8 +569,8 @@ impl World {
         removed.sort_by(|a, b| a.name.cmp(&b.name));
         protect.sort();
         let mut rules = charter.rules().clone();
-        rules.quorum = Threshold::of(members.len()).q;
-        let rules = (rules, charter.workflow().clone(), charter.policy().clone());
+        rules.quorum = Threshold::of(members.iter().filter(|it| it.vote).count()).q;
+        let rules = (rules, charter.workflow().clone(), policy);
         Charter::in_version(charter.version(), (members, protect, removed), rules).ok()
     }
 

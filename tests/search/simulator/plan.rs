@@ -7,6 +7,7 @@ use git_quorum::charter::Threshold;
 use testutils::rng::Rng;
 
 use crate::simulator::policy::Cast;
+use crate::simulator::rules::{Rule, Rules};
 
 /// The unit of patience, in milliseconds of virtual time.
 pub const UNIT: u64 = 100;
@@ -94,6 +95,10 @@ pub struct Intent {
 pub enum Task {
     /// Proposes to move a ref. The second number distinguishes changes.
     Propose(usize, u8),
+    /// Proposes a change on top of the latest one. The number distinguishes changes.
+    Stack(u8),
+    /// Proposes another approval rule.
+    SetRule(Rule),
     /// Proposes that the next seat joins.
     Welcome(usize),
     /// Proposes that a member leaves.
@@ -114,7 +119,7 @@ pub struct Plan {
     pub seed: u64,
     /// The number of voting members.
     pub n: usize,
-    /// The number of other seats, which may become members.
+    /// The number of other seats: members without a vote, and those that may become members.
     pub extra: usize,
     /// The faulty members, by number.
     pub faulty: BTreeMap<usize, Fault>,
@@ -162,8 +167,10 @@ pub struct Plan {
     pub checks_batches: bool,
     /// Whether changes fit together. Otherwise each one needs a renewal.
     pub makes_batches: bool,
-    /// `Some` if the ledger has format version 3, with objections and override.
+    /// `Some` if the ledger has format version 3 or 5, with objections and override.
     pub cast: Option<Cast>,
+    /// `Some` if the ledger has format version 5, with approval rules and stacks.
+    pub rules: Option<Rules>,
 }
 
 impl Plan {
@@ -198,6 +205,7 @@ impl Plan {
             checks_batches: false,
             makes_batches: true,
             cast: None,
+            rules: None,
         }
     }
 

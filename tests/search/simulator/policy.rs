@@ -1,7 +1,7 @@
 //! Simulates ledgers of format version 3: what honest members judge, how liars abuse objections and
 //! renewals, and what must hold. The checks read entries, and never ask the core who objects.
 
-use git_quorum::charter::{Charter, Holders, MemberName, Policy, Threshold};
+use git_quorum::charter::{Charter, Holders, MemberName, Threshold};
 use git_quorum::consensus::{Admission, Proposal, Tally, parents_for};
 use git_quorum::id::EntryId;
 use git_quorum::ledger::{EntryIndex, Override, Overrule, Statement, Verdict, Withdraw};
@@ -9,9 +9,9 @@ use testutils::lab;
 use testutils::rng::Rng;
 
 use crate::simulator::adversary::{numbers, show, sign, somewhere};
-use crate::simulator::carrying;
 use crate::simulator::plan::{Fault, Intent, Plan, Task};
 use crate::simulator::timeline::{Violation, World, name_of};
+use crate::simulator::{carrying, rules};
 
 /// The number of a change with a bug. The critic rejects it, and all others approve it.
 const BUGGY: u8 = 220;
@@ -67,14 +67,14 @@ impl Plan {
         plan
     }
 
-    fn honest(&self) -> Vec<usize> {
+    pub fn honest(&self) -> Vec<usize> {
         let members = 0..self.n;
         members.filter(|it| !self.faulty.contains_key(it)).collect()
     }
 }
 
 pub fn with_policy(charter: Charter, cast: Cast) -> Charter {
-    let mut policy = Policy::default();
+    let mut policy = charter.policy().clone();
     policy.objections = true;
     policy.overriders = Some(Holders::Member(name_of(cast.overrider)));
     charter.with_policy(policy).unwrap()
@@ -142,13 +142,14 @@ fn under_review(world: &World, tally: &Tally) -> Vec<EntryId> {
     pending(tally).chain(others).map(|it| it.id).collect()
 }
 
-/// Returns a change that must still land: it has no bug, and its author is no liar.
+/// Returns a change that must land now: it has no bug, its author is no liar, and no change below it
+/// is missing.
 pub fn awaited(world: &World, tally: &Tally) -> Option<EntryId> {
     world.plan.cast?;
     let mut sound = pending(tally).filter(|it| !is_buggy(tally, it.id));
     let awaited = sound.find(|it| {
         let fault = world.plan.faulty.get(&world.member(&it.proposer));
-        !matches!(fault, Some(Fault::Liar(_)))
+        !matches!(fault, Some(Fault::Liar(_))) && tally.undecided_below(it.id).next().is_none()
     });
     awaited.map(|it| it.id)
 }
@@ -161,8 +162,9 @@ pub fn judgements(world: &World, seat: usize, clone: usize) -> Vec<Statement> {
     };
     let mut said = vec![];
     for proposal in under_review(world, tally) {
-        let [approvals, rejections] =
-            [Verdict::Approve, Verdict::Reject].map(|it| reviews(tally, proposal, &me.name, it));
+        let [mut approvals, rejections, abstentions] =
+            [Verdict::Approve, Verdict::Reject, Verdict::Abstain]
+                .map(|it| reviews(tally, proposal, &me.name, it));
         let is_buggy = is_buggy(tally, proposal);
         if is_buggy && me.member == cast.critic {
             if rejections.is_empty() {
@@ -176,6 +178,19 @@ pub fn judgements(world: &World, seat: usize, clone: usize) -> Vec<Statement> {
         if has_doubts || (is_urgent && me.member != cast.overrider) {
             continue;
         }
+        let answers = |review: &EntryIndex| {
+            let mut earlier = rejections.iter();
+            earlier.all(|it| tally.dag().reaches(*it, *review))
+        };
+        let counts_under = |charter| rules::may_approve(tally, charter, proposal, &me.name);
+        if counts_under(tally.charter_in_force()) {
+            approvals.retain(|it| counts_under(tally.dag().entry(*it).charter));
+        } else if me.member != cast.overrider {
+            if !rejections.is_empty() && !abstentions.iter().any(answers) {
+                said.push(lab::review(proposal, Verdict::Abstain));
+            }
+            continue;
+        }
         let mut amendments = vec![];
         for objection in tally.objections(proposal) {
             let is_right = is_buggy && objection.member == world.names[cast.critic];
@@ -184,10 +199,6 @@ pub fn judgements(world: &World, seat: usize, clone: usize) -> Vec<Statement> {
                 amendments.push(Overrule { member, proposal }.into());
             }
         }
-        let answers = |approval: &EntryIndex| {
-            let mut earlier = rejections.iter();
-            earlier.all(|it| tally.dag().reaches(*it, *approval))
-        };
         if !amendments.is_empty() || !approvals.iter().any(answers) {
             said.push(lab::approve(proposal));
             said.extend(amendments);
@@ -261,14 +272,19 @@ pub fn is_overridden(world: &World, first: EntryId) -> bool {
         .any(|(_, member, it)| Some(*member) == overrider && matches!(it, Statement::Override(_)))
 }
 
-/// Whether each change of a decision has q approvals or an override.
-pub fn is_approved(world: &World, decided: EntryId, charter: EntryId, q: usize) -> bool {
+/// Whether a charter has enough approvals of a proposal.
+pub fn has_approvals(tally: &Tally, charter: EntryId, id: EntryId) -> bool {
+    let threshold = tally.approval_threshold(charter, id).unwrap();
+    threshold.is_met_by(tally.approvers(charter, id))
+}
+
+/// Whether each change of a decision has enough approvals or an override.
+pub fn is_approved(world: &World, decided: EntryId, charter: EntryId) -> bool {
     let union = &world.archive.union;
-    let approved = |id: &EntryId| union.approvers(charter, *id).len() >= q;
     world.plan.cast.is_some()
         && changes(union, decided)
             .iter()
-            .all(|id| approved(id) || is_overridden(world, *id))
+            .all(|id| has_approvals(union, charter, *id) || is_overridden(world, *id))
 }
 
 /// Checks the decisions of a run, and records how they came about.
@@ -316,17 +332,15 @@ pub fn check_decisions(world: &mut World) -> Result<(), Violation> {
             }
         }
     }
-    let q = Threshold::of(world.plan.n).q;
-    let is_stopped = pending(union).any(|it| {
-        is_buggy(union, it.id) && union.approvers(union.charter_in_force(), it.id).len() >= q
-    });
-    seen.extend(is_stopped.then_some("bug with q approvals stopped"));
+    let is_stopped = pending(union)
+        .any(|it| is_buggy(union, it.id) && has_approvals(union, union.charter_in_force(), it.id));
+    seen.extend(is_stopped.then_some("bug with enough approvals stopped"));
     world.seen.extend(seen);
     Ok(())
 }
 
 /// Whether each honest prevote for a decision knew a rejection by the critic, under a charter in
-/// which the critic votes.
+/// which the critic holds the rule.
 fn is_decided_over(world: &World, decided: EntryId, first: EntryId, critic: &MemberName) -> bool {
     let (union, honest) = (&world.archive.union, world.honest());
     let (dag, rejections) = (union.dag(), reviews(union, first, critic, Verdict::Reject));
@@ -335,7 +349,8 @@ fn is_decided_over(world: &World, decided: EntryId, first: EntryId, critic: &Mem
         honest.contains(&entry.member) && entry.statements.iter().any(is_prevote)
     });
     prevotes.all(|(index, entry)| {
-        dag.charter(entry.charter).unwrap().charter.votes(critic)
+        let charter = &dag.charter(entry.charter).unwrap().charter;
+        charter.approval_of_changes().has_holder(critic)
             && rejections.iter().any(|it| dag.reaches(*it, index))
     })
 }

@@ -30,10 +30,12 @@ pub fn check_of(count: usize) -> Condition {
     }
 }
 
-/// Returns the charter in version 2, where the check has a command and is not for the author.
+/// Returns the charter in version 2, where the check has a command. It is not for the author, unless
+/// a sole voter makes all batches.
 pub fn with_command(charter: &Charter) -> Charter {
     let step = json!({"after": [], "answer": false, "name": name(), "run": "make test"});
-    let strict = lab::edited(charter, "/rules/checks/0/not_author", json!(true));
+    let has_others = charter.threshold().n > 1;
+    let strict = lab::edited(charter, "/rules/checks/0/not_author", json!(has_others));
     lab::edited(&strict.upgraded(), "/workflow/steps", json!([step]))
 }
 

@@ -24,6 +24,7 @@ fn tells() -> bool {
 fn run(plan: Plan, coverage: &mut Coverage) -> Result<(), String> {
     let seed = plan.seed;
     let test = match plan.cast {
+        Some(_) if plan.rules.is_some() => "no_schedule_of_version_5",
         Some(_) => "no_schedule_of_version_3",
         None => "no_random_schedule",
     };
@@ -99,7 +100,7 @@ const EXPECTED_WITH_POLICY: [&str; 16] = [
     "abstention by a liar",
     "agreement broken by more than f",
     "batch decided",
-    "bug with q approvals stopped",
+    "bug with enough approvals stopped",
     "change landed after its author left",
     "charter changed after an overruling",
     "checked change landed after its author left",
@@ -112,6 +113,21 @@ const EXPECTED_WITH_POLICY: [&str; 16] = [
     "renewal withdrawn by a liar",
     "right renewal by a liar",
     "wrong renewal by a liar",
+];
+
+/// The same for schedules of format version 5.
+const EXPECTED_WITH_RULES: [&str; 11] = [
+    "agreement broken by more than f",
+    "batch decided under a rule",
+    "bug with enough approvals stopped",
+    "decision by a sole voter",
+    "decision that no voter approved",
+    "decision under a changed rule",
+    "overruling by a member without a vote",
+    "stacked change by a liar",
+    "stacked change landed",
+    "stacked change renewed by a liar",
+    "third level of a stack landed",
 ];
 
 #[test]
@@ -131,6 +147,23 @@ fn no_schedule_of_version_3_breaks_a_promise() {
     ] {
         assert!(
             coverage.schedules < 40 || coverage.of(what) > 0,
+            "never happened: {what}"
+        );
+    }
+}
+
+#[test]
+fn no_schedule_of_version_5_breaks_a_promise() {
+    let count = if has_time() { 30 } else { 6 };
+    let coverage = run_many(Plan::draw_with_rules, count, &EXPECTED_WITH_RULES);
+    for what in [
+        "decision after an overruling",
+        "decision by a sole voter",
+        "decision that no voter approved",
+        "stacked change landed",
+    ] {
+        assert!(
+            coverage.schedules < 30 || coverage.of(what) > 0,
             "never happened: {what}"
         );
     }

@@ -16,7 +16,7 @@ use crate::simulator::coverage::Seen;
 use crate::simulator::member::Seat;
 use crate::simulator::plan::{CALM_DELAY, Fault, Kind, Plan, UNIT};
 use crate::simulator::server::{Lanes, Mischief, Server};
-use crate::simulator::{checks, policy, reporting};
+use crate::simulator::{checks, policy, reporting, rules};
 
 /// The longest time from the calm until everything open is decided.
 pub const BOUND: u64 = 100 * UNIT;
@@ -121,6 +121,9 @@ pub fn first_charter(plan: &Plan) -> git_quorum::charter::Charter {
     let mut charter = git_quorum::charter::Charter::new(members, protect, vec![], rules).unwrap();
     if plan.checks_batches {
         charter = reporting::with_command(&charter);
+    }
+    if let Some(first) = &plan.rules {
+        charter = rules::with_rules(&charter, first);
     }
     match plan.cast {
         Some(cast) => policy::with_policy(charter, cast),
