@@ -289,7 +289,7 @@ fn a_team_prints_each_event_once_and_names_withdrawals_and_commits() {
     for line in [
         format!(r#"withdrawn by alice: {old} "one" (replaced by {new})"#),
         format!(r#"approved by bob: {new} "one""#),
-        format!(r#"landed: {new} "one" (commit {main})"#),
+        format!(r#"landed: {new} "one" (commit {main}; approved by alice and bob)"#),
     ] {
         assert_eq!(log.lines().filter(|it| *it == line).count(), 1, "{log}");
     }

@@ -79,7 +79,8 @@ fn every_line_that_says_who_approved_names_the_approver() {
     assert_eq!(view["approved_by"], json!(["a", "erin"]));
     assert_eq!(view["approvals"], json!(["a"]));
 
-    slip(&a);
+    let server = app.world.path("server.git");
+    slip(&app.world.seat("operator", server.to_str().unwrap()));
     let ratified = a.propose_ratifying("keep");
     erin.approve(&ratified);
     a.works("git quorum watch --once --land");
@@ -114,6 +115,19 @@ fn a_sole_approver_signs_her_consent_to_a_newcomer_although_no_rule_counts_it() 
         "WOULD_NOT_COUNT",
         &["approve", &other, "--seen", seen.as_str().unwrap()],
     );
+}
+
+#[test]
+fn no_approver_is_warned_of_a_newcomer_to_whom_her_colleague_consents() {
+    let app = app();
+    app.ok(&words("team new a --approver erin --approver frank"));
+    let [a, erin, frank] = ["a", "erin", "frank"].map(|it| directory_of(&app, it));
+    let key = format!("{}.pub", app.world.key("gina").display());
+    let hire = id(&a.ok(&["charter", "add-member", "gina", &key, "--approver"]));
+    let is_warned = || frank.works("git quorum sync").contains("WEAKENS");
+    assert!(is_warned());
+    erin.approve(&hire);
+    assert!(!is_warned());
 }
 
 #[test]

@@ -50,6 +50,7 @@ fn a_change_of_people_is_a_note_with_the_consent_of_a_holder_and_otherwise_an_ex
                         vector["about"] = json!(format!("a change of people: {name}"));
                         vector["accounts"] = accounts(&server.report(&["--commits"]));
                         vector["classes"] = json!({format!("people {id}"): class});
+                        vector["head"] = Value::Null;
                         vector
                     },
                 );

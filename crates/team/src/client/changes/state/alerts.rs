@@ -127,6 +127,12 @@ impl Session {
         let tally = &self.loaded.tally;
         let mut found = weakenings(tally, charter);
         found.retain(|weakening| weakening.holders.contains(member));
+        if !people_changes(tally, charter)
+            .iter()
+            .any(|it| it.lacks_consent())
+        {
+            found.retain(|weakening| !weakening.is_about_people);
+        }
         let is_author = tally
             .proposal(charter)
             .is_some_and(|it| it.author == *member);
