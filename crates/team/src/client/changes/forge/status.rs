@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 
 use super::clearance::{forge_state, has_tips, objecting_owners, present_head, present_report};
 use super::relayed::Relayed;
-use super::relayed_reviews::approved_by;
 use super::request::{RequestStage, RequestView, is_web_address};
 use crate::charter::MemberName;
 use crate::client::changes::checks::no_result::could_not_check;
@@ -31,7 +30,6 @@ impl Status {
         let id = proposal.id;
         let mut status = Self::of(forge_state(tally, proposal));
         status.is_for_forge = true;
-        status.approved_by = approved_by(tally, id);
         status.relayed = Relayed::with_overrulings_on(tally, id);
         if let Some(report) = present_report(tally, id) {
             let overriders = tally.overriders(report.charter, id).into_keys();

@@ -11,6 +11,7 @@ use super::open_steps::OpenSteps;
 use super::rivals::KnownRivals;
 pub use super::status::ProposalState;
 use super::status::{Origin, Status, rejecters};
+use crate::audit::grounds::{grounds, judging_charter};
 use crate::charter::MemberName;
 use crate::client::changes::forge::clearance::{forge_state, present_report};
 use crate::client::changes::landing::ref_standing::RefStanding;
@@ -171,6 +172,10 @@ impl Session {
         let change = content.as_ref_change();
         let mut status = self.status(proposal, &report, standing);
         status.origin = self.origin_of_design(id);
+        status.approved_by = grounds(tally, judging_charter(tally, id), id).approved_by;
+        for relayed in &status.relayed {
+            status.approved_by.remove(&relayed.member);
+        }
         let batch = tally.deciding_batch(id);
         if let Some(batch) = batch {
             // The checks of a part ran on its batch.

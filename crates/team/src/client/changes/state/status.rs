@@ -18,7 +18,6 @@ use crate::client::NextStep;
 use crate::client::changes::checks::no_result::could_not_check;
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::forge::relayed_reviews::approved_by;
 use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::landing::conflict_queue::{Ahead, ConflictQueue, QueuePlace};
 use crate::client::changes::landing::known_queue::known_queue;
@@ -164,7 +163,7 @@ pub struct Status {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objections: Vec<ObjectionView>,
     /// The members whose approvals stand and count, also if only for a requirement. Absent if there
-    /// are none.
+    /// are none. Only a view of a proposal has this.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub approved_by: BTreeSet<MemberName>,
     /// The members whose override replaces the approvals of a quorum.
@@ -308,7 +307,6 @@ impl Status {
                 .into_keys()
                 .cloned()
                 .collect(),
-            approved_by: approved_by(tally, proposal.id),
             renewed_by: renewer(proposal),
             ..Self::of(state)
         };
