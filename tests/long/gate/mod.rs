@@ -15,4 +15,5 @@ mod merged_lines;
 mod names;
 #[cfg(unix)]
 mod shared;
+mod stacks;
 mod words;
