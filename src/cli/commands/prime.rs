@@ -19,6 +19,8 @@ use crate::wording::describe_approvals;
 
 const GUIDE: &str = include_str!("prime.txt");
 
+const STACKS: &str = "\nOthers review it at once, and it lands after the change below it.";
+
 /// The guide for a member that only proposes.
 const AUTHOR_GUIDE: &str = include_str!("prime_author.txt");
 
@@ -143,8 +145,14 @@ fn full_guide(charter: &Charter) -> String {
     } else {
         "a change has its approvals"
     };
+    let stacks = if charter.version().has_stacks && charter.rules().carry_over {
+        STACKS
+    } else {
+        ""
+    };
     let mut guide = GUIDE
         .replace("{APPROVED}", approved)
+        .replace("{STACKS}", stacks)
         .replace("{LANDING}", what_a_landing_does(charter))
         .replace("{COMMENT}\n", comment);
     if !charter.rules().checks.is_empty() {

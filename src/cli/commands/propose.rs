@@ -27,7 +27,7 @@ use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use crate::client::session::author::with_proposer;
-use crate::client::{Answer, Code, Context, Outcome, Session, WriteOptions};
+use crate::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions};
 use crate::hint::{Hint, Rank};
 use crate::quote;
 use crate::repo::Repo;
@@ -35,9 +35,6 @@ use crate::wording::counted;
 
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;
-
-const REVIEW_MEANWHILE: &str =
-    "\nothers need your reviews too, so prefer this to the step below: git quorum next --wait";
 
 /// How long `--wait` waits before it explains why nothing happens.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
@@ -55,8 +52,12 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 /// your approvals.
 ///
 /// Under linear history, your commits are squashed into one, on top of the protected branch. Their
-/// messages become the description. A commit that is built on an open proposal is stacked: nothing
-/// is signed until that one is decided. Then your next sync proposes it.
+/// messages become the description.
+///
+/// A commit that is built on an open proposal is stacked, and lands after that one. From format 5 on,
+/// it is public at once, so members review all changes of a stack together. After you have rebased a
+/// stack, proposing its top proposes your changes below it again too. In earlier formats, nothing is
+/// signed until the lower change is decided.
 ///
 /// New commits revise your change instead if it has a rejection or a failed check and you repeat
 /// its title, or if it cannot land and you give no title. With --replaces, the new proposal takes
@@ -247,15 +248,12 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     answer.view.proposal = Origins::of(session)?.label(answer.view.proposal);
     record_owed(session, &*context.clock, [&answer.view.proposal]);
     // If every voter only waited for her own change, nobody would review.
-    let must_review =
-        waits_for_others(answer.next.as_ref()) && session.charter()?.1.votes(writer.member());
+    if waits_for_others(answer.next.as_ref()) && session.charter()?.1.votes(writer.member()) {
+        answer.next = Some(NextStep::AwaitTasks(None));
+    }
     let line =
         landed_commit_text(session, &answer.view).unwrap_or_else(|| commit_text(&answer.view));
-    let reply = reply(answer, |it| text_with(it, &line), never)?;
-    if must_review {
-        return Ok(reply.with_more_text(REVIEW_MEANWHILE));
-    }
-    Ok(reply)
+    reply(answer, |it| text_with(it, &line), never)
 }
 
 fn run_and_wait(

@@ -28,7 +28,7 @@ use crate::wording::{and_more, counted, describe_threshold, duration};
 ///
 /// On its way, a proposal is open (it needs
 /// approvals), approved (votes are under way), decided, and landed (the ref holds it). It can be
-/// queued (it waits for its turn), or stacked (it waits in this clone for the change that it is built
+/// queued (it waits for its turn), or stacked (it waits for the change that it is built
 /// on). It can be rejected, withdrawn, replaced, or stale (its ref has moved on). If another change
 /// was decided first, it conflicts, is superseded, or is contained (the ref has all of it). A
 /// change stays listed until it lands, or its author replaces or withdraws it. If it is rejected or
@@ -237,9 +237,11 @@ fn proposals_text(session: &Session, view: &Overview) -> Result<Text> {
     if view.proposals.shown.is_empty() {
         lines.push(Text::from("no open proposal"));
     }
-    lines.extend(texts::proposal::open(&view.proposals));
-    lines.extend(texts::proposal::open(&view.waiting_for_authors));
-    lines.extend(view.stacked.iter().map(texts::proposal::lines));
+    let mut stacked = Vec::from_iter(&view.stacked);
+    for list in [&view.proposals, &view.waiting_for_authors] {
+        lines.extend(texts::proposal::with_stacks(list, &mut stacked));
+    }
+    lines.extend(stacked.into_iter().map(texts::proposal::lines));
     lines.extend(texts::proposal::lost(session, &view.lost)?);
     Ok(Text::lines(lines))
 }

@@ -107,7 +107,7 @@ fn not_decided(waited: &Waited) -> String {
         return match &stack.obstacle {
             Some(why) => format!("{id} is stacked, and cannot go on: {}.", quote::line(why)),
             None => format!(
-                "{id} is stacked, and waits for {}.",
+                "{id} is stacked, and waits for {}{objection}.",
                 stack.waits_for.short()
             ),
         };

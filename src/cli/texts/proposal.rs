@@ -86,16 +86,18 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     }
     if let Some(stack) = &status.stack {
         let lower = stack.waits_for.short();
-        text.push_str(&match &stack.obstacle {
-            Some(why) => format!(
-                "built on {lower}; waits for its author: {}",
-                quote::line(why)
-            ),
-            None => {
-                format!("waits for {lower}; the first sync after its decision proposes this one")
-            }
-        });
-        return text;
+        if let Some(why) = &stack.obstacle {
+            let why = quote::line(why);
+            text.push_str(&format!("built on {lower}; waits for its author: {why}"));
+            return text;
+        }
+        if !stack.is_public {
+            text.push_str(&format!(
+                "waits for {lower}; the first sync after its decision proposes this one"
+            ));
+            return text;
+        }
+        text.push_str(&format!("built on {lower}, "));
     }
     text.push_str(&approval_count(approvals.len(), proposal.quorum));
     let mut support = own_approvals(proposal);
@@ -236,7 +238,8 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
         return Some("cannot land".to_owned());
     }
     if proposal.missing.is_empty() {
-        return None;
+        let stack = status.stack.as_ref()?;
+        return Some(format!("waits for {}", stack.waits_for.short()));
     }
     let needs = needs(proposal);
     Some(match status.open_batch {
@@ -372,7 +375,29 @@ pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
 
 /// Open proposals, and how to see those that are left out.
 pub fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
-    let mut texts: Vec<_> = proposals.shown.iter().map(lines).collect();
+    with_stacks(proposals, &mut Vec::new())
+}
+
+/// Returns the lines of some changes, each followed by those that are stacked on it. Takes those out
+/// of `stacked`, in which each change comes after its lower change.
+pub fn with_stacks(
+    proposals: &Bounded<ProposalView>,
+    stacked: &mut Vec<&ProposalView>,
+) -> Vec<Text> {
+    let mut texts = Vec::new();
+    for proposal in &proposals.shown {
+        texts.push(lines(proposal));
+        let mut stack = vec![proposal.change_id];
+        for upper in std::mem::take(stacked) {
+            let waits_for = upper.status.stack.as_ref().map(|it| it.waits_for);
+            if waits_for.is_some_and(|it| stack.contains(&it)) {
+                stack.push(upper.change_id);
+                texts.push(lines(upper));
+            } else {
+                stacked.push(upper);
+            }
+        }
+    }
     texts.extend(Text::left_out(
         proposals.more,
         "more: git quorum status --all",

@@ -158,15 +158,15 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let threshold = electorate.threshold();
     let faults = tally.faults();
     let origins = Origins::of(session)?;
-    let proposals = if mine {
+    let mut proposals = if mine {
         let own = own_name(session)?;
-        let mut all = session.open_proposals(usize::MAX)?.shown;
+        let mut all = session.open_below_stacks(usize::MAX)?.shown;
         all.retain(|proposal| {
             proposal.proposer == own && !origins.is_elsewhere(proposal.change_id)
         });
         Bounded::first(all, limit)
     } else {
-        session.open_proposals(limit)?
+        session.open_below_stacks(limit)?
     };
     let member = configured_member(&session.repo)?;
     let author = member.as_ref().and_then(|name| name.parse().ok());
@@ -185,7 +185,10 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
                 || origins.is_elsewhere(session.change_id(it.id))
         })?;
     }
-    let mut stacked = session.stacked_changes(if mine { author.as_ref() } else { None })?;
+    let only = if mine { author.as_ref() } else { None };
+    let stacks = session.stacks(only, author.as_ref(), limit)?;
+    proposals.more += stacks.more;
+    let mut stacked = stacks.shown;
     stacked.retain(|it| !mine || !origins.is_elsewhere(it.id));
     let next = if proposals.shown.iter().any(|it| session.should_land(it)) {
         Some(NextStep::Land(None))

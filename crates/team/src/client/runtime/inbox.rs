@@ -20,6 +20,7 @@ use crate::client::changes::state::next::{Agenda, Task, TaskKind};
 use crate::client::changes::state::outvotable::Outvotable;
 use crate::client::changes::state::pending::record_owed;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
+use crate::client::changes::state::stacks::waits_for_lower;
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::client::{Bounded, Context, Identity, NextStep, SeenTasks, WriteOptions};
@@ -155,8 +156,9 @@ fn until_news(
         let mut answer = new_tasks(&step, &name, &open, &held, request)?;
         let agenda = &answer.view.agenda;
         let under_way = under_way(&open);
-        let own_open =
-            memory.own_changes(session, under_way.iter().copied()).len() + agenda.stacked.len();
+        let mut own = memory.own_changes(session, under_way.iter().copied());
+        own.extend(agenda.stacked.iter().map(|it| it.id));
+        let own_open = own.len();
         let has_ended = had_own && own_open == 0;
         had_own = own_open > 0;
         was_idle &= open.is_empty() && step.outage.is_none();
@@ -286,7 +288,9 @@ pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> O
             format!("answer after {}", tally.rival_count(&slot))
         }
         TaskKind::Revise => format!("revise for {}", task.reason),
-        TaskKind::ProposeAgain if tally.proposal(task.proposal).is_none() => {
+        TaskKind::ProposeAgain
+            if tally.proposal(task.proposal).is_none() || waits_for_lower(tally, task.proposal) =>
+        {
             format!("stacked, and {}", task.reason)
         }
         TaskKind::ProposeAgain => "propose again".to_owned(),

@@ -224,6 +224,15 @@ fn gap_event(branch: &ForgeBranchView) -> Option<Event> {
 fn setback(session: &Session, old: Option<&ProposalView>, new: &ProposalView) -> Option<Event> {
     let blocker = new.status.blocker;
     let is_known = old.is_some_and(|old| old.status.blocker == blocker);
+    if let Some(stack) = &new.status.stack
+        && let Some(why) = &stack.obstacle
+    {
+        let lost = Event {
+            obstacle: Some(format!("cannot go on, because {why}")),
+            ..Event::of_proposal(session, new.id, EventKind::Lost, new.state.to_string())
+        };
+        return (!stack.is_stuck_below).then_some(lost);
+    }
     if !new.status.waits_for_author() {
         None
     } else if new.state.is_lost() || (blocker == Some(Blocker::Conflict) && !is_known) {

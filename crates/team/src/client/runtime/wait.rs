@@ -145,7 +145,13 @@ fn until_settled(
         let proposal = &view.proposal;
         // The author of a pull request is not its proposer.
         let may_be_author = member == Some(&proposal.proposer) || proposal.status.is_for_forge;
-        let goes_on = proposal.is_under_way() && !(may_be_author && session.is_stopped(proposal));
+        let mut stop = None;
+        if proposal.status.stack.is_some() {
+            stop = step_of_stopped_stack(session, proposal, member)?;
+        }
+        let goes_on = proposal.is_under_way()
+            && stop.is_none()
+            && !(may_be_author && session.is_stopped(proposal));
         if goes_on && !step.is_last {
             progress(&view);
             step.member.await_change(id)?;
@@ -154,7 +160,7 @@ fn until_settled(
         let next = if proposal.is_elsewhere() && proposal.status.needs_person.is_none() {
             step_for_other_agent(session, proposal, goes_on)?
         } else {
-            session.next_step(proposal, member)
+            stop.or_else(|| session.next_step(proposal, member))
         };
         let notes = session.notes_on_setback(proposal)?;
         let answer = if proposal.is_done() {
@@ -208,12 +214,15 @@ fn step_of_stopped_stack(
         let is_stuck = match session.stacked(&id.to_string())? {
             Some(view) => view.status.stack.is_none_or(|it| it.obstacle.is_some()),
             None => session.view(session.latest_version(id)).is_ok_and(|view| {
-                member == Some(&view.proposer) && view.state.is_open() && session.is_stopped(&view)
+                let stack = view.status.stack.as_ref();
+                let is_own = member == Some(&view.proposer);
+                stack.is_some_and(|it| it.obstacle.is_some())
+                    || (is_own && view.state.is_open() && session.is_stopped(&view))
             }),
         };
         if is_stuck {
             let own = session.next_step(stacked, member);
-            let is_due = !stacked.status.turns.is_empty();
+            let is_due = stacked.status.has_turn_of_author();
             return Ok(Some(match own {
                 Some(step) if is_due => step,
                 _ => NextStep::Status(id),

@@ -27,10 +27,12 @@ pub const UNCONFINED_TESTS: &str = "Fewer than a quorum approve a change here, s
 /// Returns whether the code of a proposal may run with neither confinement nor a runner
 /// (`ledger-spec/approvals.md`, "Tests"). Under the quorum, that is a question of approvals alone.
 pub(crate) fn may_reach_keys(repo: &Repo, tally: &Tally, id: EntryId) -> Result<bool> {
-    let threshold = tally.approval_threshold(tally.charter_in_force(), id);
-    Ok(threshold.is_some_and(|it| it.is_quorum())
-        || tally.is_approved_by_quorum(id)
-        || repo.is_on(UNCONFINED_KEY)?)
+    let has_enough = |proposal| {
+        let threshold = tally.approval_threshold(tally.charter_in_force(), proposal);
+        threshold.is_some_and(|it| it.is_quorum()) || tally.is_approved_by_quorum(proposal)
+    };
+    // A stacked proposal also has the code of the changes below it.
+    Ok(tally.undecided_below(id).chain([id]).all(has_enough) || repo.is_on(UNCONFINED_KEY)?)
 }
 
 /// Returns whether a clone's watcher runs only code that a quorum approves, whatever the approval rule

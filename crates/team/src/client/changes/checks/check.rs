@@ -180,7 +180,14 @@ pub fn check_may_report_anyway(writer: &Writer, report: &CheckReport) -> Result<
         check_not_superseded(writer, report.proposal)?;
     }
     check_may_still_count(writer, report.proposal, Some(&report.name))?;
-    check_objects(writer, report.proposal)?;
+    let below = writer
+        .session()
+        .loaded
+        .tally
+        .undecided_below(report.proposal);
+    for proposal in below.chain([report.proposal]) {
+        check_objects(writer, proposal)?;
+    }
     writer.check_counts(Statement::Check(report.clone()))
 }
 

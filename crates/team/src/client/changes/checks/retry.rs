@@ -5,6 +5,7 @@ use crate::audit::evidence_line::EvidenceLine;
 use crate::charter::MemberName;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::changes::state::objection::{failures, signed_report};
+use crate::client::changes::state::stacks::is_tested_in_stack;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
@@ -180,7 +181,7 @@ pub(super) fn failed_runs(tally: &Tally, change: EntryId) -> Vec<(EntryId, Check
     let version = tally.version_that_cannot_pass(change).or_else(|| {
         tally
             .versions(change)
-            .find(|it| tally.state(*it) == Some(State::Open))
+            .find(|it| tally.state(*it) == Some(State::Open) || is_tested_in_stack(tally, *it))
     });
     let Some(report) = version.and_then(|it| tally.report(it)) else {
         return Vec::new();

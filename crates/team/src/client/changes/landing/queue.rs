@@ -11,6 +11,7 @@ use crate::client::answer::Answer;
 use crate::client::changes::state::dormant::Dormant;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
+use crate::client::changes::state::stacks::is_below;
 use crate::client::changes::state::status::Blocker;
 use crate::client::error::Result;
 use crate::client::list::Bounded;
@@ -154,7 +155,8 @@ fn queued_changes(
                 let paths = all.without_edits_merged_under(session.charter()?.1);
                 let apart = before
                     .iter()
-                    .filter(|(id, _)| !stacks.are_stacked(id, &proposal.id));
+                    .filter(|(id, _)| !stacks.are_stacked(id, &proposal.id))
+                    .filter(|(id, _)| !is_below(tally, *id, proposal.id));
                 let found = conflicts(session, &paths, apart);
                 before.push((proposal.id, paths));
                 Some(found)
@@ -179,6 +181,7 @@ fn turn(proposal: &ProposalView) -> usize {
         _ if !proposal.parts.is_empty() => 2,
         Some(Blocker::Batch) => 3,
         Some(Blocker::Queue) => 4,
+        _ if proposal.status.stack.is_some() => 6,
         _ => 5,
     }
 }

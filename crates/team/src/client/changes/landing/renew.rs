@@ -1,7 +1,7 @@
 //! Carries changes over to the latest decision, alone or in a batch (`ledger-spec/duties.md`,
 //! "Renewing" and "Batches"). Approvals stay, so nobody is asked again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::charter::MemberName;
@@ -70,8 +70,8 @@ enum Move {
 pub fn vote_and_renew<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Result<Renewals> {
     writer.finish(&[])?;
     let mut renewals = Renewals::default();
-    let slots: Vec<_> = writer.workspace().tally().next_ref_slots().collect();
-    for slot in slots {
+    let mut slots: VecDeque<_> = writer.workspace().tally().next_ref_slots().collect();
+    while let Some(slot) = slots.pop_front() {
         if writer.test_queue.busy.contains(&slot) {
             continue;
         }
@@ -81,12 +81,23 @@ pub fn vote_and_renew<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Res
             match fill(writer, &slot)? {
                 Move::Made(id) => renewals.made.push(id),
                 Move::Wait(left) => {
-                    renewals.awaited.insert(slot, left);
+                    renewals.awaited.insert(slot.clone(), left);
                     break;
                 }
                 Move::Nothing => break,
             }
             writer.finish(&[])?;
+        }
+        // A member that decides alone makes the next change of a stack due at once.
+        let tally = writer.workspace().tally();
+        if let Some(next) = tally.next_slot(&slot.subject)
+            && next != slot
+            && tally
+                .waiting_for(&next)
+                .iter()
+                .any(|id| tally.lower_change(*id).is_some())
+        {
+            slots.push_back(next);
         }
     }
     renewals.made.extend(renew_unreviewed(writer)?);

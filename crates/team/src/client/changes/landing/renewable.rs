@@ -1,7 +1,7 @@
 //! What becomes of a proposal that lost its slot: the ref has its change already, a tool
 //! carries it to the latest decision, or its author must propose it again.
 
-use crate::charter::{MemberName, RefName};
+use crate::charter::{History, MemberName, RefName};
 use crate::client::changes::state::status::Blocker;
 use crate::client::error::Error;
 use crate::client::session::Session;
@@ -9,7 +9,9 @@ use crate::consensus::{Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::{Carried, RepoError};
-use crate::store::{Carrier, Carrying, Claim, FileConflict, Fit, has_effect, lacks_edits};
+use crate::store::{
+    Carrier, Carrying, Claim, FileConflict, Fit, charter_in_force, has_effect, lacks_edits,
+};
 
 /// What the next proposal about a ref builds on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -110,6 +112,15 @@ impl Session {
         let (Some(from), Some(to)) = (change.from, change.to) else {
             return Ok(false);
         };
+        // Under linear history, the ref has only a cherry-pick of the change below a stacked one.
+        if let Some(lower) = tally.lower_change(first)
+            && charter_in_force(tally).is_some_and(|it| it.policy().history == History::Linear)
+        {
+            let Some(start) = self.decided_value(lower) else {
+                return Ok(false);
+            };
+            return Ok(objects.is_ancestor(start, decided)? && !objects.is_ancestor(to, decided)?);
+        }
         self.loaded.recall_or(Claim::Diverges(decided, first), || {
             Ok(objects.is_ancestor(from, decided)? && !objects.is_ancestor(to, decided)?)
         })

@@ -7,6 +7,7 @@ use super::rewrites::commits_before_rewrites;
 use super::stack_files::{Lower, StackFiles, Stage, stacked_id};
 use crate::charter::{MemberName, RefName};
 use crate::client::changes::state::proposal::ProposalView;
+use crate::client::changes::state::stacks::is_below;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::{Code, Error, NextStep, Result, Session};
 use crate::consensus::Proposal;
@@ -25,9 +26,7 @@ impl Branch {
         self.forget_copies(session, member)?;
         self.add_withdrawn_stacked(session, member, name)?;
         self.await_revisions(session, name)?;
-        for changes in [&mut self.open, &mut self.withdrawn] {
-            changes.sort_by_key(|it| self.commits.iter().position(|commit| *commit == it.commit));
-        }
+        self.sort_changes();
         Ok(self)
     }
 
@@ -54,17 +53,29 @@ impl Branch {
     /// from its commits. Otherwise the branch would bring those commits without her fixes.
     fn await_revisions(&mut self, session: &Session, name: &RefName) -> Result<()> {
         let tally = &session.loaded.tally;
-        for &Lower { id, commit } in &self.withdrawn {
-            if commit == self.tip || self.open.iter().any(|it| has(session, it.commit, commit)) {
+        for old in &self.withdrawn {
+            let Lower { id, commit } = *old;
+            if commit == self.tip || self.waits_with(session, old, &[])? {
                 continue;
             }
             let author = tally.proposal(id).map(|it| &it.author);
-            let mut revisions = open_changes_with(session, name, commit)?.into_iter();
+            let mut revisions = open_changes_with(session, name, old)?.into_iter();
             if let Some(&Proposal { id, .. }) = revisions.find(|it| Some(&it.author) == author) {
                 self.open.push(Lower { id, commit });
             }
         }
         Ok(())
+    }
+
+    /// Returns whether an open change of the branch would bring the commits of a withdrawn one. The
+    /// changes that the author `replaces` do not count.
+    fn waits_with(&self, session: &Session, old: &Lower, replaces: &[EntryId]) -> Result<bool> {
+        for open in &self.open {
+            if !replaces.contains(&open.id) && brings(session, open.id, open.commit, old)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the latest commit that the ref had before a rewrite. `None` if the branch has none.
@@ -126,13 +137,10 @@ impl Candidate<'_> {
     }
 
     fn is_abandoned(&self, old: &Lower, revision: Option<&ProposalView>) -> Result<bool> {
-        if is_on_another_branch(self.session, self.name, old.commit)? {
+        if is_on_another_branch(self.session, self.name, old.commit)?
+            || self.branch.waits_with(self.session, old, self.replaces)?
+        {
             return Ok(false);
-        }
-        for open in &self.branch.open {
-            if !self.replaces.contains(&open.id) && has(self.session, open.commit, old.commit) {
-                return Ok(false);
-            }
         }
         if let Some(revision) = revision {
             let commits = self.session.commits_of(revision.change_id)?;
@@ -156,10 +164,12 @@ impl Candidate<'_> {
             if id == old.id || replaced_changes(tally, id).any(|it| it == old.id) {
                 return Ok(true);
             }
-            // A stacked change has only its own commits, and waits for those below.
-            if tally.proposal(id).is_some() {
-                let commits = self.session.commits_of(id)?;
-                if commits.iter().any(|it| has(self.session, *it, old.commit)) {
+            // A private stacked change has only its own commits, and waits for those below.
+            if tally.proposal(id).is_none() {
+                continue;
+            }
+            for commit in self.session.commits_of(id)? {
+                if brings(self.session, id, commit, old)? {
                     return Ok(true);
                 }
             }
@@ -171,7 +181,7 @@ impl Candidate<'_> {
     fn is_in_open_change(&self, old: &Lower) -> Result<bool> {
         let tally = &self.session.loaded.tally;
         let is_own = |id| !is_by_another(tally, id, self.member);
-        let open = open_changes_with(self.session, self.name, old.commit)?;
+        let open = open_changes_with(self.session, self.name, old)?;
         Ok(open.iter().any(|it| is_own(it.id) || !is_own(old.id)))
     }
 
@@ -184,8 +194,12 @@ impl Candidate<'_> {
         {
             return Ok(Some(commit));
         }
-        let mut commits = self.branch.open.iter().map(|it| it.commit);
-        Ok(commits.find(|it| has(self.session, old.commit, *it)))
+        for open in &self.branch.open {
+            if self.session.has_ancestor(old.commit, open.commit)? {
+                return Ok(Some(open.commit));
+            }
+        }
+        Ok(None)
     }
 
     fn message(&self, old: &Lower, revision: Option<&ProposalView>) -> String {
@@ -207,10 +221,11 @@ impl Candidate<'_> {
     }
 }
 
-/// Servers drop the commits of withdrawn changes, and one that is gone has no ancestors here.
-fn has(session: &Session, commit: Oid, ancestor: Oid) -> bool {
-    let objects = session.loaded.objects();
-    objects.is_ancestor(ancestor, commit).unwrap_or(false)
+/// Returns whether a change that ends at `commit` would bring the commits of a withdrawn one. A stacked
+/// proposal never brings those below it.
+fn brings(session: &Session, change: EntryId, commit: Oid, old: &Lower) -> Result<bool> {
+    Ok(!is_below(&session.loaded.tally, old.id, change)
+        && session.has_ancestor(commit, old.commit)?)
 }
 
 /// Returns the change that has replaced a proposal or a stacked change.
@@ -222,11 +237,12 @@ fn revision_of(session: &Session, id: EntryId) -> Result<Option<ProposalView>> {
     new.map(|it| session.change_view(it)).transpose()
 }
 
-/// Returns the open proposals of a ref that have a commit. Leaves out those whose commits are not here.
+/// Returns the open proposals of a ref that would bring the commits of a withdrawn change. Leaves out
+/// those whose commits are not here.
 fn open_changes_with<'a>(
     session: &'a Session,
     name: &RefName,
-    commit: Oid,
+    old: &Lower,
 ) -> Result<Vec<&'a Proposal>> {
     let tally = &session.loaded.tally;
     let mut found = Vec::new();
@@ -235,7 +251,7 @@ fn open_changes_with<'a>(
             && change.name == *name
             && !change.is_renewal_or_batch()
             && let Some(to) = change.to
-            && has(session, to, commit)
+            && brings(session, proposal.id, to, old)?
             && !tally.is_withdrawn(proposal.id)
             && session.change_view(proposal.id)?.is_under_way()
         {

@@ -62,9 +62,7 @@ pub(super) fn check_not_amended(
             landed.extend(as_other_commits.map(|it| it.commit));
         }
         for commit in landed {
-            // A commit that is gone covers nothing.
-            let covers = |last: &Oid| objects.is_ancestor(commit, *last).unwrap_or(false);
-            if !copied.iter().any(covers)
+            if !is_covered(session, commit, &copied)?
                 && !objects.is_ancestor(commit, branch.tip)?
                 && (!squashes || would_undo_edits(merger, commit, branch.tip)?)
             {
@@ -73,6 +71,16 @@ pub(super) fn check_not_amended(
         }
     }
     Ok(())
+}
+
+/// Returns whether a commit is in the history of one of the others.
+fn is_covered(session: &Session, commit: Oid, others: &[Oid]) -> Result<bool> {
+    for &other in others {
+        if session.has_ancestor(other, commit)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns the ref whose reflog shows what a revision was before. `None` if it names no branch.

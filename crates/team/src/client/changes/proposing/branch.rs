@@ -32,6 +32,8 @@ pub(crate) struct Branch {
     pub withdrawn: Vec<Lower>,
     /// The last commits of the changes that had landed, until a rewrite dropped them.
     pub dropped: Vec<Oid>,
+    /// Further commits whose history is not the author's work, if the branch becomes a stacked proposal.
+    pub below: Vec<Oid>,
 }
 
 /// The changes whose last commit is this one.
@@ -55,6 +57,7 @@ impl Branch {
             repeated: Vec::new(),
             withdrawn: Vec::new(),
             dropped: Vec::new(),
+            below: Vec::new(),
         };
         if objects.parents(tip)? == [from] {
             return Ok(branch);
@@ -75,11 +78,16 @@ impl Branch {
         let is_linear = session.charter()?.1.policy().history == History::Linear
             || session.loaded.tally.period(name).is_some();
         let waiting = StackFiles::of(session).waiting()?;
+        let mut copies = rebased;
+        if !is_linear && session.charter()?.1.version().has_stacks {
+            // Here only a stacked proposal is squashed, and its commits never land as they are.
+            copies.extend(StackFiles::of(session).sources()?);
+        }
         for &commit in &branch.commits {
             // The first proposal of a commit comes before its copies.
             let mut ids = Vec::from_iter(marks.remove(&commit).unwrap_or_default());
             ids.sort_by_key(|id| tally.dag().find(*id));
-            let is_rebased = rebased.iter().any(|(_, copy)| *copy == commit);
+            let is_rebased = copies.iter().any(|(_, copy)| *copy == commit);
             for id in ids {
                 let view = session.view(session.latest_version(id))?;
                 let has_landed = is_decided_within(session, id, from)
@@ -117,6 +125,13 @@ impl Branch {
         Ok(branch)
     }
 
+    /// Puts the open and withdrawn changes into the order of their commits.
+    pub(super) fn sort_changes(&mut self) {
+        for changes in [&mut self.open, &mut self.withdrawn] {
+            changes.sort_by_key(|it| self.commits.iter().position(|commit| *commit == it.commit));
+        }
+    }
+
     /// Returns the new commit whose subject is the best title, and the oldest of equal ones. Returns
     /// the tip if all are merges.
     pub fn title_commit(&self, session: &Session) -> Result<Oid> {
@@ -130,6 +145,23 @@ impl Branch {
             }
         }
         Ok(best)
+    }
+
+    /// Leaves out the commits of the change below a stacked proposal. `from` is where that starts.
+    pub(super) fn drop_lower(
+        &mut self,
+        session: &Session,
+        upper: EntryId,
+        from: Oid,
+    ) -> Result<()> {
+        if let Some(lower) = session.loaded.tally.lower_change(upper)
+            && let Some(last) = session.last_commit_in(lower, self.tip)?
+        {
+            let mut behind = Vec::from_iter(session.protected_branches()?.into_values());
+            behind.extend([from, last]);
+            self.commits = session.repo.commits_between(&behind, self.tip)?;
+        }
+        Ok(())
     }
 
     /// Returns the last commit that has landed as another one, if the author should catch up by

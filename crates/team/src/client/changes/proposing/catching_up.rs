@@ -4,9 +4,11 @@
 use super::branch::{Branch, is_decided_within};
 use super::branch_change::Search;
 use super::rewrites::is_rewritten_since;
+use super::squash::with_edits;
 use super::stack_files::StackFiles;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
+use crate::client::changes::state::stacks::waits_for_lower;
 use crate::client::{Result, Session};
 use crate::id::{EntryId, Oid};
 use crate::repo::objects::history::CommitText;
@@ -17,7 +19,10 @@ impl Search<'_> {
     /// Records which commits of the branch stand for changes that were proposed on an earlier base.
     pub(super) fn record_catching_up(&self) -> Result<()> {
         let session = self.session;
-        for view in self.changes_with_same_subject()? {
+        let mut views = self.changes_with_same_subject()?;
+        // A stacked change is compared on top of the commits that stand for its lower change.
+        views.sort_by_cached_key(|it| session.loaded.tally.changes_below(it.id).count());
+        for view in views {
             if can_be_kept(session, &view)
                 && view.subject.ref_name() == Some(&self.ref_name()?)
                 && !Origins::of(session)?.is_elsewhere(view.change_id)
@@ -74,9 +79,17 @@ impl Search<'_> {
         if change.rewrite || !objects.contains(to)? {
             return Ok(None);
         }
-        let before = Branch::read(session, &change.name, (from, own), true)?;
+        let mut before = Branch::read(session, &change.name, (from, own), true)?;
+        before.drop_lower(session, id, from)?;
         let mut landed = Vec::from_iter(before.landed.iter().map(|it| it.commit));
         landed.push(value);
+        if let Some(lower) = session.loaded.tally.lower_change(id) {
+            match session.last_commit_in(lower, self.head.tip)? {
+                Some(commit) => landed.push(commit),
+                None if !session.loaded.tally.was_decided(lower) => return Ok(None),
+                None => {}
+            }
+        }
         let old = steps(objects, &before.commits)?;
         let new = steps(
             objects,
@@ -88,17 +101,22 @@ impl Search<'_> {
             Some([_, ..]) => self.head.tip,
             _ => return Ok(None),
         };
+        for (step, copy) in old.into_iter().zip(new) {
+            if !is_same_commit(objects, step, copy)? {
+                return Ok(None);
+            }
+        }
+        if waits_for_lower(&session.loaded.tally, id) {
+            let is_copy = !session.commits_of(id)?.contains(&last)
+                && with_edits(session, from, &landed, last)? == Ok(objects.tree_of(to)?);
+            return Ok(is_copy.then_some(last));
+        }
         let [base] = *session.repo.merge_bases(value, last)? else {
             return Ok(None);
         };
         // Whoever makes a change again after its revert means it.
         if session.repo.merge_bases(from, own)? == [base] || is_decided_within(session, id, last) {
             return Ok(None);
-        }
-        for (step, copy) in old.into_iter().zip(new) {
-            if !is_same_commit(objects, step, copy)? {
-                return Ok(None);
-            }
         }
         // A merge can have edits of its own.
         let whole = Carried {
@@ -135,9 +153,11 @@ fn can_be_kept(session: &Session, view: &ProposalView) -> bool {
         ProposalState::Decided | ProposalState::Landed => {
             !is_rewritten_since(&session.loaded.tally, view.id)
         }
-        ProposalState::Open | ProposalState::Approved | ProposalState::Queued => {
-            !has_failure(session, view) && !session.is_stopped(view)
-        }
+        ProposalState::Stacked if view.status.has_turn_of_author() => false,
+        ProposalState::Open
+        | ProposalState::Approved
+        | ProposalState::Queued
+        | ProposalState::Stacked => !has_failure(session, view) && !session.is_stopped(view),
         _ => false,
     }
 }

@@ -34,10 +34,11 @@ impl Session {
             return None;
         }
         // If Git fails here, the advice is a merge. Following it reports the cause.
-        self.find_rebase(view.change_id).ok()?
+        self.find_rebase(view).ok()?
     }
 
-    fn find_rebase(&self, id: EntryId) -> Result<Option<NeededRebase>> {
+    fn find_rebase(&self, view: &ProposalView) -> Result<Option<NeededRebase>> {
+        let id = view.change_id;
         let tally = &self.loaded.tally;
         let Some(change) = tally.ref_change(id).filter(|it| !it.rewrite) else {
             return Ok(None);
@@ -49,6 +50,13 @@ impl Session {
             return Ok(None);
         };
         let short = quote::line(name.short());
+        if tally.lower_change(id).is_some() && !self.loaded.objects().is_ancestor(start, onto)? {
+            // The ref lacks the commits below it, and a merge would bring them along.
+            let obstacle = self.lost_proposal(view, false).obstacle_in(view);
+            let reason = obstacle.unwrap_or_else(|| format!("it no longer fits on {short}"));
+            let step = self.rebase_of_stack(id, onto)?;
+            return Ok(step.map(|step| NeededRebase { reason, step }));
+        }
         let reason = if is_swallowed(self, id, onto)? {
             format!("{short} has its commits without their edits")
         } else if !self.loaded.objects().is_ancestor(start, onto)?

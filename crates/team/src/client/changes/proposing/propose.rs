@@ -13,8 +13,9 @@ use super::draft::Wanted;
 pub use super::propose_request::{Propose, ProposeOptions, Target};
 use super::proposed_value::{Order, Prepared, approve_own, override_own, withdraw_once};
 use super::squash::Squash;
-use super::stack_files::{Intent, Stage, stacked_id};
+use super::stack_files::{Intent, Lower, Stage, stacked_id};
 use super::stacking::{close, find_own, propose_stacked, stack};
+use super::way_back::RebasedStack;
 use crate::charter::{History, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::clearance::{forge_state, is_final};
@@ -45,7 +46,7 @@ pub use crate::client::session::ref_choice::choose_ref;
 /// What was proposed.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Proposed {
-    /// The proposal. If its state is `stacked`, only this clone knows the id.
+    /// The proposal. Only this clone knows the id of a stacked change that is not public.
     pub id: EntryId,
     /// Whether the member had proposed the same before.
     pub existing: bool,
@@ -191,8 +192,9 @@ impl Submitted {
 /// Proposes that a protected ref move, approves the proposal, and pushes. The same proposal again
 /// adds nothing.
 ///
-/// A commit that is built on an open proposal is only recorded: its state is
-/// [`ProposalState::Stacked`]. The member's first sync after that decision proposes it.
+/// A commit that is built on an open proposal has the state [`ProposalState::Stacked`]. From format 5
+/// on, it is proposed at once. Otherwise it is only recorded, and the member's first sync after that
+/// decision proposes it.
 ///
 /// For a branch that a forge merges, the proposal is one commit on top of the merge base, and cannot
 /// be stacked. A panel opens its pull request once it is approved.
@@ -275,6 +277,8 @@ pub fn submit(
         (None, None) => (None, None),
     };
     let intent = intent_of(session, (request, options), title, inherited)?;
+    repeat_lower_changes(writer, context, request, options, &intent.name, old)?;
+    let session = writer.session();
     let keep_commits =
         options.keep_commits || replaced.as_ref().is_some_and(|it| it.kept_commits(session));
     // The ref may have moved on while the author revised.
@@ -326,6 +330,65 @@ pub fn submit(
         replaces: replaced.map(|replaced| replaced.id).or(old),
         notes,
     })
+}
+
+/// Proposes the member's changes below the target again, if she has rebased them with it. `old` is the
+/// change that the target replaces.
+fn repeat_lower_changes(
+    writer: &mut Writer,
+    context: &Context,
+    request: &Propose,
+    options: &ProposeOptions,
+    name: &RefName,
+    old: Option<EntryId>,
+) -> Result<()> {
+    let session = writer.session();
+    if options.keep_commits || !session.charter()?.1.version().has_stacks {
+        return Ok(());
+    }
+    let Some(Head { tip, .. }) = Head::of_target(&session.repo, &request.target)? else {
+        return Ok(());
+    };
+    let stack = RebasedStack {
+        session,
+        member: writer.member(),
+        name,
+        tip,
+        replaces: old,
+    };
+    let Some(Lower { id, commit }) = stack.change_to_repeat()? else {
+        return Ok(());
+    };
+    let lower_request = Propose {
+        replaces: Some(id.to_string()),
+        title: None,
+        approve: request.approve,
+        ..Propose::new(commit.to_string(), "")
+    };
+    let lower_options = ProposeOptions {
+        asks_owner: options.asks_owner,
+        revives: options.revives,
+        merges_if_moved: true,
+        ..ProposeOptions::default()
+    };
+    // This begins with the changes below that one.
+    match submit(writer, context, &lower_request, &lower_options) {
+        Ok(new) => {
+            let words = format!("{} was proposed again as {}.", id.short(), new.id.short());
+            writer.workspace_mut().session.notes.push(Note::ToDo(words));
+            Ok(())
+        }
+        Err(error) if error.code == Code::NothingToPropose => Ok(()),
+        Err(error) => Err(error.map_next(|step| match step {
+            NextStep::Rebase { after, onto, .. } => NextStep::Rebase {
+                commit: tip,
+                after,
+                onto,
+                replaces: old,
+            },
+            other => other,
+        })),
+    }
 }
 
 impl MemberTexts for Propose {
@@ -408,7 +471,7 @@ fn carry_out(
     let intent = order.intent;
     match prepared {
         Prepared::Waits { commit, lower } => {
-            let (id, existing) = stack(writer, intent.clone(), (commit, lower), order.replaces)?;
+            let (id, existing) = stack(writer, intent.clone(), (commit, lower))?;
             // The note says how to take over the lower change, so it must be the author's own.
             let lower_author = writer.session().change_view(lower.id)?.proposer;
             if lower_author != *writer.member()
@@ -425,7 +488,11 @@ fn carry_out(
         }
         Prepared::Ready(ready) => {
             let (commit, notes) = (ready.commit, ready.notes.clone());
+            let repeats = ready.repeats.clone();
             let (id, existing) = ready.sign(writer, intent.withdraws)?;
+            for old in repeats.into_iter().filter(|old| *old != id) {
+                withdraw_once(writer, Some(old))?;
+            }
             if !existing {
                 claim_target(writer, id, order.target)?;
             }
@@ -562,7 +629,8 @@ impl Replaced {
         let Some(&tip) = session.commits_of(self.id)?.first() else {
             return Ok(false);
         };
-        let branch = Branch::read(session, &self.change.name, (from, tip), true)?;
+        let mut branch = Branch::read(session, &self.change.name, (from, tip), true)?;
+        branch.drop_lower(session, self.id, from)?;
         let text = Squash::of(session, &branch, from)?.text(&self.change.title, None);
         // Release 0.8.0 masked a member's text by the guess too.
         Ok(mask_suspected(&text) == mask_suspected(&self.change.text))

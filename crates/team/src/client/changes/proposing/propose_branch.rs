@@ -66,7 +66,7 @@ pub fn propose_branch(
         }
         Some(view) if search.asks_for_nothing_new(&view, options, new_commits)? => {
             let has_caught_up = search.has_caught_up(&view)?;
-            if options.overrides && view.status.stack.is_none() {
+            if options.overrides && view.status.stack.as_ref().is_none_or(|it| it.is_public) {
                 override_own(writer, view.id, &view.title)?;
             }
             if has_caught_up {
@@ -86,6 +86,18 @@ pub fn propose_branch(
             request.replaces = Some(view.change_id.to_string());
             match submit(writer, context, &request, options) {
                 Err(error) if error.code == Code::NothingToPropose && has_same_files => {
+                    Submitted::as_before(view.id)
+                }
+                // Its status says which change below it is gone, and how to rebase the whole stack.
+                Err(error)
+                    if error.code == Code::NotDescendant
+                        && has_same_files
+                        && view
+                            .status
+                            .stack
+                            .as_ref()
+                            .is_some_and(|it| it.gone.is_some()) =>
+                {
                     Submitted::as_before(view.id)
                 }
                 result => result?,

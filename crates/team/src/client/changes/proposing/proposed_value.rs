@@ -6,6 +6,7 @@ use super::borrowed::Borrowed;
 use super::branch::Branch;
 use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
+use super::footing::{Footing, note_on_stacking};
 use super::needed_rebase::{check_not_swallowed, is_swallowed};
 use super::old_base::old_bases;
 use super::own_hooks;
@@ -60,7 +61,7 @@ pub(super) enum Prepared {
     Ready(Box<Ready>),
     /// The member has an open proposal of this commit, in these words.
     Open(EntryId),
-    /// The commit is built on an open change.
+    /// The commit is built on an open change, and the rules permit no stacked proposal on that.
     Waits {
         commit: Oid,
         lower: Lower,
@@ -74,6 +75,8 @@ pub(super) struct Ready {
     pub commit: Option<Oid>,
     /// The commits of the author that the proposed one stands for, although it lacks them.
     sources: Vec<Oid>,
+    /// The member's stacked proposals of the same commit, which the new one makes needless.
+    pub repeats: Vec<EntryId>,
     pub notes: Vec<Note>,
 }
 
@@ -155,6 +158,7 @@ impl Order<'_> {
             },
             commit,
             sources: Vec::new(),
+            repeats: Vec::new(),
             notes: Vec::new(),
         };
         if let (Some(from), Some(commit)) = (from, commit)
@@ -234,7 +238,7 @@ impl Order<'_> {
         let (session, intent) = (writer.session(), self.intent);
         let period = session.loaded.tally.period(&intent.name);
         let is_linear = session.charter()?.1.policy().history == History::Linear;
-        let squashes = (is_linear || period.is_some()) && !self.keep_commits;
+        let mut squashes = (is_linear || period.is_some()) && !self.keep_commits;
         let commits = Branch::read(session, &intent.name, (from, commit), squashes)?;
         let mut branch = commits.proposed_by(session, writer.member(), &intent.name)?;
         let slot = Slot {
@@ -257,15 +261,28 @@ impl Order<'_> {
             };
             candidate.check_not_abandoned(from)?;
         }
-        let parent = match (&period, self.target) {
+        let mut parent = match (&period, self.target) {
             (Some(period), Target::Commit(_)) => starting_commit(session, period, &branch, from)?,
             _ => from,
         };
+        ready.repeats = branch.stacked_at_tip(session, writer.member());
+        let mut lower = gone;
+        let mut footing = None;
+        if gone.is_none() && self.may_wait() {
+            if !intent.revives {
+                branch.stay_on_lower(session, &[self.replaces, &ready.repeats].concat())?;
+            }
+            lower = branch.lower(session, from, self.replaces)?;
+            if let Some(lower) = lower {
+                footing = Footing::take(session, &mut branch, from, lower, self.replaces)?;
+            }
+        }
+        if let Some(footing) = &footing {
+            ready.wanted.base = footing.lower;
+            parent = footing.start;
+            squashes |= !footing.keeps_commits;
+        }
         ready.wanted.from = Some(parent);
-        let lower = match gone {
-            None if self.may_wait() => branch.lower(session, from, self.replaces)?,
-            gone => gone,
-        };
         let mut old = vec![from];
         old.extend(branch.landed.iter().chain(&lower).map(|it| it.commit));
         let borrowed = Borrowed::find(session, &intent.name, &old, commit)?;
@@ -293,15 +310,21 @@ impl Order<'_> {
             };
             return Err(borrowed.refusal(from, commit, consent));
         }
+        let merger = self.merger(writer);
         if let Some(lower) = lower {
-            return match &period {
-                Some(period) => Err(cannot_stack(period, lower.id)),
-                None => Ok(Some(Prepared::Waits { commit, lower })),
+            if let Some(period) = &period {
+                return Err(cannot_stack(period, lower.id));
+            }
+            session.check_not_below(self.replaces, lower.id)?;
+            let Some(footing) = footing else {
+                return Ok(Some(Prepared::Waits { commit, lower }));
             };
+            stack_into(ready, &merger, squash.as_ref(), &branch, &footing)
+                .map_err(|error| footing.explain(error))?;
+            return Ok(None);
         }
         let repeated = branch.repeated.iter().map(|it| it.id);
         ready.notes.extend(repeated.map(Note::DecidedBefore));
-        let merger = self.merger(writer);
         if has_moved && period.is_none() {
             self.check_merge(&merger, &branch, from, squashes)?;
         }
@@ -447,6 +470,38 @@ impl Order<'_> {
     }
 }
 
+/// Puts a commit into `ready` that has the author's own edits on top of the lower change.
+fn stack_into(
+    ready: &mut Ready,
+    merger: &Merger<'_>,
+    squash: Option<&Squash<'_>>,
+    branch: &Branch,
+    footing: &Footing,
+) -> Result<()> {
+    let session = merger.writer.session();
+    let start = footing.start;
+    if let Some(squash) = squash {
+        squash_into(ready, merger, squash, branch, start)?;
+        if session.charter()?.1.policy().history != History::Linear {
+            ready
+                .notes
+                .retain(|it| !matches!(it, Note::Squashed { .. }));
+            ready.notes.push(Note::ToDo(format!(
+                "Your branch has commits that {} lacks, so one commit was made of your own edits. \
+                 Your branch stays as it is.",
+                footing.lower.short()
+            )));
+        }
+    } else if !session.loaded.objects().is_ancestor(start, branch.tip)? {
+        ready.wanted.to = Some(merge_new_commits(merger, branch, start)?);
+    } else if let Some(merged) = merger.keep_first_parent_line(start, branch.tip)? {
+        ready.wanted.to = Some(merged);
+    }
+    let note = note_on_stacking(session, footing.lower);
+    ready.notes.push(Note::ToDo(note));
+    Ok(())
+}
+
 /// Puts the one commit of a branch into `ready`.
 fn squash_into(
     ready: &mut Ready,
@@ -489,7 +544,7 @@ fn squash_into(
     Ok(())
 }
 
-/// Merges a branch whose first commits are rebased copies of a change that has landed.
+/// Merges a branch whose first commits may be rebased copies of a change that has landed.
 ///
 /// Why no plain merge: it would bring back whatever the later commits have removed from that change.
 fn merge_new_commits(merger: &Merger<'_>, branch: &Branch, from: Oid) -> Result<Oid> {
@@ -763,6 +818,7 @@ pub(super) fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId>
                     }
                 }
                 Some(State::Decided) => return Some(id),
+                _ if proposal.is_stacked() && !tally.is_withdrawn(id) => return Some(id),
                 // Others may still decide a withdrawn proposal, but its author cannot rely on it.
                 Some(State::Open | State::Approved) if !tally.is_withdrawn(id) => return Some(id),
                 _ => {}

@@ -11,7 +11,7 @@ use crate::client::session::Session;
 use crate::id::Oid;
 use crate::ledger::limits;
 use crate::repo::objects::history::CommitText;
-use crate::repo::{Ident, MergeOutcome};
+use crate::repo::{Ident, MergeOutcome, Objects};
 use crate::store::{commit_message, is_well_formed, well_formed_author};
 
 /// The commits of a branch, as one.
@@ -124,31 +124,16 @@ impl<'a> Squash<'a> {
 
     /// Returns the files of the one commit as a tree, or the paths that conflict.
     pub fn tree(&self) -> Result<std::result::Result<Oid, Vec<String>>> {
-        let (repo, objects) = (&self.session.repo, self.session.loaded.objects());
-        let Branch { tip, landed, .. } = self.branch;
-        if landed.is_empty() && objects.is_ancestor(self.from, *tip)? {
-            return Ok(Ok(objects.tree_of(*tip)?));
-        }
-        let nobody = Ident {
-            name: "git-quorum".to_owned(),
-            email: "squash@git-quorum.invalid".to_owned(),
-            seconds: self.time()?,
-        };
-        // Git must take the commits that have landed for merged. Then it leaves their changes as the
-        // ref has them, also after a revert.
-        let mut parents = vec![self.from];
-        parents.extend(landed.iter().map(|it| it.commit));
-        parents.dedup();
-        let ours = repo.commit_tree(objects.tree_of(self.from)?, &parents, "", &nobody)?;
-        match repo.merge_except_lock_files(ours, *tip, "", &nobody)? {
-            MergeOutcome::Commit(merged) => Ok(Ok(objects.tree_of(merged)?)),
-            MergeOutcome::Conflict(paths) => Ok(Err(paths)),
-        }
+        let mut behind = Vec::from_iter(self.branch.landed.iter().map(|it| it.commit));
+        behind.extend(&self.branch.below);
+        with_edits(self.session, self.from, &behind, self.branch.tip)
     }
 
     /// Stores the commit. It has the author of the first commit, and the committer of the last one.
     pub fn store(&self, tree: Oid, (title, text): (&str, &str), by: &MemberName) -> Result<Oid> {
-        let (objects, from, time) = (self.session.loaded.objects(), self.from, self.time()?);
+        let objects = self.session.loaded.objects();
+        let from = self.from;
+        let time = time_of(objects, from, self.branch.tip)?;
         let at_time = |line: &str| format!("{} {time} +0000", person(line));
         let first = self.commits.first().and_then(|it| it.header("author"));
         let first = first.unwrap_or_default();
@@ -167,13 +152,45 @@ impl<'a> Squash<'a> {
         );
         Ok(objects.write_commit(raw.as_bytes())?)
     }
+}
 
-    /// The commit is neither older than its parent nor than the author's last commit.
-    fn time(&self) -> Result<u64> {
-        let objects = self.session.loaded.objects();
-        let tip = objects.commit_time(self.branch.tip).unwrap_or(0);
-        Ok(objects.commit_time(self.from)?.max(tip).min(limits::TIME))
+/// Returns the files of `from` with the edits of `tip` as a tree, or the paths that conflict. Leaves
+/// out the edits in the history of the commits `behind`.
+pub(super) fn with_edits(
+    session: &Session,
+    from: Oid,
+    behind: &[Oid],
+    tip: Oid,
+) -> Result<std::result::Result<Oid, Vec<String>>> {
+    let repo = &session.repo;
+    let objects = session.loaded.objects();
+    if behind.is_empty() && objects.is_ancestor(from, tip)? {
+        return Ok(Ok(objects.tree_of(tip)?));
     }
+    let nobody = Ident {
+        name: "git-quorum".to_owned(),
+        email: "squash@git-quorum.invalid".to_owned(),
+        seconds: time_of(objects, from, tip)?,
+    };
+    // Git must take those commits for merged. Then it leaves their changes as `from` has them, also
+    // after a revert.
+    let mut parents = vec![from];
+    for commit in behind {
+        if !parents.contains(commit) {
+            parents.push(*commit);
+        }
+    }
+    let ours = repo.commit_tree(objects.tree_of(from)?, &parents, "", &nobody)?;
+    match repo.merge_except_lock_files(ours, tip, "", &nobody)? {
+        MergeOutcome::Commit(merged) => Ok(Ok(objects.tree_of(merged)?)),
+        MergeOutcome::Conflict(paths) => Ok(Err(paths)),
+    }
+}
+
+/// A squash is neither older than its parent nor than the author's last commit.
+fn time_of(objects: &Objects, from: Oid, tip: Oid) -> Result<u64> {
+    let last = objects.commit_time(tip).unwrap_or(0);
+    Ok(objects.commit_time(from)?.max(last).min(limits::TIME))
 }
 
 /// Returns the subject of a commit, cut to the length of a title.

@@ -1,7 +1,7 @@
-//! Stacked changes: what they wait for, and what their authors must do if they cannot go on.
+//! Private stacked changes: what they wait for, and what their authors must do if they cannot go on.
 //!
-//! A stacked change is not in the ledger. Its view has the form of a proposal's, so that commands
-//! and programs treat both alike.
+//! Where the rules permit no stacked proposal, a change waits outside the ledger. Its view has the
+//! form of a proposal's, so that commands and programs treat both alike.
 
 use std::collections::BTreeSet;
 
@@ -19,6 +19,7 @@ use crate::client::session::{Session, find_id};
 use crate::client::{Bounded, Code, NextStep};
 use crate::consensus::{Need, Subject};
 use crate::id::{EntryId, Oid};
+use crate::repo::RepoError;
 
 /// How many changes of a stack are followed. Only damaged records form a circle.
 const DEPTH: usize = 1024;
@@ -114,7 +115,37 @@ impl Session {
             };
             ids.push(last);
         }
+        ids.extend(self.loaded.tally.undecided_below(last));
         Ok(ids)
+    }
+
+    /// Fails if a change that is built on `lower` would wait for one that it `replaces`.
+    pub(super) fn check_not_below(&self, replaces: &[EntryId], lower: EntryId) -> Result<()> {
+        let below = self.changes_below(lower)?;
+        let Some(old) = replaces.iter().find(|old| below.contains(old)) else {
+            return Ok(());
+        };
+        let old = old.short();
+        let upper = lower.short();
+        let message = format!(
+            "The commit is built on {upper}, which waits for {old}. So it cannot replace {old}."
+        );
+        let advice = format!(
+            "move the revision below {upper} with git rebase -i, then: git quorum propose COMMIT \
+             --replaces {old}; or add --keep-commits to propose everything as one change"
+        );
+        Err(Error::new(Code::BadInput, message).hint(advice))
+    }
+
+    /// Returns whether a commit has another one in its history. Servers drop the commits of withdrawn
+    /// changes, and a faulty member can propose any object. Neither has ancestors here.
+    pub(super) fn has_ancestor(&self, commit: Oid, ancestor: Oid) -> Result<bool> {
+        match self.loaded.objects().is_ancestor(ancestor, commit) {
+            Err(RepoError::Missing(_) | RepoError::Shallow(_) | RepoError::Malformed { .. }) => {
+                Ok(false)
+            }
+            found => Ok(found?),
+        }
     }
 
     /// Returns how far the lower change is. Follows a replacement that has the same commit.
@@ -329,8 +360,10 @@ impl Session {
         Ok(StackStatus {
             waits_for,
             obstacle,
+            is_public: false,
             step,
             is_stuck_below: false,
+            gone: None,
         })
     }
 }

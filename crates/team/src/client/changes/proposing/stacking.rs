@@ -1,4 +1,4 @@
-//! Stacks a change, proposes it when its turn comes, or gives it up.
+//! Stacks a change in this clone, proposes it when its turn comes, or gives it up.
 
 use super::branch_claim::claim_branch;
 use super::draft::expected_value;
@@ -19,21 +19,15 @@ use crate::ledger::{Reject, RejectReason, limits};
 use crate::store::AppendError;
 
 /// Records that a commit waits for the lower change. Returns its id, and whether it waited before.
-/// `replaces` has the changes that it takes the place of.
 pub(super) fn stack(
     writer: &mut Writer,
     mut intent: Intent,
     (commit, lower): (Oid, Lower),
-    replaces: &[EntryId],
 ) -> Result<(EntryId, bool)> {
     check_words(&intent)?;
     // The key's lock also guards the records of stacks.
     writer.workspace_mut().require_key()?;
     let session = writer.session();
-    let below = session.changes_below(lower.id)?;
-    if let Some(old) = replaces.iter().find(|old| below.contains(old)) {
-        return Err(waits_for_itself(*old, lower));
-    }
     let withdraws = intent.withdraws;
     let files = StackFiles::of(session);
     let waiting = files.waiting()?;
@@ -77,18 +71,6 @@ fn check_words(intent: &Intent) -> Result<()> {
         detail: why,
     };
     Err(AppendError::Entry(reject).into())
-}
-
-fn waits_for_itself(old: EntryId, lower: Lower) -> Error {
-    let (old, upper) = (old.short(), lower.id.short());
-    let message = format!(
-        "The commit is built on {upper}, which waits for {old}. So it cannot replace {old}."
-    );
-    let advice = format!(
-        "move the revision below {upper} with git rebase -i, then: git quorum propose COMMIT \
-         --replaces {old}; or add --keep-commits to propose everything as one change"
-    );
-    Error::new(Code::BadInput, message).hint(advice)
 }
 
 /// Ends the wait of a stacked change, if it waits.

@@ -16,6 +16,7 @@ use crate::client::session::Session;
 use crate::client::{Code, NextStep, Note};
 use crate::id::{EntryId, Oid};
 use crate::repo::objects::patch::{FileStat, HistoryLimits, Patch, Pathspecs, Span, TextOptions};
+use crate::wording::with_and;
 
 /// What a proposal changes.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -109,7 +110,27 @@ pub fn diff_with(
     } else {
         None
     };
-    Ok((session.daily_answer(view, next).notes(note), patch))
+    let answer = session.daily_answer(view, next).notes(note);
+    Ok((
+        answer.notes(note_on_lower(session, id, "The patch leaves out")),
+        patch,
+    ))
+}
+
+/// Names the undecided changes below a proposal, after these first words. `None` if there are none.
+pub(crate) fn note_on_lower(session: &Session, id: EntryId, first_words: &str) -> Option<Note> {
+    let tally = &session.loaded.tally;
+    let below = tally
+        .undecided_below(id)
+        .filter_map(|it| tally.proposal(it));
+    let names = Vec::from_iter(below.map(|it| format!("{} by {}", it.id.short(), it.author)));
+    if names.is_empty() {
+        return None;
+    }
+    Some(Note::ToDo(format!(
+        "{first_words} what it is built on, and what is not decided yet: {}.",
+        with_and(names)
+    )))
 }
 
 /// Points a reader of the patch to the lines that no patch has.

@@ -13,12 +13,15 @@ use crate::client::session::Session;
 use crate::consensus::{Proposal, Subject, Tally};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::Verdict;
-use crate::repo::Objects;
 use crate::repo::objects::history::CommitText;
 use crate::repo::objects::patch::{FileChange, Span};
+use crate::repo::{Ancestry, Objects, RepoError};
 
 /// How many decisions of a branch back its undecided changes are looked for.
 const SLOTS_SEARCHED: usize = 256;
+
+/// In how many of each member's last entries stacked proposals are looked for.
+const ENTRIES_SEARCHED: u64 = 1024;
 
 /// Decides whether the tool must leave the approval of a member's own proposal to her, and notes that
 /// for her tasks.
@@ -71,6 +74,14 @@ fn others_work(session: &Session, member: &MemberName, id: EntryId) -> Result<Op
         landed.push(base);
     }
     let mut commits = BTreeSet::new();
+    // The changes below a stacked one land only by decisions of their own.
+    if let Some(lower) = tally.lower_change(id) {
+        for commit in session.commits_of(lower)? {
+            if session.loaded.objects().contains(commit)? {
+                landed.push(commit);
+            }
+        }
+    }
     // A squash hides the commits that it was made of.
     for tip in session.commits_of(id)? {
         if !commits.contains(&tip) {
@@ -89,15 +100,15 @@ fn others_work(session: &Session, member: &MemberName, id: EntryId) -> Result<Op
     if others.is_empty() {
         return Ok(None);
     }
-    let mut work = Work::of(session, &commits);
+    let mut work = Work::of(session, &commits)?;
     for other in others {
-        let mut unread = work.shared_with(other.id);
+        let mut unread = work.shared_with(other.id)?;
         for known in changes.values() {
             if unread.is_empty() {
                 break;
             }
             if is_vouched_for(known) || (is_hers(known) && knows(tally, other, known)) {
-                unread = &unread - &work.shared_with(known.id);
+                unread = &unread - &work.shared_with(known.id)?;
             }
         }
         if !unread.is_empty() {
@@ -121,6 +132,18 @@ fn changes_to_compare<'a, 'b>(
         let slots = decisions.take(SLOTS_SEARCHED).map(|it| it.slot.clone());
         for slot in slots.chain(tally.next_slot(&subject)) {
             found.extend(tally.rivals(&slot));
+        }
+    }
+    let dag = tally.dag();
+    if dag.version(tally.charter_in_force()).has_stacks {
+        // A stacked proposal is in no slot of its ref, and a withdrawal settles it.
+        for member in dag.authors() {
+            let recent = dag.next_seq(member).saturating_sub(ENTRIES_SEARCHED);
+            found.extend(
+                tally
+                    .proposals_by(member, recent)
+                    .filter(|it| it.is_stacked()),
+            );
         }
     }
     found.extend(commits.iter().flat_map(|it| tally.proposals_of(Some(*it))));
@@ -167,81 +190,128 @@ enum Origin {
 /// The commits that a proposal would let in.
 struct Work<'a> {
     session: &'a Session,
-    by_author: BTreeMap<String, Vec<Oid>>,
+    by_author: BTreeMap<String, Vec<Heading>>,
     traces: BTreeMap<Oid, BTreeSet<Trace>>,
 }
 
 impl<'a> Work<'a> {
-    fn of(session: &'a Session, commits: &BTreeSet<Oid>) -> Self {
+    fn of(session: &'a Session, commits: &BTreeSet<Oid>) -> Result<Self> {
         let mut by_author = BTreeMap::<_, Vec<_>>::new();
         for &commit in commits {
-            if let Some(author) = author_of(session.loaded.objects(), commit) {
-                by_author.entry(author).or_default().push(commit);
+            if let Some(heading) = Heading::of(session.loaded.objects(), commit)? {
+                let author = heading.author.clone();
+                by_author.entry(author).or_default().push(heading);
             }
         }
-        Self {
+        Ok(Self {
             session,
             by_author,
             traces: BTreeMap::new(),
-        }
+        })
     }
 
     /// Returns what another change has in common with this work. Compares files only for commits with
     /// the same `author` header, which unrelated changes do not have.
-    fn shared_with(&mut self, id: EntryId) -> BTreeSet<Trace> {
+    fn shared_with(&mut self, id: EntryId) -> Result<BTreeSet<Trace>> {
         let objects = self.session.loaded.objects();
         let mut shared = BTreeSet::new();
-        for commit in commits_in(self.session, id) {
-            if let Some(author) = author_of(objects, commit)
-                && let Some(own_commits) = self.by_author.get(&author)
+        for commit in commits_in(self.session, id)? {
+            if let Some(heading) = Heading::of(objects, commit)?
+                && let Some(own_commits) = self.by_author.get(&heading.author)
             {
-                let theirs = traces_of(objects, commit, &author);
-                for &own in own_commits {
-                    let traces = self.traces.entry(own);
-                    let ours = traces.or_insert_with(|| traces_of(objects, own, &author));
+                let theirs = traces_of(objects, &heading);
+                for own in own_commits {
+                    let traces = self.traces.entry(own.commit);
+                    let ours = traces.or_insert_with(|| traces_of(objects, own));
                     shared.extend(theirs.intersection(ours).cloned());
                 }
             }
         }
-        shared
+        Ok(shared)
     }
 }
 
 /// Returns the commits that a change brings in. Servers drop those of changes that have ended, and an
 /// author cannot have built on commits that her clone lacks.
-fn commits_in(session: &Session, id: EntryId) -> BTreeSet<Oid> {
-    let Some(change) = session.loaded.tally.ref_change(id) else {
-        return BTreeSet::new();
+fn commits_in(session: &Session, id: EntryId) -> Result<BTreeSet<Oid>> {
+    let objects = session.loaded.objects();
+    let Some((from, Some(to))) = session
+        .loaded
+        .tally
+        .ref_change(id)
+        .map(|it| (it.from, it.to))
+    else {
+        return Ok(BTreeSet::new());
     };
-    let span = Span {
-        from: change.from,
-        to: change.to,
+    let Some(last) = if_here(objects.peel(to))? else {
+        return Ok(BTreeSet::new());
     };
-    let mut commits = BTreeSet::from_iter(new_commits(session, span).unwrap_or_default());
-    // Its author chooses `from`, and could hide even the last commit behind that.
-    commits.extend(change.to);
-    commits
+    // Its author chooses `from`. She could name no commit, or hide even the last one behind it.
+    let mut found = None;
+    if from.is_some() {
+        found = if_here(Ancestry::new(objects).latest_new(last, from, usize::MAX))?;
+    }
+    let commits = match found {
+        Some((commits, _)) => commits,
+        None => new_commits(
+            session,
+            Span {
+                from: None,
+                to: Some(last),
+            },
+        )?,
+    };
+    Ok(commits.into_iter().chain([last]).collect())
 }
 
-/// Returns the `author` header of a commit. `None` if this clone has no such commit.
-fn author_of(objects: &Objects, commit: Oid) -> Option<String> {
-    let text = CommitText::as_stored(objects, commit).ok()?;
-    Some(text.header("author").unwrap_or_default().to_owned())
+/// Returns `None` in place of the error that this clone has no such commit.
+fn if_here<T>(read: std::result::Result<T, RepoError>) -> Result<Option<T>> {
+    match read {
+        Ok(value) => Ok(Some(value)),
+        Err(RepoError::Missing(_) | RepoError::Shallow(_) | RepoError::Malformed { .. }) => {
+            Ok(None)
+        }
+        Err(error) => Err(error.into()),
+    }
 }
 
-fn traces_of(objects: &Objects, commit: Oid, author: &str) -> BTreeSet<Trace> {
+/// What a commit says about itself.
+struct Heading {
+    commit: Oid,
+    /// The `author` header.
+    author: String,
+    message: Digest,
+}
+
+impl Heading {
+    /// Returns `None` if this clone has no such commit.
+    fn of(objects: &Objects, commit: Oid) -> Result<Option<Self>> {
+        let text = if_here(CommitText::as_stored(objects, commit))?;
+        Ok(text.map(|text| Self {
+            commit,
+            author: text.header("author").unwrap_or_default().to_owned(),
+            message: Digest::of(text.message.as_bytes()),
+        }))
+    }
+}
+
+fn traces_of(objects: &Objects, heading: &Heading) -> BTreeSet<Trace> {
     // Another member's commit must not fail the command. If it is too large, only its id counts.
-    let mut traces = traces_of_files(objects, commit, author).unwrap_or_default();
-    traces.insert(Trace::Commit(commit));
+    let mut traces = traces_of_files(objects, heading).unwrap_or_default();
+    traces.insert(Trace::Commit(heading.commit));
     traces
 }
 
-fn traces_of_files(objects: &Objects, commit: Oid, author: &str) -> Result<BTreeSet<Trace>> {
+fn traces_of_files(objects: &Objects, heading: &Heading) -> Result<BTreeSet<Trace>> {
+    let Heading {
+        commit,
+        ref author,
+        message,
+    } = *heading;
     let mut traces = BTreeSet::new();
     let [parent] = *objects.parents(commit)? else {
         return Ok(traces);
     };
-    let message = Digest::of(CommitText::as_stored(objects, commit)?.message.as_bytes());
     for file in objects.changed_files(Some(parent), Some(commit))? {
         let file = FileChange::from(file);
         let edit = Edit::of(objects, &file)?;

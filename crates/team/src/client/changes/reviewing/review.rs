@@ -12,12 +12,13 @@ use crate::audit::people_changes::is_consent;
 use crate::charter::ProposedCharter;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::rejection::complete_rejection;
+use crate::client::changes::state::stacks::{waits_for_lower, withdrawn_below};
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-use crate::consensus::{ConditionKind, Draft, State, parents_for};
+use crate::consensus::{ConditionKind, Draft, State, Tally, parents_for};
 use crate::id::EntryId;
 use crate::ledger::{Comment, Review, Statement, Verdict, Withdraw};
 
@@ -277,6 +278,21 @@ pub(crate) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
     if tally.state(id) != Some(State::Superseded) {
         return Ok(());
     }
+    if waits_for_lower(tally, id) {
+        return check_lower_not_withdrawn(tally, id);
+    }
+    if proposal.is_stacked()
+        && let Some(lower) = tally.lower_change(id)
+    {
+        let change = id.short();
+        let outcome = if can_be_renewed(writer, id) || tally.current_version(id) != id {
+            "goes on as a renewal, and checks run on that"
+        } else {
+            "can no longer be renewed, so approving or checking it has no effect"
+        };
+        let message = format!("{} below it is decided. {change} {outcome}.", lower.short());
+        return Err(Error::new(Code::Superseded, message).next(NextStep::Status(id)));
+    }
     let winner = tally
         .decided_in(&proposal.slot)
         .first()
@@ -296,6 +312,19 @@ pub(crate) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
         _ => tally.first_version(id),
     };
     Err(Error::new(Code::Superseded, message).next(NextStep::Status(shown)))
+}
+
+fn check_lower_not_withdrawn(tally: &Tally, id: EntryId) -> Result<()> {
+    let Some(lower) = withdrawn_below(tally, id) else {
+        return Ok(());
+    };
+    let message = format!(
+        "{} is built on {}, which was withdrawn or replaced. Its author must propose it again, so \
+         nothing was signed.",
+        id.short(),
+        lower.short()
+    );
+    Err(Error::new(Code::Superseded, message).next(NextStep::Status(id)))
 }
 
 /// Refuses a proposal whose objects are missing or differ from its claims. Also refuses a proposed

@@ -2,6 +2,7 @@
 //! less protection than her watcher does (ADR 0060).
 
 use super::proposal::ProposalView;
+use super::stacks::is_approved;
 use super::status::Duty;
 use crate::charter::MemberName;
 use crate::client::NextStep;
@@ -49,9 +50,8 @@ impl Session {
     /// Returns whether the member's watcher would refuse to run the code of a proposal.
     pub(super) fn is_unsafe_to_run(&self, view: &ProposalView, member: &MemberName) -> bool {
         let tally = &self.loaded.tally;
-        let is_approved = tally.report(view.id).is_some_and(|it| it.has_quorum());
         view.to.is_some()
-            && (!is_approved || lacks_protection_for(&self.repo, tally, view.id))
+            && (!is_approved(tally, view.id) || lacks_protection_for(&self.repo, tally, view.id))
             && tests_only_approved(&self.repo, member)
     }
 

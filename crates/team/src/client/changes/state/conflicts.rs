@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::lost_to::LostTo;
 use super::proposal::ProposalView;
+use super::stacks::{is_below, waits_for_lower};
 use super::status::{Blocker, Duty, is_pending};
 use crate::charter::MemberName;
 use crate::client::changes::landing::renewable::next_move;
@@ -104,6 +105,10 @@ impl Session {
         if others.is_empty() || new.status.is_for_forge || !new.state.is_open() {
             return Ok(found);
         }
+        // The edits of a stacked change cannot be compared with a ref that lacks its lower change.
+        if waits_for_lower(tally, new.id) {
+            return Ok(found);
+        }
         let (Some(change), Some(ours)) = (tally.ref_change(new.id), self.paths_of(new.id)) else {
             return Ok(found);
         };
@@ -115,6 +120,7 @@ impl Session {
         for &(id, ref theirs) in others {
             if found.len() < most
                 && self.change_id(id) != new.change_id
+                && !waits_for_lower(tally, id)
                 && tally
                     .ref_change(id)
                     .is_some_and(|it| it.name == change.name)
@@ -148,9 +154,14 @@ impl Session {
         let tally = &self.loaded.tally;
         let change = tally.ref_change(view.change_id)?;
         let latest_first = tally.decisions_back(&view.subject)?.map(|it| it.id);
+        // A stacked change starts from the decision that brings its lower change.
+        let brings_lower = |id| {
+            let mut parts = tally.parts_or_itself(id).into_iter();
+            parts.any(|part| is_below(tally, part, view.change_id))
+        };
         let since = Vec::from_iter(
             latest_first
-                .take_while(|id| *id != change.base)
+                .take_while(|id| *id != change.base && !brings_lower(*id))
                 .take(DECISIONS_SEARCHED),
         );
         if since.len() == DECISIONS_SEARCHED {
@@ -180,6 +191,7 @@ impl Session {
         let tally = &self.loaded.tally;
         if let Some(slot) = tally.next_slot(&view.subject)
             && let Some(proposed) = view.to
+            && tally.lower_change(view.id).is_none()
         {
             // A cherry-pick has landed in place of the commit that the author built on.
             let versions = [slot.base, tally.first_version(slot.base)];

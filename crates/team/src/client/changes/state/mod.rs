@@ -19,6 +19,8 @@ pub mod proposal;
 pub(super) mod proposal_state;
 pub mod proposal_step;
 pub(crate) mod rivals;
+mod stack_status;
+pub mod stacks;
 pub mod standing_out;
 pub mod status;
 pub mod stopped;

@@ -12,6 +12,7 @@ use super::lost::MERGES_TRIED;
 use super::origins::Origins;
 use super::outvotable::Outvotable;
 use super::proposal::ProposalView;
+use super::stacks::waits_for_lower;
 use super::status::{Blocker, Duty};
 use super::versions::{commented_before, judged_before, replaced_changes};
 use crate::charter::MemberName;
@@ -29,7 +30,7 @@ use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::identity::{how_to_go_on, replacement};
 use crate::client::{Code, NextStep};
-use crate::consensus::{ConditionKind, ConditionReport, Subject};
+use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::quote::Untrusted;
@@ -160,7 +161,7 @@ impl Session {
         for (index, proposal) in lost.iter().enumerate() {
             tasks.push(self.lost_task(proposal, index < MERGES_TRIED));
         }
-        let mut stacked = self.stacked_changes(Some(member))?;
+        let mut stacked = self.stacks(Some(member), Some(member), 0)?.shown;
         stacked.retain(|it| !origins.is_elsewhere(it.id));
         tasks.extend(stacked.iter().filter_map(stacked_task));
         let (mut to_review, mut to_vote, mut to_land) = (Vec::new(), Vec::new(), Vec::new());
@@ -207,6 +208,7 @@ impl Session {
         // are quick to review. Proposals that passed their checks come next.
         to_review.sort_by_cached_key(|proposal| {
             (
+                waits_for_lower(&self.loaded.tally, proposal.id),
                 judged_before(&self.loaded.tally, proposal.id, member).is_none(),
                 !missing_checks(proposal).is_empty(),
                 self.loaded.tally.age(proposal.id),
@@ -240,6 +242,7 @@ impl Session {
         let mut ordered = self.in_order(member, tasks);
         // These changes will probably go back to their authors, and then need new reviews.
         ordered.extend(last);
+        let ordered = lower_reviews_first(&self.loaded.tally, ordered);
         Ok(Agenda {
             member: member.clone(),
             tasks: Bounded::first(ordered, limit),
@@ -397,6 +400,9 @@ impl Session {
     ) -> Task {
         let conflict = ahead.map(|it| format!("conflicts with the approved {}", it.short()));
         let mut reasons = Vec::from_iter(conflict);
+        if let Some(stack) = &proposal.status.stack {
+            reasons.push(format!("built on {}", stack.waits_for.short()));
+        }
         if proposal.status.others_work.is_some() && *member == proposal.proposer {
             reasons.push("yours, with another member's work".to_owned());
         }
@@ -520,6 +526,26 @@ impl Task {
             ..Self::new(kind, view.change_id, &view.title, &view.proposer, step)
         }
     }
+}
+
+/// Moves the review of each stacked change behind those of the changes below it.
+fn lower_reviews_first(tally: &Tally, tasks: Vec<Task>) -> Vec<Task> {
+    let mut reviews = BTreeMap::new();
+    for (position, task) in tasks.iter().enumerate() {
+        if task.kind == TaskKind::Review {
+            reviews.insert(task.change_id, position);
+        }
+    }
+    let mut numbered = Vec::from_iter(tasks.into_iter().enumerate());
+    numbered.sort_by_cached_key(|(position, task)| {
+        if task.kind != TaskKind::Review {
+            return (*position, 0);
+        }
+        let below = Vec::from_iter(tally.undecided_below(task.change_id));
+        let last = below.iter().filter_map(|it| reviews.get(it)).max();
+        (*position.max(last.unwrap_or(&0)), below.len())
+    });
+    numbered.into_iter().map(|(_, task)| task).collect()
 }
 
 /// The task of an author whose stacked change is due, or cannot go on.

@@ -52,7 +52,7 @@ impl Session {
     /// Returns `None` if nobody rejects a change, or if it cannot go on without its author.
     pub(crate) fn outvotable(&self, view: &ProposalView) -> Option<Outvotable> {
         let status = &view.status;
-        if view.state != ProposalState::Open
+        if !matches!(view.state, ProposalState::Open | ProposalState::Stacked)
             || status.blocker != Some(Blocker::Objection)
             || status.is_for_forge
             || !status.objections.is_empty()

@@ -145,11 +145,7 @@ pub struct Complaint {
 impl Progress {
     pub fn of(session: &Session, proposal: ProposalView) -> Result<Self> {
         let mut built_on = None;
-        if proposal.status.stack.is_some()
-            && let Some(&lowest) = session.changes_below(proposal.id)?.last()
-            && let Ok(lower) = session.view(session.latest_version(lowest))
-            && (lower.state.is_open() || lower.state.is_lost())
-        {
+        if let Some(lower) = change_waited_for(session, &proposal)? {
             built_on = Some(Origins::of(session)?.label(lower));
         }
         let deciding = built_on.as_ref().unwrap_or(&proposal);
@@ -259,6 +255,37 @@ impl Progress {
             }
         }
     }
+}
+
+/// Returns the proposal below a stacked change on which its progress depends: the lowest one that
+/// needs its author, or else the lowest of all. `None` if the change itself needs its author.
+fn change_waited_for(session: &Session, view: &ProposalView) -> Result<Option<ProposalView>> {
+    let needs_author = |view: &ProposalView| {
+        view.status.waits_for_author()
+            || view.status.others_work.is_some()
+            || session.is_stopped(view)
+    };
+    let Some(stack) = &view.status.stack else {
+        return Ok(None);
+    };
+    if stack.gone.is_some() || (stack.is_public && needs_author(view)) {
+        return Ok(None);
+    }
+    let mut lowest = None;
+    for id in session.changes_below(view.id)?.into_iter().skip(1).rev() {
+        if session.loaded.tally.proposal(id).is_none() {
+            continue;
+        }
+        let lower = session.view(session.latest_version(id))?;
+        if !lower.state.is_open() && !lower.state.is_lost() {
+            return Ok(None);
+        }
+        if needs_author(&lower) {
+            return Ok(Some(lower));
+        }
+        lowest.get_or_insert(lower);
+    }
+    Ok(lowest)
 }
 
 /// Returns whether a change has to be proposed again, although nobody speaks against it.

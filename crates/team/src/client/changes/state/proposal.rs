@@ -9,6 +9,7 @@ use super::dormant::Dormant;
 use super::objection::{FailedCheck, failed_checks};
 use super::open_steps::OpenSteps;
 use super::rivals::KnownRivals;
+use super::stacks::{can_follow_lower, waits_for_lower};
 pub use super::status::ProposalState;
 use super::status::{Origin, Status, rejecters};
 use crate::audit::grounds::{grounds, judging_charter};
@@ -145,6 +146,11 @@ impl Session {
         self.view_with(id, &self.ref_standing([id])?)
     }
 
+    /// The same as [`Session::view`], with the value of its ref at hand.
+    pub(super) fn view_in(&self, id: EntryId, standing: &RefStanding<'_>) -> Result<ProposalView> {
+        Ok(self.with_rivals(self.view_with(id, standing)?, &mut KnownRivals::default()))
+    }
+
     /// The tally's report of a proposal. See [`present_report`].
     pub(crate) fn report(&self, id: EntryId) -> Result<ProposalReport> {
         let report = present_report(&self.loaded.tally, id);
@@ -159,6 +165,12 @@ impl Session {
         }
         view.status.lost_to = self.lost_to(&view);
         view.status.conflict_ahead = self.conflict_ahead(&view);
+        // Advice must not fail its command, and the usual step leads to the change below.
+        if let Ok(Some(step)) = self.way_back(&view)
+            && let Some(stack) = &mut view.status.stack
+        {
+            stack.step = step;
+        }
         view
     }
 
@@ -257,6 +269,15 @@ impl Session {
         self.views(self.open_ids_with(&standing), &standing, limit)
     }
 
+    /// The same, without those that wait for their lower changes.
+    pub(crate) fn open_below_stacks(&self, limit: usize) -> Result<Bounded<ProposalView>> {
+        let tally = &self.loaded.tally;
+        let standing = self.standing_of(tally.proposed_refs())?;
+        let mut ids = self.open_ids_with(&standing);
+        ids.retain(|id| !waits_for_lower(tally, *id));
+        self.views(ids, &standing, limit)
+    }
+
     /// Returns all open proposals as [`Session::view_without_rivals`] does.
     pub(crate) fn open_without_rivals(&self) -> Result<Vec<ProposalView>> {
         let standing = self.standing_of(self.loaded.tally.proposed_refs())?;
@@ -295,7 +316,8 @@ impl Session {
         }
         // The state of an old proposal reads objects, so the ledger is asked first.
         let is_in_play = matches!(in_ledger, State::Open | State::Approved | State::Decided)
-            || (tally.slot_for_renewal(id).is_some() && self.loaded.current_version(id) == id);
+            || (tally.slot_for_renewal(id).is_some() && self.loaded.current_version(id) == id)
+            || (proposal.is_stacked() && can_follow_lower(tally, id));
         // Several members can renew a change at once, and one can do so wrongly.
         let is_spare =
             proposal.proposer != proposal.author && self.loaded.current_version(id) != id;
@@ -311,6 +333,7 @@ impl Session {
             // Nothing lands on a ref that has lost its protection, such as a renamed branch.
             ProposalState::Decided if !standing.is_protected(proposal) => false,
             ProposalState::Decided => tally.ref_change(id).is_some_and(|it| it.to.is_some()),
+            ProposalState::Stacked => self.obstacle_below(id, standing).is_none(),
             state => state.is_open(),
         }
     }

@@ -30,8 +30,8 @@ pub enum ProposalState {
     /// It was not decided, and its ref has everything that it would bring. Its commit came in with
     /// another change, or its files have these contents already.
     Contained,
-    /// It is built on another change, and only its author's clone knows it. The author's tool
-    /// proposes it when that change is decided.
+    /// It is built on a change that is not decided yet. From format 5 on, members review it
+    /// meanwhile. Otherwise only its author's clone knows it, and proposes it after that decision.
     Stacked,
 }
 

@@ -7,6 +7,7 @@ use crate::client::changes::proposing::branch::Branch;
 use crate::client::session::host_answers::HostAnswers;
 use crate::client::session::{Session, usual_remote};
 use crate::client::{NextStep, Repeat, Replacement, Result};
+use crate::consensus::Need;
 use crate::id::Oid;
 
 /// The setting that says that a landing account moves protected refs.
@@ -78,7 +79,12 @@ impl Session {
 
     fn usual_step(&self, proposal: &ProposalView, member: Option<&MemberName>) -> Option<NextStep> {
         let (id, status) = (proposal.change_id, &proposal.status);
-        if let Some(stack) = &status.stack {
+        if let Some(stack) = &status.stack
+            && (!stack.is_public || stack.obstacle.is_some())
+        {
+            if stack.is_public && member != Some(&proposal.proposer) {
+                return Some(NextStep::Status(stack.waits_for));
+            }
             return Some(stack.step.clone());
         }
         if status.blocker == Some(Blocker::Person) && member == Some(&proposal.proposer) {
@@ -109,6 +115,8 @@ impl Session {
             Blocker::Landing => Some(NextStep::Land(None)),
             Blocker::CannotLand => self.step_when_stuck(proposal.subject.ref_name()?),
             Blocker::Checks => Some(NextStep::OthersCheck(id)),
+            Blocker::Stack if status.lacks.0 == Need::Checks => Some(NextStep::OthersCheck(id)),
+            Blocker::Stack if !has_open_reviews => Some(NextStep::OthersSync(id)),
             // No member's sync helps a forge proposal, so the advice is only to wait.
             Blocker::Votes | Blocker::Request | Blocker::Merge if status.is_for_forge => {
                 Some(NextStep::OthersCheck(id))

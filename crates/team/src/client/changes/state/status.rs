@@ -12,6 +12,7 @@ use super::former_members::{is_closed, is_given_up_by, is_removed, present_name}
 use super::lost_to::LostTo;
 use super::objection::ObjectionView;
 pub use super::proposal_state::ProposalState;
+use super::stacks::{can_follow_lower, waits_for_lower};
 use super::withheld::withheld_because_of;
 use crate::charter::MemberName;
 use crate::client::NextStep;
@@ -29,6 +30,7 @@ use crate::consensus::{
 };
 use crate::id::EntryId;
 use crate::ledger::Verdict;
+use crate::ledger::limits::RENEWAL_DISTANCE;
 use crate::store::charter_in_force;
 
 /// What keeps a change from landing.
@@ -63,7 +65,7 @@ pub enum Blocker {
     Outdated,
     /// No program takes it further: a person must judge it.
     Person,
-    /// It is built on another change, and is not proposed yet.
+    /// It is built on a change that is not decided yet.
     Stack,
     /// It is approved, and a panel has not opened its pull request yet.
     Request,
@@ -250,12 +252,18 @@ pub struct StackStatus {
     /// Why it cannot go on without its author. Absent while it only waits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub obstacle: Option<String>,
+    /// Whether it is a proposal that members can review. Absent if only this clone knows it.
+    #[serde(rename = "public", default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_public: bool,
     /// What its author does next.
     #[serde(skip)]
     pub step: NextStep,
     /// Whether the obstacle is that of a stacked change below it, which must be dealt with first.
     #[serde(skip)]
     pub(crate) is_stuck_below: bool,
+    /// The change below a public one that will never land, if that is the obstacle.
+    #[serde(skip)]
+    pub(crate) gone: Option<EntryId>,
 }
 
 impl Status {
@@ -430,7 +438,12 @@ impl Status {
     }
 
     /// Asks the author for a revision if a member rejects the change, or if a check cannot pass.
-    fn add_objection(&mut self, tally: &Tally, proposal: &Proposal, report: &ProposalReport) {
+    pub(super) fn add_objection(
+        &mut self,
+        tally: &Tally,
+        proposal: &Proposal,
+        report: &ProposalReport,
+    ) {
         let is_rejected = self.record_objections(tally, report);
         self.blocker = if tally.version_that_cannot_pass(proposal.id).is_some() {
             Some(Blocker::FailedCheck)
@@ -537,11 +550,11 @@ impl Session {
                 });
             }
             ProposalState::Open => self.ask_for_own_review(&mut status, proposal, report),
+            ProposalState::Stacked => self.add_stack(&mut status, proposal, report, standing),
             ProposalState::Queued
             | ProposalState::Approved
             | ProposalState::Decided
-            | ProposalState::Landed
-            | ProposalState::Stacked => {}
+            | ProposalState::Landed => {}
             ProposalState::Withdrawn | ProposalState::Contained => {
                 status.replaced_by = self.successor(id).map(|new| self.change_id(new));
             }
@@ -562,7 +575,7 @@ impl Session {
     }
 
     /// Asks an author for the approval that her tool has withheld, if it would count.
-    fn ask_for_own_review(
+    pub(super) fn ask_for_own_review(
         &self,
         status: &mut Status,
         proposal: &Proposal,
@@ -636,7 +649,9 @@ impl Session {
             State::Stale | State::Queued | State::Superseded => {}
         }
         let value = tally.proposal(id).and_then(|it| standing.value(it));
-        if self.is_contained(id, value) {
+        // A stacked change may only undo a part of a lower one, which the ref lacks so far.
+        let mut with_lower = tally.undecided_below(id).chain([id]);
+        if with_lower.all(|it| self.is_contained(it, value)) {
             return ProposalState::Contained;
         }
         if tally.is_withdrawn(id) {
@@ -647,6 +662,13 @@ impl Session {
         }
         if is_closed(tally, id, in_ledger) {
             return ProposalState::Stale;
+        }
+        if waits_for_lower(tally, id) {
+            return if tally.decisions_since(id) > RENEWAL_DISTANCE {
+                ProposalState::Stale
+            } else {
+                ProposalState::Stacked
+            };
         }
         match (in_ledger, self.why_not_renewed(id, value)) {
             (_, None) if tally.is_reviewed(id) => ProposalState::Queued,
@@ -673,6 +695,7 @@ pub(crate) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
         }
         let state = tally.state(proposal.id);
         matches!(state, Some(State::Open | State::Approved | State::Queued))
+            || (proposal.is_stacked() && can_follow_lower(tally, proposal.id))
     })
 }
 
@@ -686,7 +709,9 @@ pub fn is_pending(tally: &Tally, id: EntryId) -> bool {
 
 /// Returns whether a change can still be decided, as it is or after a renewal.
 pub fn can_go_on(tally: &Tally, change: EntryId) -> bool {
-    is_pending(tally, tally.current_version(change)) || tally.slot_for_renewal(change).is_some()
+    is_pending(tally, tally.current_version(change))
+        || tally.slot_for_renewal(change).is_some()
+        || can_follow_lower(tally, change)
 }
 
 /// Returns the members whose latest review is a rejection.
@@ -715,7 +740,7 @@ pub(crate) fn missing_members(tally: &Tally, report: &ProposalReport) -> BTreeSe
 }
 
 /// Returns the members whose approval would help to satisfy a condition.
-fn missing_approvers(report: &ProposalReport) -> BTreeSet<MemberName> {
+pub(super) fn missing_approvers(report: &ProposalReport) -> BTreeSet<MemberName> {
     report
         .conditions
         .iter()

@@ -1,6 +1,9 @@
 //! Proposals that nobody has reviewed, and the limits that keep a flood of them cheap
 //! (`ledger-spec/duties.md`, "Tasks and floods").
 
+use std::collections::BTreeMap;
+
+use super::stacks::can_follow_lower;
 use crate::charter::MemberName;
 use crate::client::input::number_in_settings;
 use crate::client::{Code, Error, Result, Writer};
@@ -35,7 +38,8 @@ pub(super) fn awaits_first_review(tally: &Tally, proposal: &Proposal) -> bool {
     is_change(tally, proposal)
         && is_unreviewed(tally, proposal)
         && (tally.state(tally.current_version(proposal.id)) == Some(State::Open)
-            || tally.slot_for_renewal(proposal.id).is_some())
+            || tally.slot_for_renewal(proposal.id).is_some()
+            || can_follow_lower(tally, proposal.id))
 }
 
 /// Returns whether a proposal is an author's own work, and no renewal, batch or pull request.
@@ -44,17 +48,32 @@ fn is_change(tally: &Tally, proposal: &Proposal) -> bool {
     !proposal.is_for_forge() && change.is_none_or(|it| !it.is_renewal_or_batch())
 }
 
-/// Returns whether the author's last few changes before this one have got no quorum.
+/// Returns whether the author's last few changes before this one have got no quorum. A chain of
+/// stacked changes counts as one, and each further branch of it as another.
 pub(crate) fn follows_unapproved_changes(tally: &Tally, id: EntryId) -> bool {
     let Some(first) = tally.proposal(tally.first_version(id)) else {
         return false;
     };
     let seq = tally.dag().entry(first.place.entry).seq;
-    let earlier: Vec<_> = tally
+    let before = tally
         .proposals_by(&first.author, seq.saturating_sub(RECENT_ENTRIES))
         .take_while(|it| it.id != first.id)
-        .filter(|it| is_change(tally, it))
-        .collect();
+        .filter(|it| is_change(tally, it));
+    let mut starts = Vec::new();
+    // For the top of each chain, how many chains have started before it.
+    let mut tops = BTreeMap::new();
+    for change in before.chain([first]) {
+        let lower = tally.lower_change(change.id);
+        let chain = lower
+            .and_then(|it| tops.remove(&it))
+            .unwrap_or(starts.len());
+        if chain == starts.len() {
+            starts.push(change);
+        }
+        tops.insert(change.id, chain);
+    }
+    let earlier = tops.get(&first.id).and_then(|it| starts.get(..*it));
+    let earlier = earlier.unwrap_or_default();
     earlier.last_chunk::<EARLY_TESTS>().is_some_and(|last| {
         last.iter()
             .all(|it| !tally.is_reviewed(it.id) && !tally.was_decided(it.id))

@@ -4,6 +4,7 @@
 use std::cmp::Reverse;
 
 use super::former_members::present_name;
+use super::stacks::is_below;
 use crate::audit::notice_kind::NoticeKind;
 use crate::charter::MemberName;
 use crate::client::session::Session;
@@ -196,6 +197,7 @@ impl Session {
             new.slot.subject == first.slot.subject
                 && replaced_by(tally, new).is_none()
                 && self.is_same_work(first, new)
+                && !is_below(tally, first.id, new.id)
         });
         repeated.map(|new| new.id)
     }

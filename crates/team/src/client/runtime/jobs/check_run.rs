@@ -161,7 +161,17 @@ pub fn disputed_version(
 
 /// Returns whether the files of a proposal are those of its ref with the change that members judged.
 /// Nobody reads a renewal or batch, so its maker could put any code there.
+/// A stacked proposal also has the files of the changes below it.
 pub fn is_safe_to_check(session: &Session, id: EntryId) -> Result<bool> {
+    for proposal in session.loaded.tally.undecided_below(id).chain([id]) {
+        if !has_judged_files(session, proposal)? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+fn has_judged_files(session: &Session, id: EntryId) -> Result<bool> {
     let tally = &session.loaded.tally;
     let Some(change) = tally.ref_change(id) else {
         return Ok(false);

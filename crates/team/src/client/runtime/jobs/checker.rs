@@ -21,6 +21,7 @@ use crate::backoff::Backoff;
 use crate::client::changes::checks::check::{CheckOutcome, check};
 use crate::client::changes::checks::no_result::announce_no_result;
 use crate::client::changes::checks::retry::{evidence_of_retry, requested_runs};
+use crate::client::changes::state::stacks::is_tested_in_stack;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::test_settings::may_reach_keys;
@@ -305,11 +306,10 @@ impl Checker {
     ) -> Result<Option<CheckOf>> {
         let session = writer.session();
         let tally = &session.loaded.tally;
-        self.given_up.retain(|(id, _), _| {
-            tally.state(*id) == Some(State::Open) || !requested_runs(tally, *id).is_empty()
-        });
-        self.bound
-            .retain(|id| tally.state(*id) == Some(State::Open));
+        let is_open = |id| tally.state(id) == Some(State::Open) || is_tested_in_stack(tally, id);
+        self.given_up
+            .retain(|(id, _), _| is_open(*id) || !requested_runs(tally, *id).is_empty());
+        self.bound.retain(|id| is_open(*id));
         let running = self.run.as_ref().map(|run| run.attempt.clone());
         // Most ticks come during such a run. They need neither the settings nor the file of turns.
         if running

@@ -13,6 +13,8 @@ use crate::client::changes::checks::no_result::notices_with_cause;
 use crate::client::changes::checks::retry::requested_runs;
 use crate::client::changes::landing::renew::{Merges, orders_steps};
 use crate::client::changes::state::former_members::is_closed_now;
+pub use crate::client::changes::state::stacks::is_approved;
+use crate::client::changes::state::stacks::{is_tested_in_stack, waiting_in_stacks};
 use crate::client::changes::state::status::{can_go_on, is_pending};
 use crate::client::changes::state::unreviewed::follows_unapproved_changes;
 use crate::client::error::Result;
@@ -53,8 +55,9 @@ impl Attempt {
     pub fn is_wanted(&self, tally: &Tally) -> bool {
         let id = &self.id;
         // A pass counts only in its slot. A failure is about the change, so it outlives a landing.
-        let matters =
-            is_pending(tally, id.proposal) || (self.has_failed && can_go_on(tally, id.proposal));
+        let matters = is_pending(tally, id.proposal)
+            || is_tested_in_stack(tally, id.proposal)
+            || (self.has_failed && can_go_on(tally, id.proposal));
         let is_due = id.is_retry || (matters && is_worth_a_run(tally, &id.member, id.proposal));
         is_due && id.is_wanted(tally) && yields(tally, &id.member, id.proposal) <= self.yields
     }
@@ -240,8 +243,12 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
         let mut approved = Vec::new();
         let mut early = Vec::new();
         let mut spare = Vec::new();
-        for report in tally.order_of_checks(slot) {
-            let list = if report.has_quorum() {
+        let mut reports = tally.order_of_checks(slot);
+        if orders_steps(tally) {
+            reports.extend(tested_in_stacks(tally, slot));
+        }
+        for report in reports {
+            let list = if is_approved(tally, report.id) {
                 &mut approved
             } else if tester.runs_unapproved() && gets_early_test(tally, report.id) {
                 &mut early
@@ -262,9 +269,13 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
     }
 }
 
-/// Returns whether a quorum approves a proposal.
-pub fn is_approved(tally: &Tally, id: EntryId) -> bool {
-    tally.report(id).is_some_and(|report| report.has_quorum())
+/// Returns the stacked proposals of a slot's ref whose reviews wait for a check, lower ones first.
+fn tested_in_stacks(tally: &Tally, slot: &Slot) -> Vec<ProposalReport> {
+    waiting_in_stacks(tally, |it| it.slot.subject == slot.subject)
+        .into_iter()
+        .filter(|it| is_tested_in_stack(tally, it.id))
+        .filter_map(|it| tally.report(it.id))
+        .collect()
 }
 
 fn is_worth_a_run(tally: &Tally, member: &MemberName, id: EntryId) -> bool {

@@ -9,7 +9,9 @@ use super::command::{RunOptions, runner};
 use crate::audit::evidence_line::{EvidenceLine, TrialOutcome};
 use crate::client::answer::Answer;
 use crate::client::changes::checks::check::{outcome_of, proposed_commit, refuse_lacking};
-use crate::client::changes::reviewing::diff::{check_fetched, check_not_dropped, step_after_look};
+use crate::client::changes::reviewing::diff::{
+    check_fetched, check_not_dropped, note_on_lower, step_after_look,
+};
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
@@ -108,7 +110,8 @@ Error::from(error).hint(next)
         saved: way.saved,
     })
     .next(next)
-    .notes(session.notes.clone()))
+    .notes(session.notes.clone())
+    .notes(note_on_lower(session, id, "These files also have")))
 }
 
 /// Runs a command on a proposal, merged with the latest value of its branch. `output` receives what
@@ -200,13 +203,15 @@ fn commit_to_try(session: &Session, id: EntryId) -> Result<(Oid, Option<Oid>)> {
 }
 
 fn answer_of(session: &Session, view: Tried) -> Result<Answer<Tried>> {
+    let note = note_on_lower(session, view.id, "The command also ran");
     if view.passed {
         let next = step_after_look(session, view.id)?;
-        return Ok(Answer::yes(view).next(next));
+        return Ok(Answer::yes(view).next(next).notes(note));
     }
     let id = view.change_id.short();
     let next = format!("if the change is at fault: git quorum reject {id} -m WHY");
-    Ok(Answer::no(Code::CommandFailed, view).next(NextStep::words(next)))
+    let answer = Answer::no(Code::CommandFailed, view).next(NextStep::words(next));
+    Ok(answer.notes(note))
 }
 
 fn fetched_commit(session: &Session, id: EntryId) -> Result<Oid> {
@@ -248,7 +253,21 @@ fn merge(session: &Session, id: EntryId, value: Oid, proposed: Oid) -> Result<Oi
         email: "try@git-quorum.invalid".to_owned(),
         seconds: 1_000_000_000,
     };
-    match session.repo.merge(value, proposed, "Try a proposal", &by)? {
+    // The branch may have a decided lower change only as a cherry-pick. Git must take it for merged.
+    let tally = &session.loaded.tally;
+    let objects = session.loaded.objects();
+    let mut ours = value;
+    if let Some(lower) = tally.changes_below(id).find(|it| tally.was_decided(*it))
+        && let Some(commit) = tally.ref_change(lower).and_then(|it| it.to)
+        && objects.contains(commit)?
+        && !objects.is_ancestor(commit, value)?
+    {
+        let tree = objects.tree_of(value)?;
+        ours = session
+            .repo
+            .commit_tree(tree, &[value, commit], "Try a proposal", &by)?;
+    }
+    match session.repo.merge(ours, proposed, "Try a proposal", &by)? {
         MergeOutcome::Commit(commit) => Ok(commit),
         MergeOutcome::Conflict(paths) => {
             let message = format!(

@@ -1,0 +1,138 @@
+//! Where a stacked proposal starts, and which commits of a branch are its own
+//! (`ledger-spec/stacks.md`, section 6).
+
+use super::branch::Branch;
+use super::stack_files::Lower;
+use crate::charter::MemberName;
+use crate::client::changes::state::stacks::waits_for_lower;
+use crate::client::{Code, Error, Result, Session};
+use crate::hint::Hint;
+use crate::id::{EntryId, Oid};
+use crate::ledger::limits::STACK_DEPTH;
+
+/// The open change on which a branch is proposed.
+pub(super) struct Footing {
+    pub lower: EntryId,
+    /// The commit that the lower change proposes. It can be a squash or a merge that the branch lacks.
+    pub start: Oid,
+    /// Whether the author's commits can be proposed as they are. Otherwise they would bring others
+    /// along, such as the originals of a squash, or later commits of the protected branch.
+    pub keeps_commits: bool,
+}
+
+impl Footing {
+    /// Leaves only the commits above the lower change in `branch`. `from` is the value that the ref
+    /// will have. Returns `None`, and leaves the branch as it is, if the rules permit no stacked
+    /// proposal on that change.
+    pub fn take(
+        session: &Session,
+        branch: &mut Branch,
+        from: Oid,
+        lower: Lower,
+        replaces: &[EntryId],
+    ) -> Result<Option<Self>> {
+        let Some(start) = start_on(session, lower.id)? else {
+            return Ok(None);
+        };
+        let mut behind = vec![start, lower.commit, from];
+        behind.extend(branch.landed.iter().map(|it| it.commit));
+        let own = session.repo.commits_between(&behind, branch.tip)?;
+        // A proposal has one lower change, and the branch has merged a second one.
+        let has_second_lower = branch.open.iter().any(|it| {
+            it.commit != branch.tip && own.contains(&it.commit) && !replaces.contains(&it.id)
+        });
+        if has_second_lower {
+            return Ok(None);
+        }
+        let keeps_commits = session.repo.commits_between(&[start], branch.tip)?.len() == own.len();
+        if !keeps_commits {
+            branch.below = vec![lower.commit, from];
+        }
+        branch.commits = own;
+        Ok(Some(Self {
+            lower: lower.id,
+            start,
+            keeps_commits,
+        }))
+    }
+
+    /// Explains a conflict with the commit of the lower change. Leaves any other error as it is.
+    pub fn explain(&self, error: Error) -> Error {
+        if error.code != Code::MergeConflict {
+            return error;
+        }
+        let lower = self.lower.short();
+        let message = format!(
+            "Your commits are built on the open change {lower}, but their edits do not apply to the \
+             commit that it proposes. Nothing was proposed. Run the same command again when that \
+             change has landed."
+        );
+        let wait = Hint::command(format!("git quorum wait {lower}"));
+        Error::new(Code::MergeConflict, message).hint(wait)
+    }
+}
+
+/// Returns the `from` of a stacked proposal on a change. `None` if the rules permit none.
+fn start_on(session: &Session, lower: EntryId) -> Result<Option<Oid>> {
+    let tally = &session.loaded.tally;
+    let (_, charter) = session.charter()?;
+    let Some(change) = tally.ref_change(lower) else {
+        return Ok(None);
+    };
+    let is_permitted = charter.version().has_stacks
+        && charter.rules().carry_over
+        && !tally.is_for_forge(lower)
+        && !tally.is_withdrawn(lower)
+        && tally.undecided_below(lower).count() < STACK_DEPTH
+        && !change.is_renewal_or_batch()
+        && !change.rewrite
+        && change.from.is_some();
+    match change.to {
+        Some(to) if is_permitted && session.loaded.objects().contains(to)? => Ok(Some(to)),
+        _ => Ok(None),
+    }
+}
+
+impl Branch {
+    /// Returns the member's stacked proposals of the very same commit, whose lower changes are
+    /// undecided.
+    pub(super) fn stacked_at_tip(&self, session: &Session, member: &MemberName) -> Vec<EntryId> {
+        let tally = &session.loaded.tally;
+        let is_own = |id| tally.proposal(id).is_some_and(|it| it.author == *member);
+        let at_tip = self.open.iter().filter(|it| it.commit == self.tip);
+        at_tip
+            .map(|it| it.id)
+            .filter(|id| is_own(*id) && waits_for_lower(tally, *id))
+            .collect()
+    }
+
+    /// Keeps the branch on the lower changes of these stacked proposals, even if they are rejected or
+    /// in conflict. Otherwise a revision of the upper change would propose their commits too.
+    pub(super) fn stay_on_lower(&mut self, session: &Session, uppers: &[EntryId]) -> Result<()> {
+        let tally = &session.loaded.tally;
+        for &upper in uppers {
+            if let Some(id) = tally.undecided_below(upper).next()
+                && !tally.is_withdrawn(id)
+                && self.open.iter().all(|it| it.id != id)
+                && let Some(commit) = session.last_commit_in(id, self.tip)?
+                && self.commits.contains(&commit)
+            {
+                self.open.push(Lower { id, commit });
+            }
+        }
+        self.sort_changes();
+        Ok(())
+    }
+}
+
+/// Tells an author what has become of her commit.
+pub(super) fn note_on_stacking(session: &Session, lower: EntryId) -> String {
+    let author = session.loaded.tally.proposal(lower).map(|it| &it.author);
+    let whose = author.map_or(String::new(), |it| format!(" by {it}"));
+    format!(
+        "The commit is built on {}{}, and lands after it. It is public now, so members can review \
+         it at once.",
+        lower.short(),
+        whose
+    )
+}
