@@ -77,6 +77,7 @@ mod setup_hints;
 pub mod solo;
 mod split;
 mod stacks;
+mod stacks_in_public;
 mod steps;
 mod story;
 mod successor;

@@ -1,4 +1,4 @@
-//! Tests changes that are built on open ones.
+//! Tests changes that are built on open ones, in formats that keep them private.
 
 use std::collections::BTreeSet;
 

@@ -111,6 +111,18 @@ mod other_charters {
     }
 
     #[test]
+    fn twice_the_past_adds_no_daily_work_with_abandoned_stacks() {
+        let team = assert_flat(Shape::AbandonedStacks);
+        let status = team.seats[0].ok(&["status", "--all"]);
+        let count = |list: &str| status[list]["shown"].as_array().unwrap().len();
+        // Each ten decisions leave five changes. Only those that a renewal could reach still wait.
+        let stacked = status["stacked"].as_array().unwrap().len();
+        assert_eq!(stacked, 25 * 4);
+        let lost = count("lost") + count("waiting_for_authors");
+        assert_eq!(lost + stacked, 118 * 5);
+    }
+
+    #[test]
     fn twice_the_past_adds_no_daily_work_under_linear_history() {
         assert_flat(Shape::Linear);
     }

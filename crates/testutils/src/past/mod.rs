@@ -30,6 +30,9 @@ pub enum Shape {
     Format3,
     /// It also has linear history, as a panel's does.
     Linear,
+    /// Format 5. Each ten decisions also leave two stacks behind: one on the rejected change, and one
+    /// on the withdrawn change.
+    AbandonedStacks,
 }
 
 /// Four members in one clone, and their gated server.

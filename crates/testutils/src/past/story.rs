@@ -102,6 +102,12 @@ impl Story {
         let abandoned = self.change(None);
         self.reject(abandoned, 2);
         let withdrawn = self.change(None);
+        if self.charter.version().has_stacks {
+            for lower in [abandoned, withdrawn] {
+                let middle = self.stacked_change(lower);
+                self.stacked_change(middle);
+            }
+        }
         self.say(self.others(withdrawn)[0], vec![comment_on(withdrawn)]);
         let withdrawal = self.withdraw(withdrawn);
         self.say(self.author(withdrawn), vec![withdrawal]);
@@ -133,7 +139,7 @@ impl Story {
         let number = self.changes;
         let in_turn = MEMBERS[number % 13 % MEMBERS.len()];
         let author = replaces.map_or(in_turn, |old| self.author(old));
-        let commit = self.commit(author);
+        let commit = self.commit(author, self.main);
         let proposal = self.bound(MAIN, commit, format!("Change {number}"));
         let withdrawal = replaces.map(|old| self.withdraw(old));
         let id = self.propose(author, proposal, withdrawal);
@@ -141,10 +147,28 @@ impl Story {
         id
     }
 
-    fn commit(&self, author: &str) -> Oid {
+    /// Does the same on top of an open change, as the author of that one.
+    fn stacked_change(&mut self, lower: EntryId) -> EntryId {
+        self.changes += 1;
+        let author = self.author(lower);
+        let from = self.lab.tally.ref_change(lower).unwrap().to;
+        let proposed = ProposedMove {
+            charter: &self.charter,
+            base: lower,
+            name: &MAIN.parse().unwrap(),
+            from,
+            to: Some(self.commit(author, from.unwrap())),
+        };
+        let proposal = self.proposal_of(proposed, format!("Change {}", self.changes));
+        let id = self.propose(author, proposal, None);
+        self.say(author, vec![approve(id)]);
+        id
+    }
+
+    fn commit(&self, author: &str, base: Oid) -> Oid {
         let repository = &self.repository;
         let number = self.changes;
-        let parent = repository.revparse_single(&self.main.to_string()).unwrap();
+        let parent = repository.revparse_single(&base.to_string()).unwrap();
         let blob = repository
             .blob(format!("line {number}\n").as_bytes())
             .unwrap();
@@ -156,9 +180,8 @@ impl Story {
         // The lab's clock advances by one second with each entry.
         let time = 1_700_000_000 + self.lab.tally.dag().entries().len();
         let who = format!("{author} <{author}@example.org> {time} +0000");
-        let main = self.main;
         let raw = format!(
-            "tree {tree}\nparent {main}\nauthor {who}\ncommitter {who}\n\nChange {number}\n"
+            "tree {tree}\nparent {base}\nauthor {who}\ncommitter {who}\n\nChange {number}\n"
         );
         self.objects.write_commit(raw.as_bytes()).unwrap()
     }
@@ -248,6 +271,10 @@ impl Story {
             from: (name == MAIN).then_some(self.main),
             to: Some(to),
         };
+        self.proposal_of(proposed, title)
+    }
+
+    fn proposal_of(&self, proposed: ProposedMove<'_>, title: String) -> RefProposal {
         let binding = compute_binding(&self.lab.tally, &self.objects, proposed).unwrap();
         RefProposal {
             base: proposed.base,
@@ -328,5 +355,6 @@ fn charter_of(shape: Shape) -> Charter {
         Shape::Format2 => first.upgraded(),
         Shape::Format3 => third,
         Shape::Linear => lab::edited(&third, "/policy/history", json!("linear")),
+        Shape::AbandonedStacks => third.next_upgrade().unwrap().next_upgrade().unwrap(),
     }
 }

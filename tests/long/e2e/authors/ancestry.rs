@@ -6,7 +6,13 @@ use testutils::world::{Seat, Team, id};
 
 use super::numbers;
 
-const HISTORIES: [&str; 2] = ["--history=merges", "--history=linear"];
+/// Both kinds of history, with private stacks and with public ones.
+const HISTORIES: [&str; 4] = [
+    "--history=merges",
+    "--history=linear",
+    "--history=merges --format=5",
+    "--history=linear --format=5",
+];
 
 /// Three members, of whom two are a quorum. Each is on the branch `work`.
 struct Trio {
@@ -18,7 +24,8 @@ struct Trio {
 
 impl Trio {
     fn new(history: &str) -> Self {
-        let team = Team::with_options(&["alice", "bob", "dave"], &[history]);
+        let options = Vec::from_iter(history.split(' '));
+        let team = Team::with_options(&["alice", "bob", "dave"], &options);
         let [alice, bob, dave] = [0, 1, 2].map(|it| team.seats[it].clone());
         for seat in &team.seats {
             begin(seat, "work");

@@ -47,7 +47,8 @@ fn text(value: &Value) -> String {
 impl Story {
     fn new(seed: u64) -> Self {
         let history = ["--history=merges", "--history=linear"][usize::from(seed % 2 == 1)];
-        let team = Team::with_options(&["alice", "bob", "dave"], &[history]);
+        let format = ["--format=3", "--format=5"][usize::from(seed % 4 >= 2)];
+        let team = Team::with_options(&["alice", "bob", "dave"], &[history, format]);
         let [alice, bob, dave] = [0, 1, 2].map(|it| team.seats[it].clone());
         alice.works("git switch -q --no-track -c work origin/main");
         Self {
@@ -237,7 +238,7 @@ impl Story {
 fn an_author_who_runs_what_next_prints_gets_each_file_in_front_of_her_reviewer() {
     let first = cases("DEAD_ENDS_SEED", 0);
     let mut rebases = 0;
-    for seed in first..first + cases("DEAD_ENDS_CASES", 4) {
+    for seed in first..first + cases("DEAD_ENDS_CASES", 8) {
         println!("seed {seed}");
         let mut story = Story::new(seed);
         story.play();

@@ -12,7 +12,7 @@ use testutils::lab::name;
 use testutils::rng::Rng;
 use testutils::world::{Seat, id};
 
-use super::seeds;
+use super::{added_words, seeds};
 
 /// Alice votes or is an approver, under both kinds of history.
 const TEAMS: [&str; 4] = [
@@ -26,12 +26,6 @@ const ON_MAIN: &str = "git fetch -q && git checkout -q --detach origin/main";
 
 fn seat_of(app: &Seat, member: &str) -> Seat {
     app.at(app.world.path(&format!("app-{member}")))
-}
-
-/// Returns the words that the patches in a text add.
-fn added_words(text: &str) -> impl Iterator<Item = String> {
-    let lines = text.lines().map(|it| it.trim_start_matches([' ', '|']));
-    lines.filter_map(|it| Some(format!("word{}", it.strip_prefix("+word")?)))
 }
 
 /// Runs `propose`, and returns its data. `None` if it refuses.
@@ -281,8 +275,14 @@ impl<'a> Story<'a> {
                 && tally.opinion(&name("alice"), change) == Some(Verdict::Approve)
                 && self.approved.insert(change)
             {
-                let to = tally.ref_change(change).unwrap().to.unwrap().to_string();
-                let history = self.alice.git(&["log", "-p", "-m", "--format=", &to]);
+                let proposed = tally.ref_change(change).unwrap();
+                let mut range = proposed.to.unwrap().to_string();
+                if tally.lower_change(change).is_some() {
+                    // The changes below it need approvals of their own, which `stacks` checks.
+                    range = format!("{}..{range}", proposed.from.unwrap());
+                }
+                let merges = "--diff-merges=first-parent";
+                let history = self.alice.git(&["log", "-p", merges, "--format=", &range]);
                 for word in added_words(&history) {
                     assert!(
                         self.known.contains(&word),
