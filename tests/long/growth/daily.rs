@@ -112,7 +112,18 @@ mod other_charters {
 
     #[test]
     fn twice_the_past_adds_no_daily_work_with_abandoned_stacks() {
-        let team = assert_flat(Shape::AbandonedStacks);
+        let [young, team] = team_after(Shape::AbandonedStacks, [530, 1180]);
+        let before = work_of(&young);
+        let after = work_of(&team);
+        // The counts of single commands differ by up to a quarter between the ages, in both
+        // directions. Work that grew with the past would more than double.
+        for (what, count) in &after {
+            let limit = before[what] * 3 / 2 + 150;
+            assert!(*count <= limit, "{what}: {before:#?} {after:#?}");
+        }
+        let [sum_before, sum_after] = [&before, &after].map(|it| it.values().sum::<usize>());
+        assert!(sum_after <= sum_before * 11 / 10, "{before:#?} {after:#?}");
+
         let status = team.seats[0].ok(&["status", "--all"]);
         let count = |list: &str| status[list]["shown"].as_array().unwrap().len();
         // Each ten decisions leave five changes. Only those that a renewal could reach still wait.
