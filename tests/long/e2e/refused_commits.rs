@@ -18,8 +18,17 @@ done; exit 0"#;
 
 /// Runs a test on a scanning server without the gate, and on one with it.
 fn with_and_without_gate(test: impl Fn(&Team, &Seat, &Seat)) {
+    on_both_servers(|| Team::with_seats(&FOUR, 2), test);
+}
+
+/// The same for a team of two whose stacks are public.
+fn with_public_stacks(test: impl Fn(&Team, &Seat, &Seat)) {
+    on_both_servers(|| Team::with_options(&FOUR[..2], &["--format=5"]), test);
+}
+
+fn on_both_servers(new_team: impl Fn() -> Team, test: impl Fn(&Team, &Seat, &Seat)) {
     for has_gate in [false, true] {
-        let team = Team::with_seats(&FOUR, 2);
+        let team = new_team();
         let hook = team.server.join("hooks/pre-receive");
         team.world.script(hook, SCANNER);
         if has_gate {
@@ -43,6 +52,12 @@ fn commit(seat: &Seat, file: &str) -> String {
 
 fn propose_locally(seat: &Seat, file: &str) -> (String, String) {
     let commit = commit(seat, file);
+    (id(&seat.ok(&["propose", "--local", "-m", file])), commit)
+}
+
+/// Proposes a new file on top of what is checked out. Returns the proposal and its commit.
+fn stack_locally(seat: &Seat, file: &str) -> (String, String) {
+    let commit = seat.commit(file, file);
     (id(&seat.ok(&["propose", "--local", "-m", file])), commit)
 }
 
@@ -203,4 +218,60 @@ fn a_push_that_is_too_large_for_an_http_server_counts_as_refused() {
     let failure = alice.no(6, "REFUSED", &["propose", "-m", "large"]);
     assert_eq!(failure["data"]["withdrawn"], true, "{failure}");
     alice.sync();
+}
+
+#[test]
+fn a_stack_on_a_withdrawn_change_does_not_publish_its_commit() {
+    with_public_stacks(|team, alice, bob| {
+        set(team, "lenient");
+        let (lower, secret) = propose_locally(alice, "secret");
+        stack_locally(alice, "middle");
+        let (top, _) = stack_locally(alice, "top");
+        alice.ok(&["withdraw", &lower, "--local"]);
+        assert_never_published(team, &secret);
+        assert_eq!(bob.ok(&["status", &top])["proposal"]["title"], "top");
+        let holders = ["for-each-ref", "--contains", &secret, "refs/quorum/"];
+        assert_eq!(alice.git(&holders), "");
+    });
+}
+
+#[test]
+fn a_refused_stacked_proposal_is_withdrawn_and_those_below_it_stay() {
+    with_public_stacks(|team, alice, bob| {
+        let lower = propose_locally(alice, "lower");
+        let middle = stack_locally(alice, "middle");
+        let (top, secret) = stack_locally(alice, "secret");
+        let (_, notes) = alice.noted(&["sync"]);
+        assert!(notes.contains("this file is not allowed"), "{notes}");
+        bob.sync();
+        let states = [&lower.0, &middle.0, &top].map(|proposal| bob.state(proposal));
+        assert_eq!(states, ["open", "stacked", "withdrawn"]);
+        assert!(is_published(team, &middle.1));
+        assert_never_published(team, &secret);
+    });
+}
+
+#[test]
+fn the_ref_of_a_stacked_proposal_comes_back_only_while_that_of_its_lower_change_would() {
+    with_public_stacks(|team, alice, bob| {
+        let (lower, _) = propose_locally(alice, "lower");
+        let (upper, _) = stack_locally(alice, "upper");
+        let name = team.ledger_ref(&format!("proposal/{upper}"));
+        let comes_back = || {
+            team.world.git(&team.server, &["update-ref", "-d", &name]);
+            team.sync(1);
+            !team
+                .world
+                .git(&team.server, &["for-each-ref", &name])
+                .is_empty()
+        };
+        team.sync(1);
+        let other = bob.propose("other");
+        alice.approve(&other);
+        team.settle(&other);
+        assert!(comes_back());
+        bob.ok(&["reject", &lower, "-m", "It has a password."]);
+        alice.sync();
+        assert!(!comes_back());
+    });
 }
