@@ -209,3 +209,10 @@ fn nobody_relays_a_rejection_that_is_not_admitted() {
         run(Plan::draw_with_policy(624), &mut Coverage::default()).unwrap();
     });
 }
+
+/// A member signs a renewal just after its removal. The sole voter once preferred it for ever, although
+/// no vote of hers could know it.
+#[test]
+fn a_renewal_that_is_not_admitted_holds_no_slot() {
+    run(Plan::draw_with_rules(45), &mut Coverage::default()).unwrap();
+}

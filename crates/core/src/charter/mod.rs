@@ -2,6 +2,7 @@
 //! charter exists only if it has passed its checks. Knows nothing of Git, files, entries or votes.
 
 mod approval;
+mod approval_threshold;
 mod check;
 mod condition;
 mod document;
@@ -26,7 +27,8 @@ mod threshold;
 mod version;
 mod workflow;
 
-pub use approval::{Approval, ApprovalError, ApprovalRule, ApprovalThreshold};
+pub use approval::{Approval, ApprovalError, ApprovalRule};
+pub use approval_threshold::ApprovalThreshold;
 pub use check::CharterError;
 pub use condition::{Condition, Holders};
 pub use document::{Charter, ProposedCharter};

@@ -4,7 +4,7 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::tally::Tally;
+use super::tally::{Proposal, Tally};
 use crate::charter::{Charter, MemberName};
 use crate::ledger::{Dag, Entry, EntryIndex, Statement};
 
@@ -48,6 +48,22 @@ impl<'a> Admission<'a> {
             .into_iter()
             .flatten()
             .any(|last| dag.reaches(index, *last))
+    }
+}
+
+impl Tally {
+    /// Returns whether no vote can ever know a proposal: its entry is no longer admitted, and no member
+    /// has built on it.
+    pub(super) fn is_stranded(&self, proposal: &Proposal) -> bool {
+        let entry = proposal.place.entry;
+        if Admission::of(self).admits(entry) {
+            return false;
+        }
+        let in_force = self.dag.charter(self.charter_in_force());
+        let members = in_force.into_iter().flat_map(|it| it.charter.members());
+        members
+            .flat_map(|it| self.dag.tips(&it.name))
+            .all(|tip| !self.dag.reaches(entry, tip))
     }
 }
 

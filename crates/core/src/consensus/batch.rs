@@ -100,7 +100,7 @@ impl Tally {
     /// renewals and batches that do not match their objects, as far as the member can tell.
     ///
     /// A proposal with a prevote quorum is never doubtful. Any other is doubtful if:
-    /// - it is unknown or not backed, or
+    /// - it is unknown or not backed, or a former member signed it too late, or
     /// - it is in `unsound`, and at most f others have prevoted it. If more have, one of them is
     ///   honest and has looked at the objects, which this member may only be missing.
     pub fn is_doubtful(
@@ -114,6 +114,9 @@ impl Tally {
         };
         if self.is_past_doubt(proposal) {
             return false;
+        }
+        if self.is_stranded(proposal) {
+            return true;
         }
         // A test can switch off the rule that a proposal must be backed.
         let is_backed = self.is_backed(proposal) || Mutation::StandingApprovals.is_active();

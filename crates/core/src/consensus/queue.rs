@@ -193,7 +193,10 @@ impl Tally {
         let mut carried = Vec::new();
         for rival in self.rivals(slot) {
             let change = self.ref_change(rival.id);
-            if change.is_some_and(RefProposal::is_renewal_or_batch) && self.is_reviewed(rival.id) {
+            if change.is_some_and(RefProposal::is_renewal_or_batch)
+                && self.is_reviewed(rival.id)
+                && !self.is_stranded(rival)
+            {
                 carried.push(rival.id);
             }
         }

@@ -52,7 +52,7 @@ impl Tally {
         let mut renewals: Vec<_> = self
             .versions(id)
             .filter_map(|version| self.proposal(version))
-            .filter(|version| version.proposer != version.author)
+            .filter(|version| version.proposer != version.author && !self.is_stranded(version))
             .collect();
         let Some(open) = renewals
             .first()
@@ -138,6 +138,7 @@ impl Tally {
         self.is_decided(version)
             || (proposal.slot == *open
                 && proposal.proposer == proposal.author
+                && !self.is_stranded(proposal)
                 && self.can_be_accepted(self.charter_in_force(), proposal))
     }
 

@@ -67,8 +67,13 @@ fn requirement(charter: &Charter, rule: &Condition) -> String {
         1 => with_or(names),
         count => format!("{count} of {}", with_and(names)),
     };
+    let own = if rule.not_author {
+        ""
+    } else {
+        ", and may approve their own"
+    };
     format!(
-        "{who} must approve {} (rule \"{}\")",
+        "{who} must approve {}{own} (rule \"{}\")",
         scope(rule),
         rule.name
     )
@@ -191,9 +196,6 @@ fn people_phrase(change: &PeopleChange) -> String {
             with_or(&change.passed_over)
         )
     } else {
-        format!(
-            "{what}, with the consent of {}",
-            with_and(&change.consenting)
-        )
+        format!("{what}; {} agreed to that", with_and(&change.consenting))
     }
 }
