@@ -5,7 +5,6 @@ use std::process::{Command, Stdio};
 
 use anstream::{AutoStream, ColorChoice};
 
-use super::shell;
 use super::style::{Text, pager_has_colours};
 use crate::interrupt;
 use crate::repo::{Repo, RepoError};
@@ -15,11 +14,6 @@ const DEFAULTS: [(&str, &str); 2] = [("LESS", "FRX"), ("LV", "-c")];
 
 /// The statuses with which a shell says that it could not start a command.
 const NOT_STARTED: [i32; 2] = [126, 127];
-
-/// Returns whether a person reads the output. She can scroll, so no patch needs to be cut for her.
-pub fn is_read_on_terminal() -> bool {
-    io::stdout().is_terminal() && !shell::is_json()
-}
 
 /// The pager that a user has chosen.
 #[derive(Debug)]

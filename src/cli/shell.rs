@@ -1,6 +1,7 @@
 //! What the process provides to the client: the repository of the working directory, and the
 //! values of environment variables.
 
+use std::io::{self, IsTerminal as _};
 use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -94,6 +95,11 @@ pub fn now() -> u64 {
 /// Whether the command prints JSON.
 pub fn is_json() -> bool {
     IS_JSON.get() == Some(&true)
+}
+
+/// Returns whether a person reads the output. She can scroll, so no patch needs to be cut for her.
+pub fn is_read_on_terminal() -> bool {
+    io::stdout().is_terminal() && !is_json()
 }
 
 /// The repository that git would use: the one that `git --git-dir` names, or the one of the working

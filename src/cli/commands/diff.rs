@@ -2,7 +2,7 @@
 
 use std::io::IsTerminal as _;
 
-use crate::cli::pager::{Pager, is_read_on_terminal};
+use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
@@ -64,7 +64,7 @@ pub fn run(args: DiffArgs) -> CommandResult {
         patterns: &args.paths,
         directory: &shell::directory_in_tree(&session.repo),
     };
-    let is_whole = args.full || args.patch || is_read_on_terminal();
+    let is_whole = args.full || args.patch || shell::is_read_on_terminal();
     let options = TextOptions {
         limit: if is_whole { usize::MAX } else { PATCH_BYTES },
         as_text: args.text,

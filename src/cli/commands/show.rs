@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::next_task::{NextInLoop, waits_for_others};
-use crate::cli::pager::{Pager, is_read_on_terminal};
+use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
@@ -69,7 +69,7 @@ pub fn run(args: ShowArgs) -> CommandResult {
     };
     let reader = Reader {
         member: member.as_ref(),
-        extent: if !args.full && is_read_on_terminal() {
+        extent: if !args.full && shell::is_read_on_terminal() {
             Extent::Uncut
         } else {
             Extent::full_if(args.full)

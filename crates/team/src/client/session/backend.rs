@@ -47,6 +47,11 @@ pub trait Backend {
         Ok(())
     }
 
+    /// Fails if a panel still needs this clone's ledger and settings.
+    fn check_may_leave(&self) -> Result<()> {
+        Ok(())
+    }
+
     /// Returns whether the ledger needs a panel that this clone is not connected to.
     fn lacks_panel(&self, session: &Session) -> bool {
         session.needs_panel()
@@ -176,6 +181,11 @@ impl Backend for Panel {
         }
         let advice = "this clone only runs a panel, so work in another one, or open a pull request";
         NextStep::words(advice)
+    }
+
+    fn check_may_leave(&self) -> Result<()> {
+        let hint = Hint::after("first remove the panel", "git quorum stop --remove");
+        Err(Error::new(Code::Usage, "This clone has a panel.").hint(hint))
     }
 
     fn check_needs_watcher(&self) -> Result<()> {

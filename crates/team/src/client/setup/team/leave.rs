@@ -3,13 +3,14 @@
 use std::{fs, io};
 
 use super::recorded_paths;
+use crate::client::session::backend;
 use crate::client::session::watch_mark::running_watchers;
 use crate::client::setup::install::{Uninstall, uninstall};
 use crate::client::{Answer, Code, Error, Result};
 use crate::hint::Hint;
 use crate::install::Uninstalled;
 use crate::quote;
-use crate::repo::{Keeper, RefEdit, Repo, STACKS_DIR};
+use crate::repo::{RefEdit, Repo, STACKS_DIR};
 use crate::wording::counted;
 
 /// Removes the hooks, the ledger's refs, the settings, the caches, and the worktrees of `team new`
@@ -54,10 +55,7 @@ pub fn leave(repo: &Repo, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
 }
 
 fn check_may_leave(repo: &Repo, is_confirmed: bool) -> Result<()> {
-    if let Keeper::Panel { .. } = repo.kind()?.keeper {
-        let hint = Hint::after("first remove the panel", "git quorum stop --remove");
-        return Err(Error::new(Code::Usage, "This clone has a panel.").hint(hint));
-    }
+    backend::of(repo)?.check_may_leave()?;
     if !running_watchers(repo).is_empty() {
         let message = "A watcher runs in this clone, and would fetch the ledger again.";
         let hint = Hint::after(
