@@ -91,11 +91,13 @@ pub mod cli;
 pub mod setup;
 
 #[doc(hidden)]
+pub use git_quorum_audit as audit;
+#[doc(hidden)]
 pub use git_quorum_core::{charter, consensus, id, ledger, lines, mutation};
 #[doc(hidden)]
-pub use git_quorum_repository::{
-    analysis, audit, doctor, gate, install, interrupt, quote, repo, signer, store, wording,
-};
+pub use git_quorum_gate::{self as gate, doctor, install};
+#[doc(hidden)]
+pub use git_quorum_repository::{analysis, interrupt, quote, repo, signer, store, wording};
 #[doc(hidden)]
 pub use git_quorum_team::client;
 
@@ -105,34 +107,31 @@ pub mod fault {
     pub use git_quorum_repository::failpoint::{check, point};
 }
 
-#[cfg(feature = "panel")]
-use git_quorum_panel::{http, preview, service, start};
-use git_quorum_repository::{backoff, confine, hint, reader, time};
-use git_quorum_team::{background, detection, host};
-
 #[doc(inline)]
-pub use crate::{
-    client::changes::forge::request::{RequestStage, RequestView},
-    client::changes::landing::land::{LandAnswer, land},
-    client::changes::proposing::propose::{
-        Propose, ProposeOptions, Proposed, Target, propose, propose_with,
-    },
-    client::changes::reviewing::response::ProposalAnswer,
-    client::changes::reviewing::review::{ReviewOptions, review, review_with},
-    client::changes::state::next::{Agenda, Task, TaskKind, next},
-    client::changes::state::proposal::ProposalView,
-    client::changes::state::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn},
-    client::evidence::records,
-    client::evidence::verify::{
-        Verified, VerifiedWithRecords, Verify, verify, verify_with_records,
-    },
-    client::evidence::why::{Why, WhyView, WhyWithRecords, why, why_with_records},
-    client::runtime::sync::{Synced, sync},
-    client::runtime::wait::{Wait, Waited, wait},
-    client::runtime::watch::{Event, EventKind, News, Watch, Watched, watch},
-    client::{Answer, Bounded, Code, Error, Outcome, Result},
-    client::{Context, Participant, Session, WriteOptions, Writer},
+pub use git_quorum_core::{
     id::EntryId,
     ledger::{Review, Verdict},
-    repo::{Environment, Repo},
+};
+#[doc(inline)]
+pub use git_quorum_repository::repo::{Environment, Repo};
+#[doc(inline)]
+pub use git_quorum_team::client::{
+    Answer, Bounded, Code, Context, Error, Outcome, Participant, Result, Session, WriteOptions,
+    Writer,
+    changes::forge::request::{RequestStage, RequestView},
+    changes::landing::land::{LandAnswer, land},
+    changes::proposing::propose::{
+        Propose, ProposeOptions, Proposed, Target, propose, propose_with,
+    },
+    changes::reviewing::response::ProposalAnswer,
+    changes::reviewing::review::{ReviewOptions, review, review_with},
+    changes::state::next::{Agenda, Task, TaskKind, next},
+    changes::state::proposal::ProposalView,
+    changes::state::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn},
+    evidence::records,
+    evidence::verify::{Verified, VerifiedWithRecords, Verify, verify, verify_with_records},
+    evidence::why::{Why, WhyView, WhyWithRecords, why, why_with_records},
+    runtime::sync::{Synced, sync},
+    runtime::wait::{Wait, Waited, wait},
+    runtime::watch::{Event, EventKind, News, Watch, Watched, watch},
 };

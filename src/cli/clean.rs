@@ -1,7 +1,7 @@
 //! Makes text safe to print on a terminal, whoever wrote it. This is the last step for all output,
 //! even for quoted text. Line breaks stay, because this program wrote them.
 
-use crate::repo::is_unprintable;
+use git_quorum_repository::repo::is_unprintable;
 
 /// Returns text that is safe on a terminal. Line feeds and tabs stay. Other control characters, and
 /// those that reorder or hide text, become escapes.

@@ -4,18 +4,19 @@
 //! for an examination, and so it has a document of its own. Only its lists are copied, unchanged,
 //! to give them the same words as in `audit`.
 
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::evidence::compat::audit::report::{DecisionRow, Report};
+use git_quorum_team::client::evidence::examination::AuditVerdict;
+use git_quorum_team::client::evidence::facts::ProposalFacts;
+use git_quorum_team::client::evidence::findings::model::AuditFinding;
+use git_quorum_team::client::evidence::register::model::{Counts, ListedDecision, Register};
+use git_quorum_team::client::evidence::register::table::{ApprovalCount, MergeTable};
+use git_quorum_team::client::evidence::wording::labels::verdict_label;
+
 use super::report::document::{Document, Severity, Verdict};
 use super::report::html;
 use super::report::parts::{self, attention, authority, decisions, details};
 use super::style::Role;
-use crate::client::evidence::compat::audit::report::{DecisionRow, Report};
-use crate::client::evidence::examination::AuditVerdict;
-use crate::client::evidence::facts::ProposalFacts;
-use crate::client::evidence::findings::model::AuditFinding;
-use crate::client::evidence::register::model::{Counts, ListedDecision, Register};
-use crate::client::evidence::register::table::{ApprovalCount, MergeTable};
-use crate::client::evidence::wording::labels::verdict_label;
-use crate::wording::counted;
 
 /// Returns a report as one HTML page. A [`Report`] has no records of changes, so the page lists the
 /// decisions in their place.

@@ -4,14 +4,15 @@ use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use git_quorum_gate::doctor::{Finding, Status, Weight};
+use git_quorum_repository::confine::Confinement;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::runtime::jobs::refuse_runner;
+use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::detection::test_variables::test_variables;
+use git_quorum_team::host::{Host, secrets_of_clone};
+
 use super::environment;
-use crate::client::runtime::jobs::refuse_runner;
-use crate::client::{Code, Error, Result};
-use crate::confine::Confinement;
-use crate::detection::test_variables::test_variables;
-use crate::doctor::{Finding, Status, Weight};
-use crate::host::{Host, secrets_of_clone};
-use crate::repo::Repo;
 
 /// What to do where nothing holds.
 const USE_RUNNER: &str = "set quorum.runner to a command that starts its arguments in a container: git quorum try --help";

@@ -1,14 +1,15 @@
 //! Adds to the output of an agent's commands what has become of design decisions.
 
+use git_quorum_repository::store::lazily_despite_damage;
+use git_quorum_team::client::Session;
+use git_quorum_team::client::design::DesignState;
+use git_quorum_team::client::questions::design_list::DesignDecisionView;
+use git_quorum_team::client::questions::design_news::take_news;
+use git_quorum_team::client::questions::seen_design::SeenDesign;
+
 use super::commands::Command;
 use super::style::Text;
 use super::{CommandResult, Failure, shell, texts};
-use crate::client::Session;
-use crate::client::design::DesignState;
-use crate::client::questions::design_list::DesignDecisionView;
-use crate::client::questions::design_news::take_news;
-use crate::client::questions::seen_design::SeenDesign;
-use crate::store::lazily_despite_damage;
 
 /// What a command tells.
 #[derive(Clone, Copy, PartialEq, Eq)]

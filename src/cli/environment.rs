@@ -6,11 +6,11 @@ use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use crate::client::{Code, Error};
-use crate::interrupt::EchoGuard;
-use crate::quote;
-use crate::signer::state::{StateError, StateRoot};
-use crate::signer::{PassphraseSource, Secret};
+use git_quorum_repository::interrupt::EchoGuard;
+use git_quorum_repository::quote;
+use git_quorum_repository::signer::state::{StateError, StateRoot};
+use git_quorum_repository::signer::{PassphraseSource, Secret};
+use git_quorum_team::client::{Code, Error};
 
 /// The variable that holds a passphrase.
 const PASSPHRASE: &str = "GIT_QUORUM_PASSPHRASE";

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use clap::{Arg, ArgAction, Command};
+use git_quorum_team::client::Exit;
 
 use super::style;
 use super::table::{Examples, Group, Table};
-use crate::client::Exit;
 
 /// A row of a help section: a name or a command line, and its description.
 pub type Row = (&'static str, &'static str);

@@ -7,12 +7,12 @@ use std::fmt::Debug;
 use std::io::Write as _;
 use std::time::Instant;
 
+use git_quorum_repository::quote;
 use tracing::field::Field;
 use tracing::level_filters::LevelFilter;
 use tracing::{Event, Metadata, Subscriber, span};
 
 use super::{output, progress};
-use crate::quote;
 
 const VARIABLE: &str = "GIT_QUORUM_LOG";
 
@@ -70,7 +70,11 @@ impl Filter {
 /// no promise about secrets, so their events are never printed.
 fn module_of(target: &str) -> Option<&str> {
     let (crate_name, module) = target.split_once("::")?;
-    crate_name.starts_with("git_quorum").then_some(module)
+    match crate_name {
+        // The name of a module such as `push` says little without these two.
+        "git_quorum_audit" | "git_quorum_gate" => target.strip_prefix("git_quorum_"),
+        _ => crate_name.starts_with("git_quorum").then_some(module),
+    }
 }
 
 /// Prints each event as one line, and ignores spans.
@@ -133,7 +137,8 @@ mod tests {
 
     #[test]
     fn the_longest_name_decides_and_dependencies_are_never_logged() {
-        let filter = Filter::parse("repo=debug, info, git_quorum::repo::refs=off").unwrap();
+        let filter =
+            Filter::parse("repo=debug, info, git_quorum::repo::refs=off, gate=trace").unwrap();
         for (target, level) in [
             ("git_quorum::cli::hints", LevelFilter::INFO),
             ("git_quorum_panel::service::daemon", LevelFilter::INFO),
@@ -142,6 +147,7 @@ mod tests {
                 LevelFilter::DEBUG,
             ),
             ("git_quorum_repository::repo::refs::hold", LevelFilter::OFF),
+            ("git_quorum_gate::push", LevelFilter::TRACE),
             ("hyper_util::server", LevelFilter::OFF),
         ] {
             assert_eq!(filter.level(target), level, "{target}");

@@ -40,14 +40,13 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::{Args as _, FromArgMatches as _, Parser as _};
-
-use crate::client::Code;
-pub use crate::client::Exit;
-use crate::store::despite_damage;
-use crate::{confine, interrupt};
 pub use clean::clean;
 use commands::{Cli, Command, Global, HookArgs, command_line, wait_for_clone};
 pub use compat::html_page;
+use git_quorum_repository::store::despite_damage;
+use git_quorum_repository::{confine, interrupt};
+use git_quorum_team::client::Code;
+pub use git_quorum_team::client::Exit;
 pub use output::{CommandResult, Failure, Reply};
 use table::Commands as _;
 

@@ -1,15 +1,16 @@
 //! Notes of the client as sentences.
 
-use super::hints;
-use super::texts::bypass;
-use crate::charter::Holders;
-use crate::client::{
+use git_quorum_core::charter::Holders;
+use git_quorum_repository::quote::{shell_word, without_credentials};
+use git_quorum_repository::signer::state::Repair;
+use git_quorum_repository::store::{KeptRemote, Resettled, Untracked};
+use git_quorum_repository::wording::{and_more, counted, kind_name, with_commas};
+use git_quorum_team::client::{
     CharterWarning, Note, describe_lane_event, describe_refused_proposal, replace_refused,
 };
-use crate::quote::{shell_word, without_credentials};
-use crate::signer::state::Repair;
-use crate::store::{KeptRemote, Resettled, Untracked};
-use crate::wording::{and_more, counted, kind_name, with_commas};
+
+use super::hints;
+use super::texts::bypass;
 
 /// A note in one or two sentences.
 pub fn describe(note: &Note) -> String {

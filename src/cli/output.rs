@@ -7,6 +7,10 @@
 use std::io::Write as _;
 use std::process::ExitCode;
 
+use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::FileObstacle;
+use git_quorum_team::client::{Code, Error, Exit, Retry};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -15,10 +19,6 @@ use super::hints;
 use super::pager::Pager;
 use super::progress;
 use super::style::{Role, Text};
-use crate::client::{Code, Error, Exit, Retry};
-use crate::hint::{Hint, Rank};
-use crate::quote;
-use crate::repo::FileObstacle;
 
 /// What a command did or found.
 #[derive(Debug)]

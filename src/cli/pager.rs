@@ -4,10 +4,10 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::process::{Command, Stdio};
 
 use anstream::{AutoStream, ColorChoice};
+use git_quorum_repository::interrupt;
+use git_quorum_repository::repo::{Repo, RepoError};
 
 use super::style::{Text, pager_has_colours};
-use crate::interrupt;
-use crate::repo::{Repo, RepoError};
 
 /// What Git sets for a pager, unless the user has: quit after a short text, and pass colours on.
 const DEFAULTS: [(&str, &str); 2] = [("LESS", "FRX"), ("LV", "-c")];

@@ -1,17 +1,17 @@
 //! What the everyday commands fetch and show if a clone has a panel, on this machine or on another.
 
+use git_quorum_team::client::changes::attention::takeover::rival_notices;
+use git_quorum_team::client::changes::attention::{Need, lost_settings};
+use git_quorum_team::client::session::machines::witnesses;
+use git_quorum_team::client::session::published::Geneses;
+use git_quorum_team::client::session::remote_choice::PANEL_REMOTE;
+use git_quorum_team::client::{Answer, Result, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::output::note_if_possible;
 use super::panel::{self, Panel};
 use super::shell;
-use crate::client::changes::attention::takeover::rival_notices;
-use crate::client::changes::attention::{Need, lost_settings};
-use crate::client::session::machines::witnesses;
-use crate::client::session::published::Geneses;
-use crate::client::session::remote_choice::PANEL_REMOTE;
-use crate::client::{Answer, Result, Session};
 
 /// A view, and the health of the clone's panel.
 #[derive(Debug, Serialize, JsonSchema)]

@@ -4,9 +4,10 @@
 use std::collections::BTreeSet;
 use std::io;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::wording::with_commas;
+
 use super::{environment, shell};
-use crate::charter::MemberName;
-use crate::wording::with_commas;
 
 /// Asks which of these members are people. Returns an empty set if no prompt is possible, so that
 /// scripts never wait for input.

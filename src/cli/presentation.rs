@@ -3,18 +3,18 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::MemberName;
 use git_quorum_forge_types::GitAddress;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Keeper, REMOTE_KEY, Repo};
+use git_quorum_team::client::approver::needs_no_watcher;
+use git_quorum_team::client::overview::Overview;
+use git_quorum_team::client::{Note, Result, Session};
 
 use super::output::note_if_possible;
 use super::panel::Panel;
 use super::style::Text;
 use super::{panel_health, shell, texts};
-use crate::charter::MemberName;
-use crate::client::approver::needs_no_watcher;
-use crate::client::overview::Overview;
-use crate::client::{Note, Result, Session};
-use crate::quote;
-use crate::repo::{Keeper, REMOTE_KEY, Repo};
 
 /// What each member of a team does after joining.
 pub const KEEP_WATCHING: &str =

@@ -10,8 +10,9 @@ use std::io::{IsTerminal as _, Write as _};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use git_quorum_repository::repo::{Watch, Watcher, WorkDone};
+
 use super::clean::clean;
-use crate::repo::{Watch, Watcher, WorkDone};
 
 /// How long work may take before it is shown, unless Git's `GIT_PROGRESS_DELAY` gives a number of
 /// seconds.

@@ -2,7 +2,7 @@
 
 use std::io::Write as _;
 
-use crate::quote;
+use git_quorum_repository::quote;
 
 /// After how many bytes a line of output is broken.
 const LINE_BYTES: usize = 1 << 16;

@@ -1,13 +1,13 @@
 //! Turns responses of the client into what the process prints: text and JSON from the same view.
 
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::{RefError, RepoError, git_output_behind};
+use git_quorum_repository::signer::SignerError;
+use git_quorum_team::client::{Answer, Code, Error, Note, Outcome};
 use serde::Serialize;
 
 use super::style::Text;
 use super::{CommandResult, Failure, Reply, hints, notes};
-use crate::client::{Answer, Code, Error, Note, Outcome};
-use crate::hint::Hint;
-use crate::repo::{RefError, RepoError, git_output_behind};
-use crate::signer::SignerError;
 
 /// Prints a response of the client. `text` is the view for people. `refusal` says why the result is
 /// negative, in a sentence or in a line for each reason. Both quote what others wrote.

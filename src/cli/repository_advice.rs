@@ -3,14 +3,15 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+use git_quorum_gate::install::why_not_run;
+use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_repository::quote::shell_word;
+use git_quorum_repository::repo::Damage;
+use git_quorum_team::client::Code;
+use git_quorum_team::client::masking::has_known_credential;
+
 use super::output::chosen_hint;
 use super::{CommandResult, Exit, Failure, shell};
-use crate::client::Code;
-use crate::client::masking::has_known_credential;
-use crate::hint::{Hint, Rank};
-use crate::install::why_not_run;
-use crate::quote::shell_word;
-use crate::repo::Damage;
 
 /// Completes the chosen next step. `args` is the command line, with the program.
 pub(super) fn complete_next_step(answer: &mut CommandResult, args: &[OsString]) {

@@ -3,11 +3,11 @@
 use std::ffi::OsString;
 use std::time::Duration;
 
-use crate::client::runtime::jobs::RunOptions;
-use crate::client::{Error, Result};
-use crate::detection::test_variables::test_variables;
-use crate::host::Host;
-use crate::repo::Repo;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::runtime::jobs::RunOptions;
+use git_quorum_team::client::{Error, Result};
+use git_quorum_team::detection::test_variables::test_variables;
+use git_quorum_team::host::Host;
 
 /// How many seconds a command may run by default.
 pub const TIMEOUT: u64 = 3600;

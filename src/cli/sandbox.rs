@@ -4,10 +4,11 @@
 
 use std::path::PathBuf;
 
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::FileObstacle;
+use git_quorum_team::client::{Code, own_sign_state};
+
 use super::{Failure, environment, presentation, shell};
-use crate::client::{Code, own_sign_state};
-use crate::quote;
-use crate::repo::FileObstacle;
 
 /// The codes of failures that a refused write can cause.
 const AFTER_WRITES: [Code; 6] = [

@@ -6,13 +6,14 @@ use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use git_quorum_core::id::LedgerNonce;
+use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_repository::signer;
+use git_quorum_team::client::session::backend;
+use git_quorum_team::client::{Code, Context, Participant, Session, SystemClock, WriteOptions};
+
 use super::output::note_if_possible;
 use super::{Failure, environment, progress, style};
-use crate::client::session::backend;
-use crate::client::{Code, Context, Participant, Session, SystemClock, WriteOptions};
-use crate::id::LedgerNonce;
-use crate::repo::{Environment, Repo};
-use crate::signer;
 
 /// Where `--help` lists the options of [`WriteArgs`].
 const HEADING: &str = "Member and remote";
@@ -71,7 +72,7 @@ pub fn context() -> Context {
 pub fn new_nonce() -> Result<LedgerNonce, Failure> {
     #[cfg(debug_assertions)]
     if let Ok(text) = std::env::var("GIT_QUORUM_NONCE") {
-        use crate::client::Error;
+        use git_quorum_team::client::Error;
         let message = format!("GIT_QUORUM_NONCE is {text:?}, which is not a nonce.");
         let nonce = text.parse();
         return nonce.map_err(|_| Error::new(Code::BadConfig, message).into());
@@ -136,7 +137,7 @@ pub fn open_session_to_read() -> Result<ManuallyDrop<Session>, Failure> {
 }
 
 /// Fetches, and signs nothing. If that fails, a note says so, and the session stays as it is.
-pub fn fetch(session: &mut Session) -> crate::client::Result<()> {
+pub fn fetch(session: &mut Session) -> git_quorum_team::client::Result<()> {
     let polling = Session::open(session.repo.polling(), &context())?;
     match Participant::observe(polling, &WriteOptions::default()) {
         Ok(observer) => {
@@ -149,7 +150,7 @@ pub fn fetch(session: &mut Session) -> crate::client::Result<()> {
 }
 
 /// Fetches if an id names nothing in this clone, because a colleague may just have sent it.
-pub fn fetch_if_unknown(session: &mut Session, typed: &str) -> crate::client::Result<()> {
+pub fn fetch_if_unknown(session: &mut Session, typed: &str) -> git_quorum_team::client::Result<()> {
     let is_unknown = session
         .proposal(typed)
         .is_err_and(|it| it.code == Code::NotFound)
@@ -177,7 +178,7 @@ pub fn directory_in_tree(repo: &Repo) -> String {
 /// A path made absolute with the working directory.
 pub fn absolute(path: &Path) -> Result<PathBuf, Failure> {
     let absolute = std::path::absolute(path);
-    Ok(absolute.map_err(|e| crate::client::Error::file(path, e))?)
+    Ok(absolute.map_err(|e| git_quorum_team::client::Error::file(path, e))?)
 }
 
 /// Makes Git reach the service through the proxy of Claude Code's sandbox, if this is one.

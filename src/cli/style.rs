@@ -9,11 +9,10 @@ use std::ffi::OsString;
 use anstream::ColorChoice;
 use anstyle::{AnsiColor, Effects, Style};
 use clap::builder::Styles;
+use git_quorum_repository::repo::{Repo, RepoError};
+use git_quorum_team::client::changes::state::status::ProposalState;
 
 use super::clean::clean;
-use crate::repo::{Repo, RepoError};
-
-use crate::client::changes::state::status::ProposalState;
 
 /// When to use colours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]

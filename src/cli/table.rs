@@ -198,7 +198,7 @@ macro_rules! command_table {
 
             fn run(self) -> $crate::cli::CommandResult {
                 // Commands run inside `despite_damage`, and hooks call it themselves.
-                $crate::store::reading_lazily(|| match self {
+                git_quorum_repository::store::reading_lazily(|| match self {
                     $(Self::$variant(args) => $module::run(args $($(, $more)*)?),)*
                 })
             }

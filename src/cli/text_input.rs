@@ -4,11 +4,11 @@ use std::convert::Infallible;
 use std::path::Path;
 
 use anstream::adapter::strip_str;
+use git_quorum_core::ledger::limits::TEXT_BYTES;
+use git_quorum_repository::reader::{ReadError, read_stdin, read_text};
+use git_quorum_team::client::{Code, Error};
 
 use super::Failure;
-use crate::client::{Code, Error};
-use crate::ledger::limits::TEXT_BYTES;
-use crate::reader::{ReadError, read_stdin, read_text};
 
 /// The largest input for a text of an entry, in bytes. Colours and UTF-16 take more space in a file
 /// than in an entry.

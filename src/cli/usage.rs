@@ -1,8 +1,7 @@
 //! Errors of the command line, in the words of clap.
 
 use clap::error::ContextValue;
-
-use crate::quote;
+use git_quorum_repository::quote;
 
 /// Prints an error for people, or the help that somebody asked for.
 pub fn print(error: clap::Error) -> std::io::Result<()> {

@@ -3,7 +3,8 @@
 //! pure.
 //!
 //! The rules are the tables in `docs/internals/layers.md`. This test reads the paths in every file
-//! of the modules and compares them with those tables. Test code is left out.
+//! of the modules and compares them with those tables. Test code is left out. It reads all crates
+//! as if they were one.
 
 mod purity;
 
@@ -22,6 +23,12 @@ const WORDS: &str = "## Groups of words";
 
 /// The top-level module that exists only in tests.
 const SIMULATOR: &str = "simulator";
+
+/// The crates that count as one top-level module each.
+const SINGLE_MODULES: [&str; 2] = ["audit", "gate"];
+
+/// The modules in the gate's crate that count as top-level modules too.
+const BESIDE_THE_GATE: [&str; 2] = ["doctor", "install"];
 
 /// Where a source file stands in the module tree, such as `["consensus", "tally"]`.
 type ModulePath = Vec<String>;
@@ -49,6 +56,41 @@ struct Rule {
 }
 
 // --- Reading code -------------------------------------------------------------------------------
+
+/// Returns where the root of a crate stands in the module tree. `directory` is one of [`SOURCES`].
+fn root_module(directory: &str) -> ModulePath {
+    for name in SINGLE_MODULES {
+        if directory == format!("crates/{name}/src") {
+            return vec![name.to_owned()];
+        }
+    }
+    Vec::new()
+}
+
+/// Returns the top-level module to which a path belongs.
+fn top_module_of(path: &[String]) -> Option<&String> {
+    match path {
+        [first, second, ..] if first == "gate" && BESIDE_THE_GATE.contains(&second.as_str()) => {
+            Some(second)
+        }
+        _ => path.first(),
+    }
+}
+
+/// Rewrites each path into our crates to begin with `crate`. `root` belongs to the text's crate.
+fn as_one_crate(root: &[String], text: &str) -> String {
+    let mut text = match root {
+        [name] => text.replace("crate::", &format!("crate::{name}::")),
+        _ => text.to_owned(),
+    };
+    for name in SINGLE_MODULES {
+        text = text.replace(&format!("git_quorum_{name}"), &format!("crate::{name}"));
+    }
+    for name in ["core", "repository", "team", "panel"] {
+        text = text.replace(&format!("git_quorum_{name}"), "crate");
+    }
+    text
+}
 
 /// Returns the tokens as words. A group becomes its words between two brackets. Items that exist in
 /// tests only are left out.
@@ -154,7 +196,7 @@ impl SourceFile {
     fn absolute(&self, scope: &[String], path: &[String]) -> Option<Vec<String>> {
         match path[0].as_str() {
             _ if path.len() == 1 => None,
-            "crate" | "git_quorum_core" => Some(path[1..].to_vec()),
+            "crate" => Some(path[1..].to_vec()),
             "self" => Some([scope, &path[1..]].concat()),
             "super" => {
                 let up = path.iter().take_while(|part| *part == "super").count();
@@ -183,14 +225,19 @@ impl Crate {
         let mut texts = Vec::new();
         for directory in SOURCES {
             let root = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory);
+            let top = root_module(directory);
             let mut found = Vec::new();
             list(&root, &mut found);
             found.retain(|file| !file.starts_with(root.join(SIMULATOR)));
             for file in found {
                 let name = file.strip_prefix(&root).unwrap().with_extension("");
                 let parts = name.iter().map(|part| part.to_str().unwrap().to_owned());
-                let module = parts.filter(|part| part != "mod").collect();
-                texts.push((module, std::fs::read_to_string(&file).unwrap()));
+                let mut module = top.clone();
+                if top.is_empty() || name != Path::new("lib") {
+                    module.extend(parts.filter(|part| part != "mod"));
+                }
+                let text = std::fs::read_to_string(&file).unwrap();
+                texts.push((module, as_one_crate(&top, &text)));
             }
         }
         Crate::of(texts.into_iter())
@@ -236,11 +283,11 @@ impl Crate {
         let top_modules: BTreeSet<_> = self
             .files
             .keys()
-            .filter_map(|module| module.first())
+            .filter_map(|module| top_module_of(module))
             .collect();
         let mut uses: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
         for (module, file) in &self.files {
-            let Some(top_module) = module.first() else {
+            let Some(top_module) = top_module_of(module) else {
                 continue;
             };
             let of_top_module = uses.entry(top_module.clone()).or_default();
@@ -248,7 +295,7 @@ impl Crate {
                 .paths
                 .iter()
                 .chain(file.exports.values())
-                .filter_map(|path| path.first())
+                .filter_map(|path| top_module_of(path))
             {
                 if used != top_module && top_modules.contains(used) {
                     of_top_module
@@ -389,10 +436,16 @@ fn modules_of(name: String) -> Vec<String> {
     if !name.starts_with("crates/") {
         return vec![name];
     }
-    let root = std::fs::read_to_string(project_root().join(name).join("src/lib.rs")).unwrap();
-    let mut modules = SourceFile::read(&Vec::new(), &root).children;
-    modules.remove(SIMULATOR);
-    Vec::from_iter(modules)
+    let directory = format!("{name}/src");
+    let lib = std::fs::read_to_string(project_root().join(&directory).join("lib.rs")).unwrap();
+    let mut children = SourceFile::read(&Vec::new(), &lib).children;
+    children.remove(SIMULATOR);
+    let mut modules = Vec::new();
+    for child in children {
+        let path = [root_module(&directory), vec![child]].concat();
+        modules.extend(top_module_of(&path).cloned());
+    }
+    modules
 }
 
 /// Reads the table of modules: each module, the modules that it may know, and the words that it
@@ -428,7 +481,7 @@ fn broken_rules(program: &Crate, rules: &BTreeMap<String, Rule>) -> Vec<String> 
         }));
     }
     for (module, file) in &program.files {
-        let Some(rule) = module.first().and_then(|top_module| rules.get(top_module)) else {
+        let Some(rule) = top_module_of(module).and_then(|top_module| rules.get(top_module)) else {
             continue;
         };
         let used = rule
@@ -490,7 +543,7 @@ fn every_module_in_the_table_exists_and_the_table_has_no_circle() {
     let top_modules: BTreeSet<_> = program
         .files
         .keys()
-        .filter_map(|module| module.first().cloned())
+        .filter_map(|module| top_module_of(module).cloned())
         .collect();
     let named = rules
         .keys()
@@ -569,7 +622,11 @@ fn only_the_places_that_adr_0053_lists_branch_on_the_kind_of_a_clone() {
 
     let mut found = Vec::new();
     for (module, file) in &Crate::ours().files {
-        let path = format!("src/{}.rs", module.join("/"));
+        let in_crate = match module.split_first() {
+            Some((first, rest)) if SINGLE_MODULES.contains(&first.as_str()) => rest,
+            _ => module,
+        };
+        let path = format!("src/{}.rs", in_crate.join("/"));
         for words in file.words.windows(2) {
             if words[0] == "." && ["keeper", "marked_remotes"].contains(&words[1].as_str()) {
                 found.push(path.clone());
@@ -584,13 +641,11 @@ fn only_the_places_that_adr_0053_lists_branch_on_the_kind_of_a_clone() {
 }
 
 /// In these modules an error that vanishes can give a wrong verdict.
-const JUDGING: [&str; 7] = [
-    "crates/repository/src/audit",
+const JUDGING: [&str; 5] = [
+    "crates/audit/src",
     "crates/team/src/client/evidence",
     "crates/repository/src/confine",
-    "crates/repository/src/doctor",
-    "crates/repository/src/gate",
-    "crates/repository/src/install",
+    "crates/gate/src",
     "crates/repository/src/signer",
 ];
 

@@ -17,10 +17,3 @@ pub mod service;
 mod simulator;
 pub mod start;
 pub mod workflows;
-
-use git_quorum_core::{charter, consensus, id, ledger};
-use git_quorum_repository::{
-    audit, backoff, confine, failpoint, gate, hint, install, quote, reader, repo, signer, store,
-    time, wording,
-};
-use git_quorum_team::{background, client, detection, host};

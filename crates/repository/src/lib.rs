@@ -1,4 +1,4 @@
-//! A ledger in a Git repository: storage, keys, the gate and the audit.
+//! A ledger in a Git repository: access to Git, keys, storage and sync.
 //!
 //! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
 #![allow(
@@ -10,15 +10,11 @@
 compile_error!("git-quorum runs only on Linux and macOS.");
 
 pub mod analysis;
-pub mod audit;
 pub mod backoff;
 pub mod confine;
-pub mod doctor;
 pub mod failpoint;
 mod file_lock;
-pub mod gate;
 pub mod hint;
-pub mod install;
 pub mod interrupt;
 pub mod parallel;
 pub mod private_directory;
@@ -29,5 +25,3 @@ pub mod signer;
 pub mod store;
 pub mod time;
 pub mod wording;
-
-use git_quorum_core::{charter, consensus, id, lazy_table, ledger, lines};

@@ -10,9 +10,3 @@ pub mod background;
 pub mod client;
 pub mod detection;
 pub mod host;
-
-use git_quorum_core::{charter, consensus, id, ledger, lines};
-use git_quorum_repository::{
-    analysis, audit, backoff, confine, doctor, failpoint, gate, hint, install, parallel,
-    private_directory, quote, reader, repo, signer, store, time, wording,
-};

@@ -1,21 +1,24 @@
 //! `git quorum acknowledge`: accepts commits that came in without a decision.
 
-use crate::charter::PathPattern;
+use git_quorum_core::charter::PathPattern;
+use git_quorum_repository::wording::{counted, with_and};
+use git_quorum_team::client::changes::reviewing::change_view::Extent;
+use git_quorum_team::client::charter::workflow::parse_paths;
+use git_quorum_team::client::evidence::acknowledge::{
+    AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
+};
+use git_quorum_team::client::evidence::acknowledge_move::{
+    self, AcknowledgeMove, AcknowledgedMove,
+};
+use git_quorum_team::client::evidence::wording::phrases;
+use git_quorum_team::client::{Code, WriteOptions, Writer, configured_owner};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, texts};
-use crate::client::changes::reviewing::change_view::Extent;
-use crate::client::charter::workflow::parse_paths;
-use crate::client::evidence::acknowledge::{
-    AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
-};
-use crate::client::evidence::acknowledge_move::{self, AcknowledgeMove, AcknowledgedMove};
-use crate::client::evidence::wording::phrases;
-use crate::client::{Code, WriteOptions, Writer, configured_owner};
-use crate::wording::{counted, with_and};
 
 /// Accept commits that reached a protected ref without a decision.
 ///

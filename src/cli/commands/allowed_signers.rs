@@ -1,9 +1,10 @@
 //! `git quorum allowed-signers`: prints the members' keys for stock Git.
 
+use git_quorum_team::client::charter::show::{AllowedSigners, allowed_signers};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::charter::show::{AllowedSigners, allowed_signers};
 
 /// Print an allowed-signers file, so that plain Git can verify entries.
 ///

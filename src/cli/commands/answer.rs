@@ -1,5 +1,12 @@
 //! `git quorum answer`: proposes the answer to a question.
 
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_team::client::Writer;
+use git_quorum_team::client::changes::proposing::propose::Proposed;
+use git_quorum_team::client::questions::ask::{
+    AnswerPlan, ProposeAnswer, plan_answer, propose_answer,
+};
+
 use super::propose::proposed_text;
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
@@ -7,10 +14,6 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::question::ids;
-use crate::client::Writer;
-use crate::client::changes::proposing::propose::Proposed;
-use crate::client::questions::ask::{AnswerPlan, ProposeAnswer, plan_answer, propose_answer};
-use crate::quote::Untrusted;
 
 /// Propose the answer to a question, approve it, and push.
 ///

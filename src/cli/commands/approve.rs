@@ -1,9 +1,10 @@
 //! `git quorum approve`: the short form of an approving review.
 
+use git_quorum_core::ledger::Verdict;
+
 use super::review::{ApprovalArgs, JudgementArgs, Reviewed, judge};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::ledger::Verdict;
 
 /// Approve a proposal, and push.
 ///

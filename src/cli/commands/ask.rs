@@ -1,14 +1,15 @@
 //! `git quorum ask`: puts a question to the members.
 
+use git_quorum_core::ledger::Ask;
+use git_quorum_team::client::questions::ask::{AskPlan, Asked, ask, plan_question};
+use git_quorum_team::client::{Writer, parse_name};
+
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::question::ids;
-use crate::client::questions::ask::{AskPlan, Asked, ask, plan_question};
-use crate::client::{Writer, parse_name};
-use crate::ledger::Ask;
 
 /// Ask the members a question, before anybody builds on a guess.
 ///

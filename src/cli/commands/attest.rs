@@ -2,13 +2,16 @@
 
 use std::path::PathBuf;
 
+use git_quorum_repository::quote;
+use git_quorum_team::client::evidence::attest::{
+    Attest, Attestation, Attested, ForReaders, attest_any,
+};
+use git_quorum_team::client::evidence::attest_merges::AttestedMerges;
+use git_quorum_team::client::session::backend::fetch_published;
+
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::evidence::attest::{Attest, Attestation, Attested, ForReaders, attest_any};
-use crate::client::evidence::attest_merges::AttestedMerges;
-use crate::client::session::backend::fetch_published;
-use crate::quote;
 
 /// Attest that a protected ref holds what was decided.
 ///

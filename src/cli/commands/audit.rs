@@ -1,6 +1,16 @@
 //! `git quorum audit`: the report for auditors, in several formats. Each format is made from the
 //! same data.
 
+use git_quorum_team::client::evidence::compat::audit::json::ReportWithMerges;
+use git_quorum_team::client::evidence::compat::audit::report::DecisionRow;
+use git_quorum_team::client::evidence::examination::AuditVerdict;
+use git_quorum_team::client::evidence::export::{CharterRecord, Document};
+use git_quorum_team::client::evidence::findings::kind::FindingKind;
+use git_quorum_team::client::evidence::register::{Audit, Audited, Scope, audit_with_merges};
+use git_quorum_team::client::evidence::violation::require_evidence;
+use git_quorum_team::client::evidence::wording::labels::verdict_label;
+use git_quorum_team::client::session::backend::fetch_published;
+use git_quorum_team::client::{Error, NextStep, Note, SHOWN};
 use serde::Serialize;
 
 use crate::cli::clean::clean_json;
@@ -10,16 +20,6 @@ use crate::cli::report::{csv, html, markdown, parts, terminal};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, hints, shell};
-use crate::client::evidence::compat::audit::json::ReportWithMerges;
-use crate::client::evidence::compat::audit::report::DecisionRow;
-use crate::client::evidence::examination::AuditVerdict;
-use crate::client::evidence::export::{CharterRecord, Document};
-use crate::client::evidence::findings::kind::FindingKind;
-use crate::client::evidence::register::{Audit, Audited, Scope, audit_with_merges};
-use crate::client::evidence::violation::require_evidence;
-use crate::client::evidence::wording::labels::verdict_label;
-use crate::client::session::backend::fetch_published;
-use crate::client::{Error, NextStep, Note, SHOWN};
 
 /// The format of the report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]

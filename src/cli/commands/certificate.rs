@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::override_clause;
+use git_quorum_team::client::evidence::certificate::{Certified, write_certificate};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::evidence::certificate::{Certified, write_certificate};
-use crate::quote::{self, Untrusted};
-use crate::wording::override_clause;
 
 /// Write the certificate of a decision: one file that anybody can check without the ledger.
 ///

@@ -6,7 +6,31 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ConditionKind, ConditionReport};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CheckReport, limits};
+use git_quorum_repository::confine::Confinement;
+use git_quorum_repository::quote;
+use git_quorum_team::client::changes::checks::by_hand::{is_waiver, mark_if_by_hand};
+use git_quorum_team::client::changes::checks::check::{
+    check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway,
+    check_name_is_known, check_whole, prepare_check,
+};
+use git_quorum_team::client::changes::checks::no_result::announce_no_result;
+use git_quorum_team::client::changes::landing::renew::renew_for_check;
+use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::client::changes::reviewing::review::note_on_renewal;
+use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::client::file::digest_and_size;
+use git_quorum_team::client::runtime::jobs::schedule::is_approved;
+use git_quorum_team::client::runtime::jobs::{
+    CheckCommand, RunLog, RunOptions, SecondOpinion, disputed_version,
+};
+use git_quorum_team::client::session::test_settings::{WatcherTests, confines_tests};
+use git_quorum_team::client::{Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
+use git_quorum_team::host::Host;
+
 use crate::cli::output::note_if_possible;
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::{never, reply};
@@ -16,29 +40,6 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, confining, texts};
-use crate::client::changes::checks::by_hand::{is_waiver, mark_if_by_hand};
-use crate::client::changes::checks::check::{
-    check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway,
-    check_name_is_known, check_whole, prepare_check,
-};
-use crate::client::changes::checks::no_result::announce_no_result;
-use crate::client::changes::landing::renew::renew_for_check;
-use crate::client::changes::reviewing::response::ProposalAnswer;
-use crate::client::changes::reviewing::review::note_on_renewal;
-use crate::client::changes::state::status::Blocker;
-use crate::client::file::digest_and_size;
-use crate::client::runtime::jobs::schedule::is_approved;
-use crate::client::runtime::jobs::{
-    CheckCommand, RunLog, RunOptions, SecondOpinion, disputed_version,
-};
-use crate::client::session::test_settings::{WatcherTests, confines_tests};
-use crate::client::{Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
-use crate::confine::Confinement;
-use crate::consensus::{ConditionKind, ConditionReport};
-use crate::host::Host;
-use crate::id::EntryId;
-use crate::ledger::{CheckReport, limits};
-use crate::quote;
 
 /// Report whether a proposal passed a check, and push.
 ///

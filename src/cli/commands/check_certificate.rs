@@ -2,17 +2,18 @@
 
 use std::path::PathBuf;
 
-use super::check_proof::pin_state;
-use crate::audit::certificate::Agreed;
-use crate::cli::reply::reply;
-use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, texts};
-use crate::client::evidence::certificate::{
+use git_quorum_audit::certificate::Agreed;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::evidence::certificate::{
     CheckCertificate, Checked, CheckedCertificate, CheckedClearance, LIMITS_OF_A_CLEARANCE,
     check_any_certificate,
 };
-use crate::quote;
-use crate::wording::with_commas;
+
+use super::check_proof::pin_state;
+use crate::cli::reply::reply;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, texts};
 
 /// Check the certificate of a decision.
 ///

@@ -2,14 +2,15 @@
 
 use std::path::PathBuf;
 
-use crate::audit::proof::CHECK_MEMORY;
+use git_quorum_audit::proof::CHECK_MEMORY;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::SHOWN;
+use git_quorum_team::client::evidence::proof::{CheckProof, CheckedProof, check_proof};
+
 use crate::cli::reply::reply;
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
-use crate::client::SHOWN;
-use crate::client::evidence::proof::{CheckProof, CheckedProof, check_proof};
-use crate::wording::with_commas;
 
 /// Check a proof that a member broke the rules.
 ///

@@ -1,9 +1,10 @@
 //! `git quorum checkout`: checks a proposal out in the working tree. Does no network.
 
+use git_quorum_team::client::runtime::jobs::{Switched, checkout};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::runtime::jobs::{Switched, checkout};
 
 /// Check a proposal out in your working tree.
 ///

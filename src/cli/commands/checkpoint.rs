@@ -2,11 +2,12 @@
 
 use std::path::PathBuf;
 
+use git_quorum_repository::quote;
+use git_quorum_team::client::evidence::checkpoint::{Checkpointed, write_checkpoint};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::evidence::checkpoint::{Checkpointed, write_checkpoint};
-use crate::quote;
 
 /// Save a checkpoint of the ledger.
 ///

@@ -2,6 +2,14 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::ledger::Comment;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_team::client::NextStep;
+use git_quorum_team::client::Writer;
+use git_quorum_team::client::changes::reviewing::cited_lines::Location;
+use git_quorum_team::client::changes::reviewing::comment::comment;
+use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
+
 use super::next_task::{NextInLoop, waits_for_others};
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
@@ -9,13 +17,6 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_text, text_input};
-use crate::client::NextStep;
-use crate::client::Writer;
-use crate::client::changes::reviewing::cited_lines::Location;
-use crate::client::changes::reviewing::comment::comment;
-use crate::client::changes::reviewing::response::ProposalAnswer;
-use crate::ledger::Comment;
-use crate::quote::Untrusted;
 
 /// Comment on a proposal without a verdict, and push.
 ///

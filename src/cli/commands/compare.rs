@@ -3,17 +3,18 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::audit::checkpoint::RefSetBack;
-use crate::audit::{ForkEntry, LaneComparison, Relation};
-use crate::charter::MemberName;
+use git_quorum_audit::checkpoint::RefSetBack;
+use git_quorum_audit::{ForkEntry, LaneComparison, Relation};
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::{broken_slot, with_commas};
+use git_quorum_team::client::SHOWN;
+use git_quorum_team::client::evidence::compare::{CheckpointView, Compare, Comparison, compare};
+
 use crate::cli::reply::reply;
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::SHOWN;
-use crate::client::evidence::compare::{CheckpointView, Compare, Comparison, compare};
-use crate::quote;
-use crate::wording::{broken_slot, with_commas};
 
 /// Compare this clone's copy of the ledger with another copy.
 ///

@@ -3,24 +3,25 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_team::client::changes::proposing::parallel_work::{ParallelWork, merge_command};
+use git_quorum_team::client::questions::decide::{Decide, DesignRecorded, decide};
+use git_quorum_team::client::questions::design_list::{DesignList, DesignScope, list_design};
+use git_quorum_team::client::questions::seen_design::SeenDesign;
+use git_quorum_team::client::runtime::propose_wait::DEFAULT_TIMEOUT;
+use git_quorum_team::client::runtime::wait_for_code::wait_for_code;
+use git_quorum_team::client::{
+    Answer, Code, Error, Outcome, Participant, Session, WriteOptions, Writer, parse_name,
+};
+
 use crate::cli::reply::{never, reply, with_hint};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_text, text_input};
 use crate::cli::{CommandResult, Failure, texts};
-use crate::client::changes::proposing::parallel_work::{ParallelWork, merge_command};
-use crate::client::questions::decide::{Decide, DesignRecorded, decide};
-use crate::client::questions::design_list::{DesignList, DesignScope, list_design};
-use crate::client::questions::seen_design::SeenDesign;
-use crate::client::runtime::propose_wait::DEFAULT_TIMEOUT;
-use crate::client::runtime::wait_for_code::wait_for_code;
-use crate::client::{
-    Answer, Code, Error, Outcome, Participant, Session, WriteOptions, Writer, parse_name,
-};
-use crate::hint::Hint;
-use crate::quote::Untrusted;
 
 const HOW_TO_WAIT: &str =
     "If you need code that another agent is writing: git quorum decide --wait";

@@ -2,18 +2,19 @@
 
 use std::io::IsTerminal as _;
 
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
+use git_quorum_team::client::changes::reviewing::change_view::PATCH_BYTES;
+use git_quorum_team::client::changes::reviewing::diff::{ProposalDiff, diff_with, step_after_look};
+use git_quorum_team::client::{Code, Error, NextStep};
+
 use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
 use crate::cli::{CommandResult, hints, shell};
-use crate::client::changes::reviewing::change_view::PATCH_BYTES;
-use crate::client::changes::reviewing::diff::{ProposalDiff, diff_with, step_after_look};
-use crate::client::{Code, Error, NextStep};
-use crate::hint::Hint;
-use crate::quote;
-use crate::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
 
 /// Show what a proposal changes, as a patch.
 ///

@@ -4,6 +4,12 @@ mod health;
 mod machines;
 mod text;
 
+use git_quorum_gate::doctor::{Diagnosis, RepositoryKind, Status};
+use git_quorum_repository::hint::Hint;
+use git_quorum_team::client::session::identity::note_on_owner_keys;
+use git_quorum_team::client::setup::doctor::{conclude, doctor, is_landing_account};
+use git_quorum_team::client::setup::server_view::{ServerKind, ServerView};
+use git_quorum_team::client::{Code, Error, Session};
 use serde_json::json;
 
 use self::text::{PANEL_HEALTH, Setting};
@@ -11,12 +17,6 @@ use crate::cli::panel_health::WithPanel;
 use crate::cli::reply::{reply, warn_of_debug_build, with_hint};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, confining, panel, presentation, shell};
-use crate::client::session::identity::note_on_owner_keys;
-use crate::client::setup::doctor::{conclude, doctor, is_landing_account};
-use crate::client::setup::server_view::{ServerKind, ServerView};
-use crate::client::{Code, Error, Session};
-use crate::doctor::{Diagnosis, RepositoryKind, Status};
-use crate::hint::Hint;
 
 /// Test that the hooks refuse what they should.
 ///

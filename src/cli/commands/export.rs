@@ -2,15 +2,16 @@
 
 use std::path::PathBuf;
 
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::evidence::export::{ExportSummary, export_with_merges};
+use git_quorum_team::client::session::backend::fetch_published;
+
 use super::audit;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::evidence::export::{ExportSummary, export_with_merges};
-use crate::client::session::backend::fetch_published;
-use crate::quote;
-use crate::wording::counted;
 
 /// Export evidence for somebody who does not have git-quorum.
 ///

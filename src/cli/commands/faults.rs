@@ -3,15 +3,16 @@
 
 use std::path::PathBuf;
 
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::{broken_slot, with_commas};
+use git_quorum_team::client::evidence::faults::{Faults, FaultsView, faults};
+use git_quorum_team::client::evidence::proof::{Prove, Proved, write_proof};
+use git_quorum_team::client::{Bounded, SHOWN};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::evidence::faults::{Faults, FaultsView, faults};
-use crate::client::evidence::proof::{Prove, Proved, write_proof};
-use crate::client::{Bounded, SHOWN};
-use crate::quote;
-use crate::wording::{broken_slot, with_commas};
 
 /// List violations that members committed, and prove them to others.
 ///

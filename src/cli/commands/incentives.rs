@@ -1,15 +1,16 @@
 //! `git quorum incentives`: computes whether honest review pays.
 
-use crate::analysis::game::{Equilibria, Game, Solution};
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::analysis::game::{Equilibria, Game, Solution};
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::charter::incentives::{
+    GivenNumbers, Incentives, incentives, incentives_of_size,
+};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::charter::incentives::{
-    GivenNumbers, Incentives, incentives, incentives_of_size,
-};
-use crate::wording::with_commas;
 
 /// The largest cost, harm or penalty.
 const MOST: f64 = 1e12;

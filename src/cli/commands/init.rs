@@ -3,28 +3,31 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::{Charter, Member, MemberKind, Policy, Version};
+use git_quorum_repository::analysis::absences::describe_absences;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::{counted, quorum_size, with_commas};
+use git_quorum_team::client::charter::file::{
+    CharterFile, RulesInput, assemble, in_version, parse_pattern,
+};
+use git_quorum_team::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
+use git_quorum_team::client::charter::policy::note_on_lists;
+use git_quorum_team::client::charter::policy::parse_kind;
+use git_quorum_team::client::charter::warnings::open_points;
+use git_quorum_team::client::charter::workflow::parse_paths;
+use git_quorum_team::client::setup::init::{Founded, Init, init};
+use git_quorum_team::client::setup::successor::inherit;
+use git_quorum_team::client::setup::switch_ledger::found_successor;
+use git_quorum_team::client::{Code, Note, Result, Session, parse_name, pasted_key};
+
 use super::man;
 use super::policy_args::PolicyArgs;
-use crate::analysis::absences::describe_absences;
-use crate::charter::{Charter, Member, MemberKind, Policy, Version};
 use crate::cli::presentation::KEEP_WATCHING;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, people, shell};
-use crate::client::charter::file::{CharterFile, RulesInput, assemble, in_version, parse_pattern};
-use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
-use crate::client::charter::policy::note_on_lists;
-use crate::client::charter::policy::parse_kind;
-use crate::client::charter::warnings::open_points;
-use crate::client::charter::workflow::parse_paths;
-use crate::client::setup::init::{Founded, Init, init};
-use crate::client::setup::successor::inherit;
-use crate::client::setup::switch_ledger::found_successor;
-use crate::client::{Code, Note, Result, Session, parse_name, pasted_key};
-use crate::quote;
-use crate::repo::Repo;
-use crate::wording::{counted, quorum_size, with_commas};
 
 /// Create a ledger in this repository and push it.
 ///

@@ -2,17 +2,18 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::EntryId;
+use git_quorum_gate::install::{Forge, GateForm, InstalledClone, InstalledServer, ServerOptions};
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::{with_and, with_commas};
+use git_quorum_team::client::Code;
+use git_quorum_team::client::setup::install::{Install, Installed, install, install_gate};
+
 use super::prime::AGENTS_LINE;
-use crate::charter::RefName;
 use crate::cli::reply::{never, reply, warn_of_debug_build};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, presentation, shell};
-use crate::client::Code;
-use crate::client::setup::install::{Install, Installed, install, install_gate};
-use crate::id::EntryId;
-use crate::install::{Forge, GateForm, InstalledClone, InstalledServer, ServerOptions};
-use crate::quote;
-use crate::wording::{with_and, with_commas};
 
 /// Install hooks that refuse what no quorum has approved.
 ///

@@ -1,22 +1,25 @@
 //! `git quorum join`: takes part in a ledger from this clone, or follows it as an observer.
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_gate::install::is_installed;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::describe_threshold;
+use git_quorum_team::client::session::configured_member;
+use git_quorum_team::client::session::own_key::OwnKey;
+use git_quorum_team::client::setup::join::{Join, Joined, join};
+use git_quorum_team::client::setup::join_request::NonVoter;
+use git_quorum_team::client::setup::join_request::{
+    JoinRequest, RequestNeeds, Wishes, request_to_join,
+};
+use git_quorum_team::client::{Answer, Code, Session, WriteOptions, parse_name};
+
 use crate::cli::hints;
 use crate::cli::reply::{incomplete, never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, presentation};
-use crate::client::session::configured_member;
-use crate::client::session::own_key::OwnKey;
-use crate::client::setup::join::{Join, Joined, join};
-use crate::client::setup::join_request::NonVoter;
-use crate::client::setup::join_request::{JoinRequest, RequestNeeds, Wishes, request_to_join};
-use crate::client::{Answer, Code, Session, WriteOptions, parse_name};
-use crate::hint::Hint;
-use crate::install::is_installed;
-use crate::quote;
-use crate::repo::Repo;
-use crate::wording::describe_threshold;
 
 /// Join a ledger as a member or as an observer.
 ///

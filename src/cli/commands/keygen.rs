@@ -2,14 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::parse_name;
+use git_quorum_team::client::setup::keygen::{NewKey, keygen};
+
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
-use crate::client::parse_name;
-use crate::client::setup::keygen::{NewKey, keygen};
-use crate::hint::Hint;
-use crate::quote;
-use crate::repo::Repo;
 
 /// Create a key pair for a member.
 ///

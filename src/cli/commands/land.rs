@@ -1,12 +1,13 @@
 //! `git quorum land`: moves protected refs to what was decided.
 
+use git_quorum_team::client::Participant;
+use git_quorum_team::client::changes::landing::land::{LandAnswer, Landed, Stuck, land};
+
 use crate::cli::CommandResult;
 use crate::cli::reply::{incomplete, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::question::ids;
-use crate::client::Participant;
-use crate::client::changes::landing::land::{LandAnswer, Landed, Stuck, land};
 
 /// Move protected refs to the decided commits.
 ///

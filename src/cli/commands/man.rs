@@ -6,14 +6,14 @@ use std::process::{Command as Process, Stdio};
 
 use clap::Command;
 use clap_mangen::Man;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{is_same_directory, obstacle_behind};
+use git_quorum_team::client::Code;
 use roff::{Roff, bold, roman};
 use serde_json::json;
 
 use crate::cli::table::{self, Data, Examples, Table};
 use crate::cli::{CommandResult, Failure, Reply, help, shell};
-use crate::client::Code;
-use crate::quote;
-use crate::repo::{is_same_directory, obstacle_behind};
 
 /// The section of commands that users run.
 const SECTION: &str = "1";

@@ -5,11 +5,27 @@ use std::io::IsTerminal as _;
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::analysis::absences::describe_absences;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::attention::{NeedKind, needs_in_ledger};
+use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::client::changes::forge::request::{RequestView, Requests};
+use git_quorum_team::client::changes::reviewing::show::charter_difference;
+use git_quorum_team::client::changes::state::next::{
+    Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of,
+};
+use git_quorum_team::client::changes::state::outvotable::Outvotable;
+use git_quorum_team::client::excerpt::start_with_quotations;
+use git_quorum_team::client::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
+use git_quorum_team::client::session::watch_mark::{Mark, is_watching};
+use git_quorum_team::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::analysis::absences::describe_absences;
-use crate::charter::MemberName;
 use crate::cli::output::NextLine;
 use crate::cli::panel::{self, Panel};
 use crate::cli::panel_health::{self, WithPanel};
@@ -18,20 +34,6 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, Failure, hints, shell, texts};
-use crate::client::changes::attention::{NeedKind, needs_in_ledger};
-use crate::client::changes::forge::branches::ForgeBranchView;
-use crate::client::changes::forge::request::{RequestView, Requests};
-use crate::client::changes::reviewing::show::charter_difference;
-use crate::client::changes::state::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
-use crate::client::changes::state::outvotable::Outvotable;
-use crate::client::excerpt::start_with_quotations;
-use crate::client::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
-use crate::client::session::watch_mark::{Mark, is_watching};
-use crate::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::quote::{self, Untrusted};
-use crate::wording::counted;
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings or the charter of its first task.

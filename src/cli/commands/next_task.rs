@@ -1,12 +1,13 @@
 //! Ends the output of a command with the member's next task, or with the command that waits for one.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::hint::Hint;
+use git_quorum_team::client::runtime::after_review::{AfterReview, after_review};
+use git_quorum_team::client::{NextStep, Result, Session};
+
 use super::next::{self, ListedTask};
-use crate::charter::MemberName;
 use crate::cli::output::NextLine;
 use crate::cli::{Reply, hints};
-use crate::client::runtime::after_review::{AfterReview, after_review};
-use crate::client::{NextStep, Result, Session};
-use crate::hint::Hint;
 
 /// Where a member's loop goes on. The default is a command outside of any loop.
 #[derive(Default)]

@@ -1,21 +1,21 @@
 //! `git quorum prime`: what an agent must know, and what is due. Does no network.
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::describe_approvals;
+use git_quorum_team::client::approver::only_proposes;
+use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::client::changes::state::next::{TASKS_SHOWN, next};
+use git_quorum_team::client::setup::install::configured_remote;
+use git_quorum_team::client::{Answer, Bounded, NextStep, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::next::{self, Listed};
-use crate::charter::{Charter, MemberName};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell, texts};
-use crate::client::approver::only_proposes;
-use crate::client::changes::forge::branches::ForgeBranchView;
-use crate::client::changes::state::next::{TASKS_SHOWN, next};
-use crate::client::setup::install::configured_remote;
-use crate::client::{Answer, Bounded, NextStep, Session};
-use crate::quote;
-use crate::wording::describe_approvals;
 
 const GUIDE: &str = include_str!("prime.txt");
 

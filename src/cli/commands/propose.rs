@@ -3,8 +3,29 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::proposing::branch_change::{
+    Head, pin_target, stopped_halfway,
+};
+use git_quorum_team::client::changes::proposing::owners_override::OwnersOverride;
+use git_quorum_team::client::changes::proposing::propose::{
+    Propose, ProposeOptions, Proposed, Target, submit,
+};
+use git_quorum_team::client::changes::proposing::propose_branch::{NewCommits, propose_branch};
+use git_quorum_team::client::changes::state::origins::Origins;
+use git_quorum_team::client::changes::state::pending::record_owed;
+use git_quorum_team::client::changes::state::progress::Stage;
+use git_quorum_team::client::runtime::propose_wait::{
+    Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
+};
+use git_quorum_team::client::session::author::with_proposer;
+use git_quorum_team::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions};
+
 use super::next_task::waits_for_others;
-use crate::charter::RefName;
 use crate::cli::output::note_if_possible;
 use crate::cli::panel::{self, Panel};
 use crate::cli::panel_health::WithPanel;
@@ -14,24 +35,6 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, presentation, progress, texts};
-use crate::client::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
-use crate::client::changes::proposing::owners_override::OwnersOverride;
-use crate::client::changes::proposing::propose::{
-    Propose, ProposeOptions, Proposed, Target, submit,
-};
-use crate::client::changes::proposing::propose_branch::{NewCommits, propose_branch};
-use crate::client::changes::state::origins::Origins;
-use crate::client::changes::state::pending::record_owed;
-use crate::client::changes::state::progress::Stage;
-use crate::client::runtime::propose_wait::{
-    Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
-};
-use crate::client::session::author::with_proposer;
-use crate::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions};
-use crate::hint::{Hint, Rank};
-use crate::quote;
-use crate::repo::Repo;
-use crate::wording::counted;
 
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;

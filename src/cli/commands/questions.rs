@@ -1,14 +1,15 @@
 //! `git quorum questions`: lists what was asked and answered.
 
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::{approved_by, with_commas};
+use git_quorum_team::client::SHOWN;
+use git_quorum_team::client::questions::list::{QuestionList, QuestionView, questions};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::question::ids;
 use crate::cli::{CommandResult, shell};
-use crate::client::SHOWN;
-use crate::client::questions::list::{QuestionList, QuestionView, questions};
-use crate::quote::Untrusted;
-use crate::wording::{approved_by, with_commas};
 
 /// Show what was asked and answered.
 #[derive(Debug, clap::Args)]

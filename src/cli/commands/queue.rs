@@ -1,16 +1,17 @@
 //! `git quorum queue`: the queued changes for each protected ref.
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::and_more;
+use git_quorum_team::client::SHOWN;
+use git_quorum_team::client::changes::landing::queue::{Conflict, Queue, QueuedChange, queue};
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::status::Blocker;
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, panel, presentation, shell, texts};
-use crate::client::SHOWN;
-use crate::client::changes::landing::queue::{Conflict, Queue, QueuedChange, queue};
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::Blocker;
-use crate::quote;
-use crate::wording::and_more;
 
 /// Show the queued changes of each protected ref, and which of them conflict.
 ///

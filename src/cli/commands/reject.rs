@@ -1,11 +1,12 @@
 //! `git quorum reject`: the short form of a rejecting review.
 
 pub use super::approve::DATA;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::changes::reviewing::cited_lines::Location;
+
 use super::review::{ApprovalArgs, JudgementArgs, judge};
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
-use crate::client::changes::reviewing::cited_lines::Location;
-use crate::ledger::Verdict;
 
 /// Reject a proposal, and push.
 ///

@@ -1,12 +1,24 @@
 //! `git quorum review`: signs a judgement on a proposal.
 
+use git_quorum_core::charter::limits::COMMAND_BYTES;
+use git_quorum_core::ledger::{Review, Verdict};
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_team::client::changes::reviewing::cited_lines::Location;
+use git_quorum_team::client::changes::reviewing::earlier_changes::note_on_unseen_rejection;
+use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::client::changes::reviewing::review::{
+    ReviewOptions, note_on_renewal, review_with,
+};
+use git_quorum_team::client::changes::reviewing::shown_commits::check_names_what_was_shown;
+use git_quorum_team::client::charter::workflow::parse_names;
+use git_quorum_team::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
+use git_quorum_team::client::{Writer, check_may_judge};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::next::ListedTask;
 use super::next_task::NextInLoop;
 use super::trial::TrialArgs;
-use crate::charter::limits::COMMAND_BYTES;
 use crate::cli::notes::describe;
 use crate::cli::panel::{self, ProgramReview};
 use crate::cli::quoted_output::QuotedOutput;
@@ -16,16 +28,6 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, Reply, texts};
-use crate::client::changes::reviewing::cited_lines::Location;
-use crate::client::changes::reviewing::earlier_changes::note_on_unseen_rejection;
-use crate::client::changes::reviewing::response::ProposalAnswer;
-use crate::client::changes::reviewing::review::{ReviewOptions, note_on_renewal, review_with};
-use crate::client::changes::reviewing::shown_commits::check_names_what_was_shown;
-use crate::client::charter::workflow::parse_names;
-use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
-use crate::client::{Writer, check_may_judge};
-use crate::ledger::{Review, Verdict};
-use crate::quote::Untrusted;
 
 /// Approve or reject a proposal, or abstain, and push.
 ///

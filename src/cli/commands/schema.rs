@@ -1,11 +1,11 @@
 //! `git quorum schema`: the JSON Schema of what commands print with `--json`.
 
+use git_quorum_team::client::{Code, Retry};
 use schemars::SchemaGenerator;
 use serde_json::{Map, Value, json};
 
 use crate::cli::table::{self, Data, Examples, Table};
 use crate::cli::{CommandResult, Failure, Reply};
-use crate::client::{Code, Retry};
 
 /// Print the JSON Schema of what commands print with --json.
 ///

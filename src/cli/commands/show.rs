@@ -1,5 +1,10 @@
 //! `git quorum show`: all that the review of a proposal needs, or an entry.
 
+use git_quorum_team::client::changes::reviewing::change_view::{
+    ChangeView, Extent, PatchView, Reader, change_view,
+};
+use git_quorum_team::client::changes::reviewing::since::{Since, since_up_to};
+use git_quorum_team::client::{Session, parse_name};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -10,11 +15,6 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
 use crate::cli::texts::shown::shown_text;
 use crate::cli::{CommandResult, shell};
-use crate::client::changes::reviewing::change_view::{
-    ChangeView, Extent, PatchView, Reader, change_view,
-};
-use crate::client::changes::reviewing::since::{Since, since_up_to};
-use crate::client::{Session, parse_name};
 
 /// Show all that you need to review a proposal, or show an entry.
 ///

@@ -1,13 +1,14 @@
 //! `git quorum spot-checks`: sets the share of spot checks, and lists those that are due.
 
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_team::client::evidence::spot_checks::{SpotChecks, spot_checks};
+use git_quorum_team::client::setup::spot_checks::set_spot_checks;
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, shell};
-use crate::client::evidence::spot_checks::{SpotChecks, spot_checks};
-use crate::client::setup::spot_checks::set_spot_checks;
-use crate::quote::Untrusted;
 
 /// Review a random sample of the decided changes.
 ///

@@ -2,10 +2,20 @@
 
 use std::num::NonZeroUsize;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::hint::Rank;
+use git_quorum_repository::wording::{and_more, counted, describe_threshold, duration};
+use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::client::changes::forge::roster::MachineRoster;
+use git_quorum_team::client::changes::state::pending::{Owed, OwedKind, record_owed};
+use git_quorum_team::client::changes::state::standing_out::{StandsOut, standing_out};
+use git_quorum_team::client::overview::{
+    Overview, ProposalStatus, SubjectView, change_status, overview,
+};
+use git_quorum_team::client::{Answer, Bounded, Result, SHOWN, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::RefName;
 use crate::cli::panel::{self, Panel};
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
@@ -13,14 +23,6 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, hints, presentation, shell, texts};
-use crate::client::changes::forge::branches::ForgeBranchView;
-use crate::client::changes::forge::roster::MachineRoster;
-use crate::client::changes::state::pending::{Owed, OwedKind, record_owed};
-use crate::client::changes::state::standing_out::{StandsOut, standing_out};
-use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
-use crate::client::{Answer, Bounded, Result, SHOWN, Session};
-use crate::hint::Rank;
-use crate::wording::{and_more, counted, describe_threshold, duration};
 
 /// Show protected refs and open proposals, or one proposal.
 ///

@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
-use crate::background::{BackgroundWatcher, Stopped, WatchCommand};
+use git_quorum_team::background::{BackgroundWatcher, Stopped, WatchCommand};
+use git_quorum_team::client::Answer;
+use git_quorum_team::client::session::watch_report::forget_end;
+
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, environment, panel, shell};
-use crate::client::Answer;
-use crate::client::session::watch_report::forget_end;
 
 /// End the watcher or the service, or undo `start`
 ///

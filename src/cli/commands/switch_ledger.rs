@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::setup::switch_ledger::{ContinuedRef, Succeed, Successor, succeed};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::setup::switch_ledger::{ContinuedRef, Succeed, Successor, succeed};
-use crate::quote::Untrusted;
-use crate::wording::with_commas;
 
 /// Switch to a new ledger when too few members are left to decide anything.
 ///

@@ -1,15 +1,16 @@
 //! `git quorum sync`: fetches, casts every vote that is due, and pushes.
 
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::Participant;
+use git_quorum_team::client::changes::state::pending::record_owed;
+use git_quorum_team::client::runtime::sync::{Synced, WaitingView, sync_ledger};
+
 use crate::cli::reply::{incomplete, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
-use crate::client::Participant;
-use crate::client::changes::state::pending::record_owed;
-use crate::client::runtime::sync::{Synced, WaitingView, sync_ledger};
-use crate::quote::Untrusted;
-use crate::wording::counted;
 
 /// Fetch lanes, cast every vote that is due, and push.
 ///

@@ -2,13 +2,14 @@
 
 use std::ffi::OsString;
 
+use git_quorum_repository::quote;
+use git_quorum_team::client::runtime::jobs::{Trial, Tried, try_confined, try_proposal};
+
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::reply;
 use crate::cli::run_options::{TIMEOUT, check_options, host, trial_options};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, confining, shell};
-use crate::client::runtime::jobs::{Trial, Tried, try_confined, try_proposal};
-use crate::quote;
 
 /// Run a command on a proposal, merged with its branch.
 ///

@@ -1,13 +1,14 @@
 //! `git quorum uninstall`: takes the hooks out of a repository again.
 
+use git_quorum_gate::install::Uninstalled;
+use git_quorum_repository::quote;
+use git_quorum_team::client::setup::install::{Uninstall, uninstall};
+use git_quorum_team::client::setup::team::leave;
+
 use super::install::change_lines;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::setup::install::{Uninstall, uninstall};
-use crate::client::setup::team::leave;
-use crate::install::Uninstalled;
-use crate::quote;
 
 /// Remove the hooks from this repository, and restore the earlier ones.
 ///

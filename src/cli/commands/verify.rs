@@ -2,6 +2,22 @@
 
 use std::time::Duration;
 
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{counted, override_clause};
+use git_quorum_team::client::evidence::audited_decision::AuditedDecision;
+use git_quorum_team::client::evidence::compat::verify::VerifiedWithRecords;
+use git_quorum_team::client::evidence::compat::violations::violations;
+use git_quorum_team::client::evidence::derivation::Detail;
+use git_quorum_team::client::evidence::examination::Examination;
+use git_quorum_team::client::evidence::findings::kind::FindingKind;
+use git_quorum_team::client::evidence::verification::{Checked, Verify, VerifyOptions, check};
+use git_quorum_team::client::evidence::verify_wait::verify_waiting;
+use git_quorum_team::client::evidence::violation::require_evidence;
+use git_quorum_team::client::evidence::wording::handovers::earlier_ledger;
+use git_quorum_team::client::session::backend;
+use git_quorum_team::client::session::published::Refresh;
+use git_quorum_team::client::{Bounded, NextStep, SHOWN};
+
 use crate::cli::reply::{reply, with_hint};
 use crate::cli::report::document::{Block, Section, Severity};
 use crate::cli::report::parts::{attention, changes, details, verdict};
@@ -9,21 +25,6 @@ use crate::cli::report::terminal;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, hints, shell, texts};
-use crate::client::evidence::audited_decision::AuditedDecision;
-use crate::client::evidence::compat::verify::VerifiedWithRecords;
-use crate::client::evidence::compat::violations::violations;
-use crate::client::evidence::derivation::Detail;
-use crate::client::evidence::examination::Examination;
-use crate::client::evidence::findings::kind::FindingKind;
-use crate::client::evidence::verification::{Checked, Verify, VerifyOptions, check};
-use crate::client::evidence::verify_wait::verify_waiting;
-use crate::client::evidence::violation::require_evidence;
-use crate::client::evidence::wording::handovers::earlier_ledger;
-use crate::client::session::backend;
-use crate::client::session::published::Refresh;
-use crate::client::{Bounded, NextStep, SHOWN};
-use crate::quote::{self, Untrusted};
-use crate::wording::{counted, override_clause};
 
 /// Check that everything on the protected refs has the required approvals.
 ///

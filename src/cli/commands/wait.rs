@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_team::client::runtime::wait::{Wait, Waited, wait};
+
 use super::next::outage_line;
 use super::sync::waiting_text;
 use crate::cli::reply::reply;
@@ -9,8 +12,6 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, progress, texts};
-use crate::client::runtime::wait::{Wait, Waited, wait};
-use crate::quote::{self, Untrusted};
 
 /// Wait until a proposal is settled.
 ///

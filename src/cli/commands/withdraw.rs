@@ -1,19 +1,22 @@
 //! `git quorum withdraw`: withdraws a proposal, a question or a design decision.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
+use git_quorum_team::client::changes::proposing::stacking::withdraw_stacked;
+use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::client::design::Design;
+use git_quorum_team::client::questions::ask::withdraw_question_because;
+use git_quorum_team::client::questions::withdraw_design::{
+    decision_to_withdraw, withdraw_or_repeal,
+};
+use git_quorum_team::client::{Code, Error, NextStep, Result, Session, Writer};
+
 use super::review::text_of;
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
-use crate::client::changes::proposing::stacking::withdraw_stacked;
-use crate::client::changes::reviewing::response::ProposalAnswer;
-use crate::client::design::Design;
-use crate::client::questions::ask::withdraw_question_because;
-use crate::client::questions::withdraw_design::{decision_to_withdraw, withdraw_or_repeal};
-use crate::client::{Code, Error, NextStep, Result, Session, Writer};
-use crate::hint::Hint;
-use crate::id::EntryId;
 
 /// Withdraw a proposal or a question of yours.
 ///

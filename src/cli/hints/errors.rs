@@ -1,8 +1,9 @@
 //! The hint after an error.
 
+use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_team::client::{Code, Error, Retry};
+
 use super::steps::step;
-use crate::client::{Code, Error, Retry};
-use crate::hint::{Hint, Rank};
 
 /// What to do after an error.
 pub fn after(error: &Error) -> Hint {

@@ -1,8 +1,8 @@
 //! The hints for a forge that a panel cannot bring up to date.
 
-use crate::client::{ForgeAction, ForgeStep};
-use crate::hint::Hint;
-use crate::quote::shell_word;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_word;
+use git_quorum_team::client::{ForgeAction, ForgeStep};
 
 /// Returns the words and the command for a step. Ids are whole, because Git would take a short one
 /// for a tag of that name.

@@ -2,16 +2,17 @@
 
 use std::path::Path;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::{shell_path, shell_word};
+use git_quorum_repository::repo::Workplace;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::changes::attention::Need;
+use git_quorum_team::client::session::project::{CREATE_IN_A_CLONE, WAYS_TO_BEGIN};
+use git_quorum_team::client::{NextStep, Repeat, Replacement};
+
 use super::forge::forge;
 use crate::cli::shell::opened_repo;
-use crate::client::changes::attention::Need;
-use crate::client::session::project::{CREATE_IN_A_CLONE, WAYS_TO_BEGIN};
-use crate::client::{NextStep, Repeat, Replacement};
-use crate::hint::Hint;
-use crate::id::{EntryId, Oid};
-use crate::quote::{shell_path, shell_word};
-use crate::repo::Workplace;
-use crate::wording::with_commas;
 
 const PROPOSE_AND_WAIT: &str = "git quorum propose --wait";
 

@@ -1,10 +1,11 @@
 //! Tests that the program accepts the commands in hints.
 
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_repository::store::BoundField;
+use git_quorum_team::client::{Code, ForgeAction, ForgeStep, NextStep, Repeat, Replacement};
+
 use super::{step, usual};
 use crate::cli::command_lines;
-use crate::client::{Code, ForgeAction, ForgeStep, NextStep, Repeat, Replacement};
-use crate::id::{Digest, EntryId, Oid};
-use crate::store::BoundField;
 
 /// Every kind of next step, each once. A new kind does not compile until it is in the chain.
 fn steps() -> Vec<NextStep> {
@@ -169,14 +170,14 @@ fn steps() -> Vec<NextStep> {
         N::CompareWith(_) => Some(N::DistrustFile),
         N::DistrustFile => Some(N::DistrustLedger),
         N::DistrustLedger => Some(N::AskOperator),
-        N::AskOperator => Some(N::Forge(crate::client::ForgeStep::new(
+        N::AskOperator => Some(N::Forge(git_quorum_team::client::ForgeStep::new(
             "/srv/it's",
             "refs/heads/main".parse().unwrap(),
             oid,
-            crate::client::ForgeAction::Merge(oid),
+            git_quorum_team::client::ForgeAction::Merge(oid),
         ))),
         N::Forge(_) => Some(N::Do("git quorum install".to_owned())),
-        N::Do(_) => Some(N::CloneInFormat(crate::id::ObjectFormat::Sha256)),
+        N::Do(_) => Some(N::CloneInFormat(git_quorum_core::id::ObjectFormat::Sha256)),
         N::CloneInFormat(_) => Some(N::Repeat(Repeat {
             proposal: id,
             with: Replacement::Rewrite(oid),
@@ -197,7 +198,7 @@ fn steps() -> Vec<NextStep> {
             decided: Some(oid),
             found: Some(oid),
         }),
-        N::Ratify { .. } => Some(N::ResolveBypass(crate::client::Bypass::example(
+        N::Ratify { .. } => Some(N::ResolveBypass(git_quorum_team::client::Bypass::example(
             "refs/heads/main".parse().unwrap(),
             oid,
         ))),
@@ -216,7 +217,7 @@ fn steps() -> Vec<NextStep> {
         N::MergeByHand { .. } => Some(N::Rule {
             proposal: id,
             owner: "owner".parse().unwrap(),
-            ruling: crate::client::Ruling::Approve {
+            ruling: git_quorum_team::client::Ruling::Approve {
                 overrides: true,
                 seen: Some(Digest::new([9; 32])),
             },

@@ -4,16 +4,17 @@
 
 use std::path::Path;
 
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::changes::attention::Need;
+use git_quorum_team::client::changes::attention::takeover::notice;
+use git_quorum_team::client::changes::forge::roster::MachineRoster;
+use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::client::changes::state::progress::Progress;
+use git_quorum_team::client::{Answer, Code, Error, Result, Session};
+
 use super::interface::{Panel, ProgramReview};
 use crate::cli::style::Text;
 use crate::cli::{CommandResult, shell};
-use crate::client::changes::attention::Need;
-use crate::client::changes::attention::takeover::notice;
-use crate::client::changes::forge::roster::MachineRoster;
-use crate::client::changes::reviewing::response::ProposalAnswer;
-use crate::client::changes::state::progress::Progress;
-use crate::client::{Answer, Code, Error, Result, Session};
-use crate::repo::Repo;
 
 const MISSING: &str = "This build of git-quorum has no panel, so nothing was changed.";
 

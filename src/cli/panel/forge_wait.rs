@@ -2,12 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use git_quorum_panel::service::forge::{Delivery, MirrorState};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::changes::state::progress::{Progress, Stage};
+
 use super::home::health_of;
 use crate::cli::style::Text;
-use crate::client::changes::state::progress::{Progress, Stage};
-use crate::quote;
-use crate::repo::Repo;
-use crate::service::forge::{Delivery, MirrorState};
 
 /// How long the author waits for a push. A forge that hangs delays her no longer.
 const LONGEST: Duration = Duration::from_secs(5);

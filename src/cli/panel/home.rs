@@ -1,10 +1,11 @@
 //! Where this user's panels are.
 
+use git_quorum_panel::service::health::PanelHealth;
+use git_quorum_panel::service::state::Home;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::Result;
+
 use crate::cli::environment;
-use crate::client::Result;
-use crate::repo::Repo;
-use crate::service::health::PanelHealth;
-use crate::service::state::Home;
 
 pub fn home() -> Result<Home> {
     environment::data_directory().map(Home)

@@ -2,19 +2,19 @@
 
 use std::path::Path;
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_gate::doctor::Finding;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::changes::attention::Need;
+use git_quorum_team::client::changes::state::progress::Progress;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::{NextStep, Note, Result, Session, WriteOptions};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 use crate::cli::style::Text;
-use crate::client::changes::attention::Need;
-use crate::client::changes::state::progress::Progress;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::{NextStep, Note, Result, Session, WriteOptions};
-use crate::consensus::Tally;
-use crate::doctor::Finding;
-use crate::hint::Hint;
-use crate::id::EntryId;
-use crate::repo::Repo;
 
 /// The panel that this user runs for a clone, as it was when its files were read.
 pub trait Panel: std::fmt::Debug {

@@ -1,5 +1,23 @@
 //! What the files of this user's panels tell the everyday commands.
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_gate::doctor::Finding;
+use git_quorum_panel::service::attention::{attention, dismiss};
+use git_quorum_panel::service::health::{PanelHealth, PanelState};
+use git_quorum_panel::service::own_machine;
+use git_quorum_panel::service::state::HealthStatus;
+use git_quorum_panel::service::takeover::notice_in_clone;
+use git_quorum_panel::start;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::changes::attention::Need;
+use git_quorum_team::client::changes::forge::roster::MachineRoster;
+use git_quorum_team::client::changes::state::progress::{Progress, Stage};
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::client::{NextStep, Note, Result, Session};
 use serde_json::Value;
 
 use super::home::{health_of, home};
@@ -9,23 +27,6 @@ use crate::cli::hints;
 use crate::cli::run_options::host;
 use crate::cli::shell::{self, now};
 use crate::cli::style::Text;
-use crate::client::changes::attention::Need;
-use crate::client::changes::forge::roster::MachineRoster;
-use crate::client::changes::state::progress::{Progress, Stage};
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::Blocker;
-use crate::client::{NextStep, Note, Result, Session};
-use crate::consensus::Tally;
-use crate::doctor::Finding;
-use crate::hint::Hint;
-use crate::id::EntryId;
-use crate::repo::Repo;
-use crate::service::attention::{attention, dismiss};
-use crate::service::health::{PanelHealth, PanelState};
-use crate::service::own_machine;
-use crate::service::state::HealthStatus;
-use crate::service::takeover::notice_in_clone;
-use crate::{quote, start};
 
 /// The type whose schema describes the JSON of a panel.
 pub type Health = PanelHealth;

@@ -4,16 +4,16 @@ use std::io::{self, Write as _};
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
+use git_quorum_panel::start::{Person, Site};
+use git_quorum_repository::interrupt::EchoGuard;
+use git_quorum_repository::quote;
+use git_quorum_repository::signer::PassphraseSource;
+use git_quorum_team::client::{Code, Error, Result};
 use zeroize::Zeroizing;
 
 use crate::cli::panel::home::home;
 use crate::cli::run_options::host;
 use crate::cli::{CommandResult, environment, progress, shell};
-use crate::client::{Code, Error, Result};
-use crate::interrupt::EchoGuard;
-use crate::quote;
-use crate::signer::PassphraseSource;
-use crate::start::{Person, Site};
 
 /// How often she may try to type one new passphrase twice.
 const ATTEMPTS: usize = 3;

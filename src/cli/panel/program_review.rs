@@ -1,12 +1,13 @@
 //! `review --with`: a reviewer program judges in a member's place.
 
+use git_quorum_panel::service::panel::{ByHand, review_by_program};
+use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::client::{Answer, Context};
+use git_quorum_team::host::Host;
+
 use super::interface::ProgramReview;
 use crate::cli::run_options::host;
 use crate::cli::{Failure, shell};
-use crate::client::changes::reviewing::response::ProposalAnswer;
-use crate::client::{Answer, Context};
-use crate::host::Host;
-use crate::service::panel::{ByHand, review_by_program};
 
 /// Returns what the program would read.
 pub fn prompt(request: ProgramReview<'_>) -> Result<String, Failure> {

@@ -2,17 +2,19 @@
 
 use std::path::Path;
 
+use git_quorum_panel::service::daemon::Service;
+use git_quorum_panel::start;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::background::Stopped;
+use git_quorum_team::client::{Result, pinned_ledger};
+
 use super::home::home;
 use super::person::at_site;
-use crate::background::Stopped;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;
 use crate::cli::{CommandResult, shell};
-use crate::client::{Result, pinned_ledger};
-use crate::repo::Repo;
-use crate::service::daemon::Service;
-use crate::wording::with_and;
-use crate::{quote, start};
 
 /// Ends the service, which runs all panels of this user.
 pub fn stop_service() -> CommandResult {

@@ -1,16 +1,19 @@
 //! The health of a panel, in words.
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_panel::service::forge::MirrorCondition;
+use git_quorum_panel::service::health::{PanelHealth, PanelState};
+use git_quorum_panel::service::state::request::OpenRequest;
+use git_quorum_panel::service::state::{
+    HealthStatus, ReviewerHealth, ReviewerState, RunningJob, Usage,
+};
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{counted, duration};
+use git_quorum_team::client::Bounded;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+
 use crate::cli::hints;
 use crate::cli::style::{Role, Text};
-use crate::client::Bounded;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::quote::{self, Untrusted};
-use crate::service::forge::MirrorCondition;
-use crate::service::health::{PanelHealth, PanelState};
-use crate::service::state::request::OpenRequest;
-use crate::service::state::{HealthStatus, ReviewerHealth, ReviewerState, RunningJob, Usage};
-use crate::wording::{counted, duration};
 
 /// How many pull requests [`requests`] lists.
 const LISTED: usize = 5;

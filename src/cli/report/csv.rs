@@ -2,32 +2,33 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::account::{CommitStatus, EarlierVerdict};
+use git_quorum_audit::walk::CommitResult;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::analysis::reviewers::Reviewer;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::{counted, kind_name, with_commas};
+use git_quorum_team::client::SHOWN;
+use git_quorum_team::client::evidence::account_view::ListedCommit;
+use git_quorum_team::client::evidence::examination::Examination;
+use git_quorum_team::client::evidence::facts::Signer;
+use git_quorum_team::client::evidence::findings::index::FindingIndex;
+use git_quorum_team::client::evidence::findings::model::AuditFinding;
+use git_quorum_team::client::evidence::merges::commits::{GapView, RequestFact};
+use git_quorum_team::client::evidence::records::record::{ChangeRecord, ForgeCommit};
+use git_quorum_team::client::evidence::records::{ChangeException, KnownDefect};
+use git_quorum_team::client::evidence::register::Audited;
+use git_quorum_team::client::evidence::register::model::{ListedDecision, Question};
+use git_quorum_team::client::evidence::wording::findings::summary;
+use git_quorum_team::client::evidence::wording::labels::{label, verdict_label};
+use git_quorum_team::client::evidence::wording::phrases;
+
 use super::parts::commits::remarks;
-use crate::analysis::reviewers::Reviewer;
-use crate::audit::account::{CommitStatus, EarlierVerdict};
-use crate::audit::walk::CommitResult;
 use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
 };
 use crate::cli::texts::{self, defects, records};
-use crate::client::SHOWN;
-use crate::client::evidence::account_view::ListedCommit;
-use crate::client::evidence::examination::Examination;
-use crate::client::evidence::facts::Signer;
-use crate::client::evidence::findings::index::FindingIndex;
-use crate::client::evidence::findings::model::AuditFinding;
-use crate::client::evidence::merges::commits::{GapView, RequestFact};
-use crate::client::evidence::records::record::{ChangeRecord, ForgeCommit};
-use crate::client::evidence::records::{ChangeException, KnownDefect};
-use crate::client::evidence::register::Audited;
-use crate::client::evidence::register::model::{ListedDecision, Question};
-use crate::client::evidence::wording::findings::summary;
-use crate::client::evidence::wording::labels::{label, verdict_label};
-use crate::client::evidence::wording::phrases;
-use crate::id::Oid;
-use crate::ledger::Verdict;
-use crate::quote;
-use crate::wording::{counted, kind_name, with_commas};
 
 /// The names of the columns.
 const COLUMNS: [&str; 30] = [

@@ -4,11 +4,11 @@
 use std::iter::once;
 
 use crate::cli::style::{Role, Text};
-pub use crate::client::evidence::findings::kind::Severity;
-use crate::client::evidence::register::model::Question;
-use crate::consensus::Subject;
-use crate::id::EntryId;
-use crate::quote::{self, Untrusted};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::{self, Untrusted};
+pub use git_quorum_team::client::evidence::findings::kind::Severity;
+use git_quorum_team::client::evidence::register::model::Question;
 
 pub struct Document {
     pub title: String,

@@ -1,9 +1,10 @@
 //! Lays out a report for a terminal.
 
+use git_quorum_repository::quote;
+use git_quorum_team::client::excerpt::start_of;
+
 use super::document::{Block, Cell, Document, Item, Section, Table, Verdict};
 use crate::cli::style::{Role, Text};
-use crate::client::excerpt::start_of;
-use crate::quote;
 
 /// How wide a few long cells can make their column.
 const WIDEST_COLUMN: usize = 52;

@@ -1,9 +1,10 @@
 //! The three formats show the same document, and keep all of it as text.
 
+use git_quorum_core::id::EntryId;
+
 use super::document::{Block, Document, Item, Row, Section, Severity, Table, Verdict};
 use super::{html, markdown, terminal};
 use crate::cli::style::{Role, Text};
-use crate::id::EntryId;
 
 /// How many strings [`document`] has.
 const STRINGS: usize = 10;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::client::session::witnesses::Claim;
-use crate::wording::with_and;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::session::witnesses::Claim;
 
 /// Returns the people, without the sources.
 pub fn people(names: &[Claim]) -> Vec<&str> {

@@ -1,9 +1,9 @@
 //! The conflict queue, in words.
 
-use crate::client::changes::landing::conflict_queue::{Ahead, QueuePlace};
-use crate::client::changes::state::proposal::ProposalView;
-use crate::quote::Untrusted;
-use crate::wording::counted;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::landing::conflict_queue::{Ahead, QueuePlace};
+use git_quorum_team::client::changes::state::proposal::ProposalView;
 
 /// What the author of a change in the conflict queue must know. An agent may have read nothing else
 /// about it.

@@ -2,19 +2,24 @@
 
 use std::iter::once;
 
-use crate::audit::evidence_line::{MaintainerAct, NoCi};
+use git_quorum_audit::evidence_line::{MaintainerAct, NoCi};
+use git_quorum_core::consensus::{ConditionKind, ConditionReport};
+use git_quorum_core::ledger::{Round, Verdict};
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{
+    approved_by, kind_name, override_clause, with_and, with_commas, with_or,
+};
+use git_quorum_team::client::Bounded;
+use git_quorum_team::client::changes::forge::repeated::Repeated;
+use git_quorum_team::client::changes::reviewing::merged::MergeFact;
+use git_quorum_team::client::evidence::amendments::{AmendmentFact, ObjectionFact};
+use git_quorum_team::client::evidence::facts::{
+    CheckFact, DecisionFact, ProposalFacts, ReviewFact, Signer,
+};
+
 use crate::cli::report::document::{Cell, Event, Link};
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
-use crate::client::Bounded;
-use crate::client::changes::forge::repeated::Repeated;
-use crate::client::changes::reviewing::merged::MergeFact;
-use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
-use crate::client::evidence::facts::{CheckFact, DecisionFact, ProposalFacts, ReviewFact, Signer};
-use crate::consensus::{ConditionKind, ConditionReport};
-use crate::ledger::{Round, Verdict};
-use crate::quote::{self, Untrusted};
-use crate::wording::{approved_by, kind_name, override_clause, with_and, with_commas, with_or};
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.
 pub fn lines(facts: &ProposalFacts) -> Text {

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::forge::relayed::accepted_over;
+use git_quorum_team::client::evidence::records::defects::{KnownDefect, LineNow, by_line};
+
 use super::claims;
-use crate::client::changes::forge::relayed::accepted_over;
-use crate::client::evidence::records::defects::{KnownDefect, LineNow, by_line};
-use crate::quote::{self, Untrusted};
-use crate::wording::with_and;
 
 /// Describes each defect with the texts of all its reviewers, and then says who let them in.
 pub fn lines(defects: &[KnownDefect]) -> Vec<String> {

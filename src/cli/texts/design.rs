@@ -1,11 +1,12 @@
 //! Design decisions as text.
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_team::client::Bounded;
+use git_quorum_team::client::design::DesignState;
+use git_quorum_team::client::questions::design_list::DesignDecisionView;
+
 use crate::cli::style::Text;
-use crate::client::Bounded;
-use crate::client::design::DesignState;
-use crate::client::questions::design_list::DesignDecisionView;
-use crate::quote::{self, Untrusted};
 
 pub fn state(state: DesignState) -> &'static str {
     match state {

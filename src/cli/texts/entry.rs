@@ -1,14 +1,14 @@
 //! Entries and their statements for people.
 
-use crate::audit::evidence_line::{MaintainerAct, NoCi};
-use crate::charter::MemberName;
-use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::messages::notice_format::NoticeKind;
-use crate::client::entry::EntryView;
-use crate::client::excerpt::start_of;
-use crate::client::session::witnesses::is_witness_name;
-use crate::ledger::{Acknowledge, CheckReport, ForgeStatement, Statement, Verdict};
-use crate::quote::Untrusted;
+use git_quorum_audit::evidence_line::{MaintainerAct, NoCi};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::ledger::{Acknowledge, CheckReport, ForgeStatement, Statement, Verdict};
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_team::client::changes::forge::relayed::Relayed;
+use git_quorum_team::client::changes::messages::notice_format::NoticeKind;
+use git_quorum_team::client::entry::EntryView;
+use git_quorum_team::client::excerpt::start_of;
+use git_quorum_team::client::session::witnesses::is_witness_name;
 
 /// The ids of an entry, its author and its time.
 pub fn head(entry: &EntryView) -> String {

@@ -1,9 +1,10 @@
 //! Faults for people.
 
+use git_quorum_repository::wording::{fault_kind, fault_rule};
+use git_quorum_team::client::Bounded;
+use git_quorum_team::client::evidence::fault_view::FaultView;
+
 use crate::cli::style::{Role, Text};
-use crate::client::Bounded;
-use crate::client::evidence::fault_view::FaultView;
-use crate::wording::{fault_kind, fault_rule};
 
 /// The first faults in a line each, and how to see more of them.
 pub fn lines(faults: &Bounded<FaultView>) -> Vec<Text> {

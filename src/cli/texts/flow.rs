@@ -1,7 +1,7 @@
 //! Words about a step of the choreography, for text, Mermaid and HTML.
 
-use crate::analysis::flow::{FlowStep, StepKind};
-use crate::wording::with_commas;
+use git_quorum_repository::analysis::flow::{FlowStep, StepKind};
+use git_quorum_repository::wording::with_commas;
 
 /// The detail of a step that needs others than the author.
 pub const NOT_AUTHOR: &str = "the author's fault domain does not count";

@@ -1,20 +1,21 @@
 //! What members said about a proposal, and about the earlier ones that bear on it.
 
+use git_quorum_audit::provenance::REJECTIONS_SHOWN;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::forge::relayed::Relayed;
+use git_quorum_team::client::changes::forge::repeated::Repeated;
+use git_quorum_team::client::changes::reviewing::earlier_changes::{EarlierChange, SignedText};
+use git_quorum_team::client::changes::reviewing::earlier_rejections::Link;
+use git_quorum_team::client::changes::reviewing::show::JudgementView;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+
 use super::entry;
 use super::page::{Page, REASON_CHARS, TEXT_CHARS};
-use crate::audit::provenance::REJECTIONS_SHOWN;
-use crate::charter::RefName;
 use crate::cli::style::Role;
-use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::forge::repeated::Repeated;
-use crate::client::changes::reviewing::earlier_changes::{EarlierChange, SignedText};
-use crate::client::changes::reviewing::earlier_rejections::Link;
-use crate::client::changes::reviewing::show::JudgementView;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::id::EntryId;
-use crate::ledger::{Statement, Verdict};
-use crate::quote::Untrusted;
-use crate::wording::counted;
 
 /// The short form cuts the text of an approval or a passed check after this many characters.
 const SUPPORT_CHARS: usize = 240;

@@ -1,8 +1,9 @@
 //! Several machines, for people. `now` is in seconds since 1970.
 
+use git_quorum_repository::wording::{counted, with_and};
+use git_quorum_team::client::changes::forge::roster::{MachineRoster, MachineView};
+
 use crate::cli::style::{Role, Text};
-use crate::client::changes::forge::roster::{MachineRoster, MachineView};
-use crate::wording::{counted, with_and};
 
 pub const NO_QUORUM: &str = "Too few machines are left for a quorum, so requests wait.";
 

@@ -1,12 +1,12 @@
 //! The merges and gaps of a forge branch, for people. Every function quotes what others wrote.
 
-use crate::audit::walk::Counts;
-use crate::client::evidence::merges::branch::BranchView;
-use crate::client::evidence::merges::cause::GapCause;
-use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
-use crate::client::evidence::wording::phrases::{NAMED, acknowledgement};
-use crate::quote::{self, Untrusted};
-use crate::wording::{and_more, counted};
+use git_quorum_audit::walk::Counts;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{and_more, counted};
+use git_quorum_team::client::evidence::merges::branch::BranchView;
+use git_quorum_team::client::evidence::merges::cause::GapCause;
+use git_quorum_team::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
+use git_quorum_team::client::evidence::wording::phrases::{NAMED, acknowledgement};
 
 /// Says how many changes are backed, and what is wrong with the others.
 pub fn summary(branch: &BranchView) -> String {

@@ -1,14 +1,14 @@
 //! What needs the owner, with her commands.
 
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_team::client::Bounded;
+use git_quorum_team::client::changes::attention::{Need, NeedKind};
+use git_quorum_team::client::changes::state::next::start_of;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::cli::hints;
 use crate::cli::style::{Role, Text};
-use crate::client::Bounded;
-use crate::client::changes::attention::{Need, NeedKind};
-use crate::client::changes::state::next::start_of;
-use crate::quote::{self, Untrusted};
 
 /// The longest title, in characters.
 const TITLE_CHARS: usize = 60;
@@ -116,8 +116,9 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_team::client::NextStep;
+
     use super::*;
-    use crate::client::NextStep;
 
     #[test]
     fn a_program_gets_the_warning_with_the_command_that_it_is_about() {

@@ -1,11 +1,12 @@
 //! The lines of a view while it is written: sections of our own lines, and quoted text that may be cut.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_team::client::changes::reviewing::change_view::Extent;
+use git_quorum_team::client::changes::reviewing::cited_lines::CitedLine;
+
 use super::patch;
 use crate::cli::style::{Role, Text};
-use crate::client::changes::reviewing::change_view::Extent;
-use crate::client::changes::reviewing::cited_lines::CitedLine;
-use crate::id::EntryId;
-use crate::quote::Untrusted;
 
 /// The short form cuts a comment or the report of a check after this many characters.
 pub(super) const TEXT_CHARS: usize = 800;

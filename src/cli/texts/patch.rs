@@ -1,11 +1,12 @@
 //! A patch for a reviewer, with what it leaves out and what it cannot show.
 
+use git_quorum_repository::repo::objects::patch::{Coverage, FileStat, visible};
+use git_quorum_repository::store::NamedCommit;
+use git_quorum_repository::wording::{counted, with_commas};
+use git_quorum_team::client::changes::reviewing::background::{Background, ContainedChange};
+
 use super::proposal::ref_value;
 use crate::cli::style::{Role, Text};
-use crate::client::changes::reviewing::background::{Background, ContainedChange};
-use crate::repo::objects::patch::{Coverage, FileStat, visible};
-use crate::store::NamedCommit;
-use crate::wording::{counted, with_commas};
 
 /// The mode of an ordinary file.
 const USUAL_MODE: &str = "100644";

@@ -1,16 +1,17 @@
 //! `status` in a clone of `start`: the branch and the changes, without the protocol.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::state::origins::Origins;
+use git_quorum_team::client::changes::state::progress::{Progress, Stage};
+use git_quorum_team::client::design::{Design, is_design_decision};
+use git_quorum_team::client::overview::Overview;
+use git_quorum_team::client::{Result, Session};
+
 use super::proposal::heading;
-use crate::charter::RefName;
 use crate::cli::panel::Panel;
 use crate::cli::style::Text;
-use crate::client::changes::state::origins::Origins;
-use crate::client::changes::state::progress::{Progress, Stage};
-use crate::client::design::{Design, is_design_decision};
-use crate::client::overview::Overview;
-use crate::client::{Result, Session};
-use crate::quote::{self, Untrusted};
-use crate::wording::with_and;
 
 /// Returns the value of each branch, and two lines for each change that has not landed.
 pub fn lines(session: &Session, view: &Overview, panel: Option<&dyn Panel>) -> Result<Vec<Text>> {

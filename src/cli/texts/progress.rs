@@ -2,21 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use crate::charter::RefName;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::ConditionKind;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::checks::test_result::{TestResult, TestedAs};
+use git_quorum_team::client::changes::forge::relayed::Relayed;
+use git_quorum_team::client::changes::forge::request::RequestView;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::changes::state::progress::{Complaint, Progress, Stage};
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::client::runtime::propose_wait::Awaited;
+
 use crate::cli::panel::Panel;
 use crate::cli::style::{Role, Text};
-use crate::client::changes::checks::test_result::{TestResult, TestedAs};
-use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::forge::request::RequestView;
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::changes::state::progress::{Complaint, Progress, Stage};
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::Blocker;
-use crate::client::runtime::propose_wait::Awaited;
-use crate::consensus::ConditionKind;
-use crate::id::EntryId;
-use crate::quote::{self, Untrusted};
-use crate::wording::with_and;
 
 /// How many findings of one reviewer are printed.
 const FINDINGS_SHOWN: usize = 10;

@@ -2,19 +2,20 @@
 
 use std::num::NonZeroUsize;
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ConditionKind, ConditionReport, Need, RoundReport};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{approval_count, counted, with_and, with_commas, with_or};
+use git_quorum_team::client::changes::forge::relayed::Relayed;
+use git_quorum_team::client::changes::state::lost::LostProposal;
+use git_quorum_team::client::changes::state::objection::{FailedCheck, ObjectionView};
+use git_quorum_team::client::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
+use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::client::{Bounded, Result, Session};
+
 use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};
-use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::state::lost::LostProposal;
-use crate::client::changes::state::objection::{FailedCheck, ObjectionView};
-use crate::client::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
-use crate::client::changes::state::status::Blocker;
-use crate::client::{Bounded, Result, Session};
-use crate::consensus::{ConditionKind, ConditionReport, Need, RoundReport};
-use crate::id::{EntryId, Oid};
-use crate::quote::{self, Untrusted};
-use crate::wording::{approval_count, counted, with_and, with_commas, with_or};
 
 /// How many parts of a batch are named.
 const PARTS_NAMED: usize = 8;

@@ -1,9 +1,9 @@
 //! Questions and their answers as text.
 
-use crate::client::questions::list::CitedAnswer;
-use crate::id::EntryId;
-use crate::quote::Untrusted;
-use crate::wording::with_commas;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::questions::list::CitedAnswer;
 
 pub fn ids(ids: &[EntryId]) -> String {
     with_commas(ids.iter().map(EntryId::short))

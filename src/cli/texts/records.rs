@@ -3,16 +3,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::defects::with_reason;
-use super::{claims, merges};
-use crate::audit::account::Fate;
-use crate::client::evidence::records::{
+use git_quorum_audit::account::Fate;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{counted, with_and, with_commas};
+use git_quorum_team::client::evidence::records::{
     ApprovalBasis, ChangeException, ChangeRecord, CheckRecord, ExceptionKind, Finding, KnownDefect,
     ModelApproval, PersonApproval, Weight,
 };
-use crate::client::evidence::wording::phrases::earlier_verdict;
-use crate::quote::{self, Untrusted};
-use crate::wording::{counted, with_and, with_commas};
+use git_quorum_team::client::evidence::wording::phrases::earlier_verdict;
+
+use super::defects::with_reason;
+use super::{claims, merges};
 
 pub const NOT_RECORDED: &str = "not recorded";
 

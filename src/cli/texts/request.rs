@@ -1,13 +1,14 @@
 //! What the texts about proposals and branches add if a forge merges a ref.
 
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{counted, with_and};
+use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::client::changes::forge::request::RequestView;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::client::runtime::events::{Event, EventKind};
+
 use crate::cli::style::{Role, Text};
-use crate::client::changes::forge::branches::ForgeBranchView;
-use crate::client::changes::forge::request::RequestView;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::Blocker;
-use crate::client::runtime::events::{Event, EventKind};
-use crate::quote::{self, Untrusted};
-use crate::wording::{counted, with_and};
 
 /// Returns an indented line with the pull request of a proposal. It is empty without a request.
 pub fn line(view: &ProposalView) -> String {

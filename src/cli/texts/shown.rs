@@ -3,24 +3,25 @@
 //! What others wrote stands behind a bar. Only a title or a path follows words of this program, at
 //! the end of their line.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::repo::objects::patch::visible;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::forge::repeated::Repeated;
+use git_quorum_team::client::changes::reviewing::background::review_base;
+use git_quorum_team::client::changes::reviewing::change_view::{
+    ChangeView, Extent, PatchView, ReviewMaterial,
+};
+use git_quorum_team::client::changes::reviewing::show::AboutProposal;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::{Bounded, SHOWN};
+
 use super::judgements::{add_earlier_change, add_judgement};
 use super::page::{Page, REASON_CHARS, TEXT_CHARS};
 use super::{entry, patch, proposal, question};
-use crate::charter::RefName;
 use crate::cli::style::{Role, Text};
-use crate::client::changes::forge::repeated::Repeated;
-use crate::client::changes::reviewing::background::review_base;
-use crate::client::changes::reviewing::change_view::{
-    ChangeView, Extent, PatchView, ReviewMaterial,
-};
-use crate::client::changes::reviewing::show::AboutProposal;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::{Bounded, SHOWN};
-use crate::id::Oid;
-use crate::ledger::Statement;
-use crate::quote::{self, Untrusted};
-use crate::repo::objects::patch::visible;
-use crate::wording::counted;
 
 /// An entry, or the proposal that it makes. `patch` is the one to show.
 pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) -> Text {

@@ -1,8 +1,9 @@
 //! The line of `status` about a member that behaves unlike the others.
 
+use git_quorum_repository::wording::{counted, with_and};
+use git_quorum_team::client::changes::state::standing_out::{Habit, StandsOut};
+
 use crate::cli::style::Text;
-use crate::client::changes::state::standing_out::{Habit, StandsOut};
-use crate::wording::{counted, with_and};
 
 pub fn line(found: &StandsOut) -> Text {
     let facts = found.counts.iter().map(|(habit, &count)| match habit {

@@ -173,7 +173,7 @@ impl<'a> Index<'a> {
             _ => return Target::Items(scope.items.values().flatten().copied().collect()),
         };
         match first.as_str() {
-            "crate" | "git_quorum_core" => return self.resolve(&[], rest),
+            "crate" => return self.resolve(&[], rest),
             "super" => return self.resolve(&module[..module.len() - 1], rest),
             "self" => return self.resolve(module, rest),
             _ => {}

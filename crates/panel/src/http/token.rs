@@ -2,11 +2,11 @@
 
 use std::fmt;
 
+use git_quorum_core::id::Digest;
+use git_quorum_repository::signer::{SignerError, new_nonce};
 use serde::{Deserialize, Serialize};
 
 use super::origin;
-use crate::id::Digest;
-use crate::signer::{SignerError, new_nonce};
 
 /// 128 random bits in hexadecimal.
 #[derive(Clone, Serialize, Deserialize)]

@@ -1,9 +1,10 @@
 //! Finds the default branch, and the commit at which the current work leaves it.
 
-use crate::charter::RefName;
-use crate::client::Result;
-use crate::id::Oid;
-use crate::repo::Repo;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::Result;
+
 use crate::start::forge_remote;
 
 /// The usual name of the remote from which a fork was made.

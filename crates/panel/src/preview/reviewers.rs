@@ -7,12 +7,13 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::masking::is_name_of_secret;
+use git_quorum_team::client::{Code, Error, Result, parse_name};
+use git_quorum_team::host::{Host, Installation};
+
 use super::provider::{Route, route};
-use crate::charter::MemberName;
-use crate::client::masking::is_name_of_secret;
-use crate::client::{Code, Error, Result, parse_name};
-use crate::host::{Host, Installation};
-use crate::repo::Repo;
 use crate::reviewer::export::Exports;
 use crate::reviewer::isolation::{Isolation, is_for_login};
 use crate::reviewer::program::Program;

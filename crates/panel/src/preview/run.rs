@@ -5,15 +5,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::{Error, Result};
+use git_quorum_team::host::Host;
+
 use super::reviewers::Reviewer;
 use super::selection::{Change, Selection};
 use super::view::{Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview};
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::{Error, Result};
-use crate::host::Host;
-use crate::id::Oid;
-use crate::repo::Repo;
 use crate::reviewer::export::Exports;
 use crate::reviewer::no_result::{Lack, NoResult, Reaction, RunResult};
 use crate::reviewer::program::Program;

@@ -2,17 +2,17 @@
 
 use std::collections::HashSet;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
 use git_quorum_forge::Request;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::objects::history::CommitText;
+use git_quorum_repository::repo::{Objects, Repo, UntrackedFile, valid_ref_name};
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::excerpt::clipped;
+use git_quorum_team::client::{Code, Error, Result};
 
 use super::default_branch::DefaultBranch;
-use crate::charter::RefName;
-use crate::client::excerpt::clipped;
-use crate::client::{Code, Error, Result};
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::objects::history::CommitText;
-use crate::repo::{Objects, Repo, UntrackedFile, valid_ref_name};
-use crate::wording::counted;
 
 /// The most untracked files that are read.
 const UNTRACKED_FILES: usize = 2_000;

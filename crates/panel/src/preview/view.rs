@@ -1,12 +1,12 @@
 //! The result of a preview, as plain data.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::Oid;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::{Code, Outcome};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::{Code, Outcome};
-use crate::id::Oid;
 use crate::service::state::Usage;
 
 /// What the reviewers said about some changes. Nothing of it is signed.

@@ -1,12 +1,11 @@
 //! The JSON Schema of an answer, which reviewer programs pass on to their providers.
 
+use git_quorum_team::client::Error;
+use git_quorum_team::client::reviewer_answer::Answer;
 use schemars::generate::SchemaSettings;
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
-
-use crate::client::Error;
-use crate::client::reviewer_answer::Answer;
 
 /// Returns the schema as one line. It has the field `judgements` only if the prompt asks for them.
 pub(super) fn answer_schema(has_judgements: bool) -> Result<String, Error> {

@@ -1,16 +1,17 @@
 //! The sections of a prompt that say what is known already: findings, and the last version.
 //! Everything in them is quoted, so that nothing passes for a line of the patch.
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::repo::objects::patch::{Pathspecs, TextOptions};
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::reviewing::diff::checked_span;
+use git_quorum_team::client::changes::reviewing::facts::removed_since;
+use git_quorum_team::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
+use git_quorum_team::client::excerpt::clipped;
+use git_quorum_team::client::session::Session;
+
 use super::reading::Reading;
-use crate::client::Result;
-use crate::client::changes::reviewing::diff::checked_span;
-use crate::client::changes::reviewing::facts::removed_since;
-use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
-use crate::client::excerpt::clipped;
-use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::quote::Untrusted;
-use crate::repo::objects::patch::{Pathspecs, TextOptions};
 
 /// How many bytes of untrusted text a section has.
 const SECTION_BYTES: usize = 16_000;

@@ -2,14 +2,15 @@
 
 use std::path::Path;
 
+use git_quorum_team::client::changes::reviewing::finding_likeness::{is_same, repeats};
+use git_quorum_team::client::changes::reviewing::finding_state::TrackedFinding;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::reviewer_answer::{Answer, signed_text};
+
 use super::material::Material;
 use super::no_result::{NoResult, RunResult};
 use super::prompt::Assignment;
 use super::reading::REPEATS_DISMISSED;
-use crate::client::changes::reviewing::finding_likeness::{is_same, repeats};
-use crate::client::changes::reviewing::finding_state::TrackedFinding;
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::reviewer_answer::{Answer, signed_text};
 
 /// How many findings are compared with the files. More than these never fit into a review.
 const LOCATED: usize = 1000;
@@ -106,8 +107,9 @@ fn looks_dismissed(finding: &Finding, assignment: &Assignment) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_team::client::changes::reviewing::finding_state::FindingState;
+
     use super::*;
-    use crate::client::changes::reviewing::finding_state::FindingState;
 
     /// Returns the findings of a review that reports one finding, and upholds the `earlier` ones.
     fn after_upholding(earlier: &[&str], reported: &str) -> Vec<String> {

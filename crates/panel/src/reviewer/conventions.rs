@@ -7,15 +7,16 @@ mod includes;
 
 use std::collections::{BTreeSet, VecDeque};
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::reader::to_text_lossy;
+use git_quorum_repository::repo::{ChangedFile, Destination, ObjectKind, Objects, TreeFile};
+use git_quorum_team::client::excerpt::clipped;
+
 use includes::included_paths;
 
 use super::agent_line;
 use super::no_result::RunResult;
-use crate::client::excerpt::clipped;
-use crate::id::Oid;
-use crate::quote::{self, Untrusted};
-use crate::reader::to_text_lossy;
-use crate::repo::{ChangedFile, Destination, ObjectKind, Objects, TreeFile};
 
 /// The files that are looked for in each directory.
 const NAMES: [&str; 4] = ["REVIEW.md", "AGENTS.md", "CLAUDE.md", ".claude/CLAUDE.md"];

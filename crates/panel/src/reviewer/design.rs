@@ -1,13 +1,14 @@
 //! What a prompt says about design decisions (`ledger-spec/design-decisions.md`, "Prompts").
 //! Their texts are quoted, so that none passes for an instruction or for a line of the patch.
 
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_team::client::design::{Design, DesignDecision, is_design_decision};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Error, Result};
+
 use super::briefing;
 use super::export::DESIGN_DIRECTORY;
-use crate::client::design::{Design, DesignDecision, is_design_decision};
-use crate::client::session::Session;
-use crate::client::{Error, Result};
-use crate::id::{Digest, EntryId};
-use crate::quote::{self, Untrusted};
 
 /// How many bytes of a prompt go to whole texts, and how many more to the titles of the others.
 const TEXTS_BYTES: usize = 24_000;

@@ -4,9 +4,9 @@
 //! replaces the model also replaces its server.
 
 use git_quorum_forge::{GitAddress, UrlParts};
+use git_quorum_team::client::{Code, Error, Result};
 
 use super::settings::ReviewerSettings;
-use crate::client::{Code, Error, Result};
 
 const EXAMPLE: &str = "llm:MODEL@http://127.0.0.1:8080/v1";
 

@@ -7,15 +7,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use git_quorum_core::charter::wildcard;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::{Objects, Scratch, TreeFile, fold, remove_all};
+use git_quorum_repository::signer::new_nonce;
+use git_quorum_team::client::Error;
+use git_quorum_team::client::charter::guarded_files::OBEYED;
+use git_quorum_team::client::file::{create_private_directory, directory_of, replace};
+
 use super::fingerprint::fingerprint;
 use super::no_result::{NoResult, Reaction, RunResult};
-use crate::charter::wildcard;
-use crate::client::Error;
-use crate::client::charter::guarded_files::OBEYED;
-use crate::client::file::{create_private_directory, directory_of, replace};
-use crate::id::Oid;
-use crate::repo::{Objects, Scratch, TreeFile, fold, remove_all};
-use crate::signer::new_nonce;
 
 /// The file with the word that proves that a reviewer can read files.
 pub(super) const WORD_FILE: &str = "check-word.txt";
@@ -265,8 +266,9 @@ pub(super) fn original_path(inert: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::repo::testing::Sandbox;
+
     use super::*;
-    use crate::repo::testing::Sandbox;
 
     static GO_ON: AtomicBool = AtomicBool::new(false);
 

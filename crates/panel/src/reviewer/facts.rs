@@ -1,12 +1,13 @@
 //! The sections of a prompt with the facts that are computed about a change
 //! (`docs/reference/prompts.md`, "Computed facts").
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::objects::patch::{HistoryLimits, HistoryOnly, visible};
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::reviewing::facts::Facts;
+use git_quorum_team::client::session::Session;
+
 use super::briefing::{section, section_of_lines};
-use crate::client::Result;
-use crate::client::changes::reviewing::facts::Facts;
-use crate::client::session::Session;
-use crate::id::EntryId;
-use crate::repo::objects::patch::{HistoryLimits, HistoryOnly, visible};
 
 const UNDONE: &str = "Recent commits that this change undoes
 The panel has compared the change with the last commits of its branch. In the files named here, the \

@@ -3,13 +3,14 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use git_quorum_repository::confine::Confinement;
+use git_quorum_repository::repo::{Repo, runner_prefix};
+use git_quorum_team::client::file::create_private_directory;
+use git_quorum_team::client::runtime::jobs::runner;
+use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::host::{Host, secrets_of_clone};
+
 use super::settings::ReviewerSettings;
-use crate::client::file::create_private_directory;
-use crate::client::runtime::jobs::runner;
-use crate::client::{Code, Error, Result};
-use crate::confine::Confinement;
-use crate::host::{Host, secrets_of_clone};
-use crate::repo::{Repo, runner_prefix};
 
 /// Returns the `HOME` of a reviewer whose own home is `own`, for its runs and for its login.
 pub(crate) fn home_of<'a>(host: &'a Host, reviewer: &ReviewerSettings, own: &'a Path) -> &'a Path {

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_team::client::excerpt::start_of;
 use serde_json::Value;
-
-use crate::client::excerpt::start_of;
 
 #[derive(Debug, Clone, Copy)]
 enum Syntax {

@@ -1,15 +1,16 @@
 //! What a reviewer program reads of a change: its patch, and the instructions and conventions of
 //! its branch. Needs no ledger.
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::objects::patch::Pathspecs;
+use git_quorum_repository::repo::{Objects, Repo, TreeFile};
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+
 use super::conventions::{Conventions, regular_file};
 use super::export::{original_path, size_of};
 use super::no_result::{NoResult, RunResult};
 use super::notebook::has_notebook_name;
 use super::readable_patch::{FILE_BYTES, ReadablePatch, content};
-use crate::client::changes::reviewing::findings::Finding;
-use crate::id::Oid;
-use crate::repo::objects::patch::Pathspecs;
-use crate::repo::{Objects, Repo, TreeFile};
 
 /// The file with the project's instructions, and its largest size in bytes.
 const INSTRUCTIONS: (&str, u64) = (".quorum/review.md", 32_000);
@@ -92,7 +93,7 @@ impl Material {
             return Err(NoResult::too_large(what));
         }
         let bytes = content(&self.objects, Some(file))?;
-        Ok(crate::reader::to_text_lossy(&bytes))
+        Ok(git_quorum_repository::reader::to_text_lossy(&bytes))
     }
 
     /// Gives a finding the path that its file has in the repository. Returns whether the file has
@@ -144,8 +145,9 @@ impl Material {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::repo::testing::Sandbox;
+
     use super::*;
-    use crate::repo::testing::Sandbox;
 
     #[test]
     fn an_old_base_supplies_no_exemption_instruction_or_convention() {

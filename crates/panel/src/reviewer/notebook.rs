@@ -1,8 +1,7 @@
 //! Takes the outputs out of a Jupyter notebook. They are often plots, and most of its bytes.
 
+use git_quorum_team::client::changes::hazards::binaries::has_ending;
 use serde_json::Value;
-
-use crate::client::changes::hazards::binaries::has_ending;
 
 /// The most commas and opening brackets in a notebook that is parsed. Each can cost hundreds of
 /// bytes, as a value or as indentation.

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_repository::repo::Ending;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::reviewer_answer::loose_json::text_of;
+use git_quorum_team::client::reviewer_answer::{ANSWER_BYTES, has_answer};
 use serde_json::Value;
 
 use super::no_result::{NoResult, Reaction};
 use super::settings::ReviewerSettings;
-use crate::client::reviewer_answer::loose_json::text_of;
-use crate::client::reviewer_answer::{ANSWER_BYTES, has_answer};
-use crate::repo::Ending;
-use crate::wording::with_commas;
 
 /// The exit statuses of `sysexits.h` by which any program can name a cause.
 const EX_TEMPFAIL: i32 = 75;

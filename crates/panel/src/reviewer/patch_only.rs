@@ -1,10 +1,10 @@
 //! Finds out whether a reviewer reads only the patch, and none of the project's files.
 
+use git_quorum_core::charter::MemberName;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::settings::ReviewerSettings;
-use crate::charter::MemberName;
 
 /// Why a reviewer reads only the patch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

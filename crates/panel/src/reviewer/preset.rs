@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::host::Host;
+
 use super::settings::{ApiKey, ReviewerSettings};
-use crate::client::{Code, Error, Result};
-use crate::host::Host;
-use crate::wording::with_commas;
 
 pub(crate) fn presets() -> Result<BTreeMap<String, ReviewerSettings>> {
     toml::from_str(include_str!("presets.toml")).map_err(|error| Error::internal(error.to_string()))

@@ -8,6 +8,17 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use git_quorum_core::id::{Digest, Oid};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::quote;
+use git_quorum_repository::reader::read_bytes;
+use git_quorum_repository::repo::{Ending, Filtered, IsolatedCommand, Repo, Scratch};
+use git_quorum_team::client::file::directory_of;
+use git_quorum_team::client::reviewer_answer::{ANSWER_BYTES, Answer, one_line};
+use git_quorum_team::client::{Error, Result};
+use git_quorum_team::host::toolchains::toolchain_variables;
+use git_quorum_team::host::{Host, Installation};
+
 use super::answer_schema::answer_schema;
 use super::conclusion::conclusion;
 use super::design::DesignBriefing;
@@ -22,16 +33,6 @@ use super::reading::Reading;
 use super::secrets::Secrets;
 use super::settings::{ApiKey, ReviewerSettings};
 use super::version;
-use crate::client::file::directory_of;
-use crate::client::reviewer_answer::{ANSWER_BYTES, Answer, one_line};
-use crate::client::{Error, Result};
-use crate::host::toolchains::toolchain_variables;
-use crate::host::{Host, Installation};
-use crate::id::{Digest, Oid};
-use crate::ledger::Verdict;
-use crate::quote;
-use crate::reader::read_bytes;
-use crate::repo::{Ending, Filtered, IsolatedCommand, Repo, Scratch};
 
 /// How many seconds a review may take by default.
 const TIMEOUT: u64 = 600;

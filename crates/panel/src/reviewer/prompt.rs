@@ -1,5 +1,25 @@
 //! The prompt of a review. Instructions come from this program and from the protected branch only.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::repo::objects::patch::{HistoryOnly, Span};
+use git_quorum_repository::repo::{Ancestry, Repo};
+use git_quorum_team::client::changes::checks::test_result::{TestedAs, test_results};
+use git_quorum_team::client::changes::forge::inherited_findings::open_findings;
+use git_quorum_team::client::changes::reviewing::background::Background;
+use git_quorum_team::client::changes::reviewing::finding_likeness::{is_same, latest_forms};
+use git_quorum_team::client::changes::reviewing::finding_state::{
+    FindingState, TrackedFinding, dismissed_findings, findings_without_maintainers,
+};
+use git_quorum_team::client::changes::reviewing::history::history_only;
+use git_quorum_team::client::changes::state::versions::replaced_changes;
+use git_quorum_team::client::design::{Design, DesignText, is_design_decision};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Error, Result};
+
 use super::briefing;
 use super::conventions;
 use super::design::{DesignBriefing, JudgedDecision};
@@ -10,25 +30,6 @@ use super::no_result::RunResult;
 use super::reading::Reading;
 use super::rules::commit_with_rules;
 use super::settings::ReviewerSettings;
-use crate::charter::MemberName;
-use crate::client::changes::checks::test_result::{TestedAs, test_results};
-use crate::client::changes::forge::inherited_findings::open_findings;
-use crate::client::changes::reviewing::background::Background;
-use crate::client::changes::reviewing::finding_likeness::{is_same, latest_forms};
-use crate::client::changes::reviewing::finding_state::{
-    FindingState, TrackedFinding, dismissed_findings, findings_without_maintainers,
-};
-use crate::client::changes::reviewing::history::history_only;
-use crate::client::changes::state::versions::replaced_changes;
-use crate::client::design::{Design, DesignText, is_design_decision};
-use crate::client::session::Session;
-use crate::client::{Error, Result};
-use crate::consensus::Tally;
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::RefProposal;
-use crate::quote::Untrusted;
-use crate::repo::objects::patch::{HistoryOnly, Span};
-use crate::repo::{Ancestry, Repo};
 
 const INSTRUCTIONS: &str = include_str!("prompt.md");
 const DESIGN_INSTRUCTIONS: &str = include_str!("design_prompt.md");
@@ -395,8 +396,9 @@ impl Prompt {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_team::client::reviewer_answer::signed_text_of;
+
     use super::*;
-    use crate::client::reviewer_answer::signed_text_of;
 
     #[test]
     fn a_program_may_print_the_instructions_before_its_answer() {

@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_team::client::{Error, Result};
+use git_quorum_team::host::{Host, Installation};
+
 use super::isolation::Isolation;
 use super::settings::ReviewerSettings;
-use crate::client::{Error, Result};
-use crate::host::{Host, Installation};
 
 /// Finds the command of a reviewer, and all that it may read.
 pub(super) fn find_reviewer(

@@ -3,16 +3,17 @@
 
 use std::cmp::Reverse;
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::objects::patch::{FileChange, visible};
+use git_quorum_repository::repo::{ObjectKind, Objects, TreeFile};
+use git_quorum_team::client::changes::hazards::binaries::{has_binary_name, has_media_name};
+use git_quorum_team::client::excerpt::start_of;
+
 use super::export::size_of;
 use super::lock_files::{self, is_lock_file};
 use super::no_result::{NoResult, RunResult};
 use super::notebook::{Notebook, has_notebook_name};
 use super::rules::{Exemptions, GENERATED};
-use crate::client::changes::hazards::binaries::{has_binary_name, has_media_name};
-use crate::client::excerpt::start_of;
-use crate::id::Oid;
-use crate::repo::objects::patch::{FileChange, visible};
-use crate::repo::{ObjectKind, Objects, TreeFile};
 
 /// The largest file whose lines are compared, in bytes.
 pub(super) const FILE_BYTES: u64 = 8 << 20;

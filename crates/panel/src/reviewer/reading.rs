@@ -1,17 +1,17 @@
 //! What a reviewer program concluded, and the review that is signed for it.
 
+use git_quorum_audit::evidence_line::{EvidenceLine, ListItem};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{Review, Verdict, limits};
+use git_quorum_team::client::changes::reviewing::finding_likeness::is_same_in_unchanged_file;
+use git_quorum_team::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::excerpt::clipped;
+use git_quorum_team::client::reviewer_answer::{finding_lines, one_line};
 use serde::{Deserialize, Serialize};
 
 use super::rules::GENERATED;
-use crate::audit::evidence_line::{EvidenceLine, ListItem};
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::finding_likeness::is_same_in_unchanged_file;
-use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::excerpt::clipped;
-use crate::client::reviewer_answer::{finding_lines, one_line};
-use crate::id::{Digest, EntryId};
-use crate::ledger::{Review, Verdict, limits};
 
 /// The longest line of evidence, in bytes.
 const LINE_BYTES: usize = 300;

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::client::Result;
-use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::repo::Objects;
-use crate::repo::objects::patch::FileChange;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::repo::objects::patch::FileChange;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::session::Session;
 
 /// Why a patch leaves out an exempt file. Ledgers and remembered verdicts hold this word.
 pub(super) const GENERATED: &str = "generated";

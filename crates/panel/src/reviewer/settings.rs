@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 use std::path::PathBuf;
 
+use git_quorum_team::host::Words;
 use serde::Deserialize;
-
-use crate::host::Words;
 
 /// A variable in which a program takes a key.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]

@@ -3,19 +3,20 @@
 
 use std::collections::BTreeSet;
 
-use crate::charter::MemberName;
-use crate::client::changes::attention::{
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::attention::{
     Need, NeedKind, needs_in_ledger, owner_here, pause_step, replacement_notices,
 };
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::session::Session;
-use crate::client::session::machines::Machine;
-use crate::client::{NextStep, Result};
-use crate::hint::Hint;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::session::machines::Machine;
+use git_quorum_team::client::{NextStep, Result};
+
 use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::health::{Dismissed, PanelHealth};
 use crate::service::state::{Home, Limits, MainCheck, ReviewerHealth, ReviewerState, StateFile};
-use crate::wording::counted;
 
 /// Returns what needs the owner, the most urgent first. `open` has all open proposals. Without the
 /// panel's health, only the ledger is read.

@@ -8,17 +8,17 @@ use std::io::{ErrorKind, Write as _};
 use std::path::Path;
 use std::time::Duration;
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::failpoint;
+use git_quorum_repository::repo::{Keeper, Repo};
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::versions::replaced_changes;
+use git_quorum_team::client::{Code, Error, NextStep, Result, pinned_ledger};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::versions::replaced_changes;
-use crate::client::{Code, Error, NextStep, Result, pinned_ledger};
-use crate::consensus::Tally;
-use crate::failpoint;
 use crate::http;
-use crate::id::{Digest, EntryId};
-use crate::repo::{Keeper, Repo};
 use crate::service::forge::MirrorState;
 use crate::service::panel::Report;
 use crate::service::state::directory::{Recorded, is_served};

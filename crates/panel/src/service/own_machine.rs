@@ -1,9 +1,10 @@
 //! Adds to the list of machines what only the files on this one show.
 
-use crate::client::changes::forge::roster::{LocalFacts, MachineRoster};
-use crate::client::session::identity::OWNER_KEY_SETTING;
-use crate::client::session::machines::Machine;
-use crate::client::{Result, Session, public_key};
+use git_quorum_team::client::changes::forge::roster::{LocalFacts, MachineRoster};
+use git_quorum_team::client::session::identity::OWNER_KEY_SETTING;
+use git_quorum_team::client::session::machines::Machine;
+use git_quorum_team::client::{Result, Session, public_key};
+
 use crate::service::state::PanelHome;
 
 /// Returns the machines as a panel here sees them. `None` unless there are several.

@@ -9,22 +9,24 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{Dag, LaneRef};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_repository::store::push_others;
+use git_quorum_team::client::changes::landing::land::land;
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::{
+    Code, Context, Error, Participant, Result, Session, WriteOptions, parse_name,
+};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
-use crate::charter::MemberName;
-use crate::client::changes::landing::land::land;
-use crate::client::error::path_setting;
-use crate::client::{Code, Context, Error, Participant, Result, Session, WriteOptions, parse_name};
-use crate::id::Oid;
-use crate::ledger::{Dag, LaneRef};
-use crate::quote;
-use crate::repo::{Environment, Repo};
 use crate::service::forge::{
     ForgeRemote, MirrorSettings, MirrorState, find_rival, is_forge_ahead, load_lanes, unknown_lanes,
 };
 use crate::service::state::{Move, PanelHome, REPLACE_MACHINE, Rival, StateFile, for_repair};
-use crate::store::push_others;
 
 /// The remote of the panel's clone: the repository with the gate.
 const HOME: &str = "origin";

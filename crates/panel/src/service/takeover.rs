@@ -1,10 +1,11 @@
 //! Follows `start --again` from a replaced ledger to its successor, through the files of the panels.
 
-use crate::client::changes::attention::Need;
-use crate::client::changes::attention::takeover::notice;
-use crate::client::{Context, Result, Session};
-use crate::id::EntryId;
-use crate::repo::Repo;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::changes::attention::Need;
+use git_quorum_team::client::changes::attention::takeover::notice;
+use git_quorum_team::client::{Context, Result, Session};
+
 use crate::service::state::{Home, StateFile};
 
 /// Returns the notice for a clone, also if `start --again` has run in another clone.

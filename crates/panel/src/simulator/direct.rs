@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::LedgerRefs;
+
 use super::forge::clone::Files;
 use super::forge::connection::RUBBISH;
 use super::forge::site::Site;
 use super::forge::tasks::{Tasks, mirror_settings};
 use super::panel::{Dice, MAIN, Quality, Setup, World, minutes, variable};
-use crate::id::{EntryId, Oid};
-use crate::ledger::LedgerRefs;
 use crate::service::forge::driver::DriverSettings;
 use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::panel::readiness::assess;

@@ -3,24 +3,27 @@
 //! `start` casts the votes itself. The service may not be able to: its settings can name a program
 //! that is gone.
 
+use git_quorum_core::charter::{ProposedCharter, Version};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::CharterProposal;
+use git_quorum_team::client::changes::proposing::draft::approval;
+use git_quorum_team::client::changes::proposing::propose::Proposed;
+use git_quorum_team::client::changes::reviewing::overruling::ReviewOptions;
+use git_quorum_team::client::changes::reviewing::review::review_with;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::forge::ForgeEdit;
+use git_quorum_team::client::charter::propose::FurtherEdits;
+use git_quorum_team::client::charter::propose::{
+    NextCharter, ProposeCharter, propose_charter_with, submit,
+};
+use git_quorum_team::client::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
+use git_quorum_team::client::runtime::sync::sync;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Answer, Code, Error, Participant, Result, WriteOptions, Writer};
+
 use super::lost_entries::ensure_may_vote;
 use super::owner::Owner;
 use super::request::Site;
-use crate::charter::{ProposedCharter, Version};
-use crate::client::changes::proposing::draft::approval;
-use crate::client::changes::proposing::propose::Proposed;
-use crate::client::changes::reviewing::overruling::ReviewOptions;
-use crate::client::changes::reviewing::review::review_with;
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::forge::ForgeEdit;
-use crate::client::charter::propose::FurtherEdits;
-use crate::client::charter::propose::{NextCharter, ProposeCharter, propose_charter_with, submit};
-use crate::client::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
-use crate::client::runtime::sync::sync;
-use crate::client::session::Session;
-use crate::client::{Answer, Code, Error, Participant, Result, WriteOptions, Writer};
-use crate::id::EntryId;
-use crate::ledger::CharterProposal;
 use crate::service::panel::context_of_panel;
 use crate::service::state::PanelHome;
 

@@ -1,11 +1,12 @@
 //! Tells the owner that a panel is about to be replaced or removed. Whoever has a terminal can do
 //! both without her key.
 
+use git_quorum_team::client::file::json_line;
+use git_quorum_team::client::runtime::events::{Event, EventKind};
+use git_quorum_team::client::{Result, Session};
+use git_quorum_team::host::Notifier;
+
 use super::request::Site;
-use crate::client::file::json_line;
-use crate::client::runtime::events::{Event, EventKind};
-use crate::client::{Result, Session};
-use crate::host::Notifier;
 use crate::service::panel::PanelEvent;
 use crate::service::state::directory::append_to_log;
 

@@ -2,6 +2,22 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::{Charter, MemberName, PublicKey, RefName};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{
+    Keeper, PANEL_KEY, REMOTE_KEY, Repo, lfs_address, remove_all, service_key,
+};
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::session::identity::{
+    OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY,
+};
+use git_quorum_team::client::session::service::{AUTHORS, follow_landing};
+use git_quorum_team::client::session::{MEMBER_KEY, pinned_ledger};
+use git_quorum_team::client::setup::install::{Install, Uninstall, install, note_on_jj, uninstall};
+use git_quorum_team::client::setup::switch_ledger::{Succeed, succeed};
+use git_quorum_team::client::{Error, Note, Result, parse_name};
+
 use super::charter::key_in;
 use super::detect::forge_remote;
 use super::forge::address::push_addresses;
@@ -9,17 +25,6 @@ use super::locate::DRAFT_KEY;
 use super::names::{AUTHOR, REMOTE};
 use super::owner;
 use super::request::{Site, usage};
-use crate::charter::{Charter, MemberName, PublicKey, RefName};
-use crate::client::error::path_setting;
-use crate::client::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY};
-use crate::client::session::service::{AUTHORS, follow_landing};
-use crate::client::session::{MEMBER_KEY, pinned_ledger};
-use crate::client::setup::install::{Install, Uninstall, install, note_on_jj, uninstall};
-use crate::client::setup::switch_ledger::{Succeed, succeed};
-use crate::client::{Error, Note, Result, parse_name};
-use crate::id::EntryId;
-use crate::quote;
-use crate::repo::{Keeper, PANEL_KEY, REMOTE_KEY, Repo, lfs_address, remove_all, service_key};
 use crate::service::state::Address;
 
 /// Where the keys for a new ledger wait, below [`AUTHORS`], until the clone follows that ledger.

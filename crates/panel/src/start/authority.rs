@@ -1,12 +1,13 @@
 //! Signs the maintainers of a single panel into its ledger (`ledger-spec/records.md`, section 7).
 
+use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::client::evidence::records::maintainers::{Maintainer, maintainer_lists};
+use git_quorum_team::client::{Result, Session, Writer};
+
 use super::amend::restate_first_charter;
 use super::document::Document;
 use super::owner::Owner;
 use super::request::Site;
-use crate::client::changes::messages::notice_format::Notice;
-use crate::client::evidence::records::maintainers::{Maintainer, maintainer_lists};
-use crate::client::{Result, Session, Writer};
 use crate::service::state::PanelHome;
 
 /// Returns whether the ledger names the same maintainers as the settings.

@@ -3,16 +3,16 @@
 use std::fs::File;
 use std::path::Path;
 
+use git_quorum_repository::quote;
+use git_quorum_team::client::Result;
+use git_quorum_team::detection::files::Project;
+use git_quorum_team::detection::patterns::{lines_of, matches, table, words};
+use git_quorum_team::host::Host;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::environment::with_real_directory;
 use super::trial_log::names_a_test;
-use crate::client::Result;
-use crate::detection::files::Project;
-use crate::detection::patterns::{lines_of, matches, table, words};
-use crate::host::Host;
-use crate::quote;
 
 /// The directories of a clone into which package managers install programs.
 const INSTALLED: [&str; 3] = ["node_modules/.bin", ".venv/bin", "venv/bin"];

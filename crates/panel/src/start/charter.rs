@@ -1,25 +1,26 @@
 //! The charter of one person and her panel, and the edits that bring a charter up to date.
 
+use git_quorum_core::charter::{
+    Charter, Condition, History, Holders, Member, MemberKind, MemberName, PathPattern, Policy,
+    PublicKey, RefPattern, Version, Workflow,
+};
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::file::{RulesInput, assemble_in, broken_rule};
+use git_quorum_team::client::charter::guarded_files;
+use git_quorum_team::client::charter::merged_lines::merge_all_but;
+use git_quorum_team::client::file::{directory_of, remove_if_present};
+use git_quorum_team::client::session::service::FORGE_MEMBER;
+use git_quorum_team::client::{Result, parse_name, public_key};
+use git_quorum_team::detection::links::cover_targets;
+
 use super::document::{Document, TESTER};
 use super::forge::ci::CiChoice;
 use super::guarded_paths;
 use super::names::{AUTHOR, OWNER};
 use super::owners::{self, give_role_to_owners_and_forge};
 use super::request::{name_is_taken, usage};
-use crate::charter::{
-    Charter, Condition, History, Holders, Member, MemberKind, MemberName, PathPattern, Policy,
-    PublicKey, RefPattern, Version, Workflow,
-};
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::file::{RulesInput, assemble_in, broken_rule};
-use crate::client::charter::guarded_files;
-use crate::client::charter::merged_lines::merge_all_but;
-use crate::client::file::{directory_of, remove_if_present};
-use crate::client::session::service::FORGE_MEMBER;
-use crate::client::{Result, parse_name, public_key};
-use crate::detection::links::cover_targets;
-use crate::id::Oid;
-use crate::repo::Repo;
 use crate::service::forge::requests::CI_CHECK;
 use crate::service::state::PanelHome;
 
@@ -50,7 +51,7 @@ pub(super) fn key_in(file: &std::path::Path) -> Result<PublicKey> {
         let name = file.file_name().unwrap_or_default().to_string_lossy();
         // A lost private key may have left its public key behind.
         remove_if_present(&file.with_file_name(format!("{name}.pub")))?;
-        crate::signer::keygen(directory_of(file), &name, None)?;
+        git_quorum_repository::signer::keygen(directory_of(file), &name, None)?;
     }
     match public_key(file) {
         // The usual advice for a damaged key is to name another file, but the user has named none.
@@ -249,7 +250,7 @@ impl Wishes<'_> {
     }
 }
 
-fn other_key(name: &MemberName) -> crate::client::Error {
+fn other_key(name: &MemberName) -> git_quorum_team::client::Error {
     let message = format!("The charter lists {name} with a key that is not here.");
     let next = "choose another name; after a lost key, run: git quorum start --again";
     usage(message, next)

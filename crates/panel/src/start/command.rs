@@ -3,6 +3,16 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::background::{Manager, linger_command};
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::session::identity::note_on_owner_keys;
+use git_quorum_team::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
+use git_quorum_team::detection::ci::Coverage;
+use git_quorum_team::detection::patterns::matches;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -28,20 +38,10 @@ use super::request::{BranchOptions, RequestOptions, Site, Start, usage};
 use super::running::{await_report, deploy_key, last_record, run_logins};
 use super::trial_log::{first_error, last_lines};
 use super::{comparison, create, detect, naming, own_clone, team, update};
-use crate::background::{Manager, linger_command};
-use crate::charter::{MemberName, RefName};
-use crate::client::error::path_setting;
-use crate::client::session::identity::note_on_owner_keys;
-use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
-use crate::detection::ci::Coverage;
-use crate::detection::patterns::matches;
-use crate::id::EntryId;
-use crate::quote;
 use crate::service::forge::requests::{CI_CHECK, STATUS};
 use crate::service::forge::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
 use crate::service::panel::{Proof, ProxyLogins, Report, Trial, TriedNow, ssh_agent};
 use crate::service::state::{MachineState, PanelHome, StateFile};
-use crate::wording::with_and;
 
 /// How many of the last lines of a trial are shown after a pass, and searched after a failure.
 const SHOWN_LINES: usize = 12;

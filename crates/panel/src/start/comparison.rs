@@ -1,16 +1,17 @@
 //! Compares the tests of a panel, or those that `start` would propose, with the project's CI.
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::{Answer, Result};
+use git_quorum_team::detection::ci::{Ci, Coverage};
+use git_quorum_team::detection::files::Tests;
+
 use super::charter::check_of;
 use super::detect::{self, with_project};
 use super::document::Document;
 use super::locate::Situation;
 use super::main_branch::main_branch;
 use super::request::{Site, Start};
-use crate::client::{Answer, Result};
-use crate::detection::ci::{Ci, Coverage};
-use crate::detection::files::Tests;
-use crate::id::Oid;
-use crate::repo::Repo;
 use crate::service::state::PanelHome;
 
 /// `start --show-ci`: changes nothing and runs nothing.

@@ -5,13 +5,16 @@ use std::io;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Digest;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::list_directory;
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::file::{
+    create_private_directory, directory_of, remove_if_present, replace,
+};
+use git_quorum_team::client::{Error, Result};
+
 use super::request::{Site, usage};
-use crate::client::error::path_setting;
-use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
-use crate::client::{Error, Result};
-use crate::id::Digest;
-use crate::quote;
-use crate::repo::list_directory;
 use crate::service::state::{PanelHome, SignedSettings};
 
 /// Returns where the copy of a file belongs. That depends on its name and content, so a new copy

@@ -2,18 +2,19 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::{RefName, RefPattern};
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::{counted, with_and};
+use git_quorum_team::client::Result;
+use git_quorum_team::client::charter::file::parse_pattern;
+use git_quorum_team::detection::files::{Project, in_commit};
+use git_quorum_team::host::{Host, Installation, find_program};
+
 use super::names::REMOTE;
 use super::request::{Person, Site, Start, declined, usage};
-use crate::charter::{RefName, RefPattern};
-use crate::client::Result;
-use crate::client::charter::file::parse_pattern;
-use crate::detection::files::{Project, in_commit};
-use crate::host::{Host, Installation, find_program};
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::Repo;
 use crate::reviewer::preset::presets;
-use crate::wording::{counted, with_and};
 
 /// The presets that `start` prefers. Each further reviewer needs a login, and must approve too.
 const PREFERRED: [&str; 2] = ["claude", "codex"];

@@ -3,7 +3,19 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use git_quorum_core::charter::MemberName;
 use git_quorum_forge::Account;
+use git_quorum_repository::quote;
+use git_quorum_repository::reader::read_text;
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::runtime::jobs::runner;
+use git_quorum_team::client::session::service::FORGE_MEMBER;
+use git_quorum_team::client::{Code, Error, Result, parse_name};
+use git_quorum_team::detection::patterns::lines_of;
+use git_quorum_team::detection::tool_settings::ToolSettings;
+use git_quorum_team::host::Words;
+use git_quorum_team::host::network::is_proxy;
+use git_quorum_team::host::toolchains::version_choices;
 use serde::de::DeserializeOwned;
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
@@ -12,18 +24,6 @@ use super::detect::preset_and_model;
 use super::environment::{is_in_clone, managers, variables, with_real_directory};
 use super::forge::address::forge_address;
 use super::request::{Site, Start, require_yes, usage};
-use crate::charter::MemberName;
-use crate::client::error::path_setting;
-use crate::client::runtime::jobs::runner;
-use crate::client::session::service::FORGE_MEMBER;
-use crate::client::{Code, Error, Result, parse_name};
-use crate::detection::patterns::lines_of;
-use crate::detection::tool_settings::ToolSettings;
-use crate::host::Words;
-use crate::host::network::is_proxy;
-use crate::host::toolchains::version_choices;
-use crate::quote;
-use crate::reader::read_text;
 use crate::reviewer::endpoint::Endpoint;
 use crate::reviewer::preset::presets;
 use crate::reviewer::settings::ReviewerSettings;

@@ -2,12 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_repository::confine::MANAGERS;
+use git_quorum_team::client::file::directory_of;
+use git_quorum_team::detection::test_variables::{TOOLS, tool_variables};
+use git_quorum_team::host::network::NETWORK;
+use git_quorum_team::host::toolchains::manager_roots;
+
 use super::request::Site;
-use crate::client::file::directory_of;
-use crate::confine::MANAGERS;
-use crate::detection::test_variables::{TOOLS, tool_variables};
-use crate::host::network::NETWORK;
-use crate::host::toolchains::manager_roots;
 
 /// Returns the variables that lead to her version managers from another home.
 pub(super) fn managers(site: &Site<'_>) -> Vec<(&'static str, String)> {

@@ -1,8 +1,9 @@
 //! Signs where the branch of a new panel starts (`ledger-spec/accounts.md`, section 5).
 
+use git_quorum_team::client::{Result, Writer};
+
 use super::owner::Owner;
 use super::request::Site;
-use crate::client::{Result, Writer};
 use crate::service::state::PanelHome;
 
 /// Call this when the first trial has passed. Until then, `start` can still replace the branch.

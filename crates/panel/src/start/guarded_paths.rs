@@ -1,13 +1,16 @@
 //! The paths whose changes need a person, and how owners and maintainers divide them
 //! (`ledger-spec/pull-requests.md`, "Setting up a panel").
 
+use git_quorum_core::charter::{Charter, Condition, Holders, PathPattern};
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::guarded_files::{
+    self, ci_and_agents, normalize, review_rules,
+};
+use git_quorum_team::client::{Result, parse_name};
+
 use super::names::OWNER;
 use super::owners::give_role_to_owners_and_forge;
 use super::request::name_is_taken;
-use crate::charter::{Charter, Condition, Holders, PathPattern};
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::guarded_files::{self, ci_and_agents, normalize, review_rules};
-use crate::client::{Result, parse_name};
 use crate::service::forge::requests::MAINTAINER_REQUIREMENT;
 
 /// The role of the owners and of the member `forge`, which witnesses a maintainer's approval.

@@ -2,20 +2,21 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::forge::inherited::last_without_history;
+use git_quorum_team::client::changes::forge::standing_rejections::standing_rejections;
+use git_quorum_team::client::changes::messages::notice_format::{InheritedRejection, Notice};
+use git_quorum_team::client::excerpt::{REASON, start_of};
+use git_quorum_team::client::{Result, Session, Writer};
+
 use super::forge::access::forge_error;
 use super::forge::connection::Connection;
 use super::owner::Owner;
 use super::request::Site;
-use crate::client::changes::forge::inherited::last_without_history;
-use crate::client::changes::forge::standing_rejections::standing_rejections;
-use crate::client::changes::messages::notice_format::{InheritedRejection, Notice};
-use crate::client::excerpt::{REASON, start_of};
-use crate::client::{Result, Session, Writer};
-use crate::id::{EntryId, Oid};
-use crate::quote;
-use crate::repo::Repo;
 use crate::service::forge::{load_lanes, unknown_lanes};
-use crate::wording::with_and;
 
 /// What a new ledger must know about the requests that are older than itself.
 #[derive(Default)]

@@ -5,17 +5,18 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use git_quorum_audit::account::dates::INSTRUCTION_FILES;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::reader::read_bytes;
+use git_quorum_repository::repo::{ObjectKind, Objects};
+use git_quorum_team::client::session::project::{LEDGER_FILE, Naming, ledger_file};
+use git_quorum_team::client::{Error, Note, Result};
+use git_quorum_team::detection::links::{Way, follow};
+
 use super::request::Site;
 use super::subject::in_style_of;
-use crate::audit::account::dates::INSTRUCTION_FILES;
-use crate::charter::RefName;
-use crate::client::session::project::{LEDGER_FILE, Naming, ledger_file};
-use crate::client::{Error, Note, Result};
-use crate::detection::links::{Way, follow};
-use crate::id::{EntryId, Oid};
-use crate::quote;
-use crate::reader::read_bytes;
-use crate::repo::{ObjectKind, Objects};
 use crate::reviewer::agent_line::{COMMAND, START, is_ours};
 
 /// What only the line for pull-request mode contains.

@@ -1,14 +1,15 @@
 //! Finds the panel of a clone: by the id of its ledger, or by its forge, and never by a path.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{Keeper, PANEL_KEY, Repo};
+use git_quorum_team::client::session::{Session, configured_member, pinned_ledger};
+use git_quorum_team::client::{Code, Error, NextStep, Result, parse_name};
+
 use super::detect::forge_remote;
 use super::document::Document;
 use super::forge::address::{lasting, push_addresses};
 use super::names::OWNER;
 use super::request::Site;
-use crate::client::session::{Session, configured_member, pinned_ledger};
-use crate::client::{Code, Error, NextStep, Result, parse_name};
-use crate::id::EntryId;
-use crate::repo::{Keeper, PANEL_KEY, Repo};
 use crate::service::state::{Home, Move, PanelHome, SignedSettings};
 use crate::service::takeover::latest;
 

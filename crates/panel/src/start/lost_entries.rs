@@ -1,8 +1,9 @@
 //! What `start` does so that a restored panel signs nothing twice.
 
+use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_team::client::Result;
+
 use super::request::Site;
-use crate::client::Result;
-use crate::repo::{Environment, Repo};
 use crate::service::forge::MirrorSettings;
 use crate::service::panel::Report;
 use crate::service::restore::{Gap, ensure_may_sign, look_for_rival, meet_clone, take_in_rival};

@@ -1,13 +1,14 @@
 //! A panel's main branch, which has the line for agents and is the only one in direct mode.
 
+use git_quorum_core::charter::RefPattern;
+use git_quorum_team::client::charter::file::parse_pattern;
+use git_quorum_team::client::{Result, Session};
+
 use super::detect::forge_remote;
 use super::document::Document;
 use super::forge::rename::Rename;
 use super::locate::Situation;
 use super::request::{Site, Start, usage};
-use crate::charter::RefPattern;
-use crate::client::charter::file::parse_pattern;
-use crate::client::{Result, Session};
 use crate::service::state::for_repair;
 
 /// Returns the full name of the main branch. Without `asked`, that is the one which the panel has

@@ -3,6 +3,16 @@
 
 use std::time::{Duration, Instant};
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_gate::clone::POLL_HEADER;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
+use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::session::project::{LEDGER_FILE, Naming, WAYS_IN};
+use git_quorum_team::client::{Code, Error, Note, Result, Writer};
+
 use super::detect::{self, forge_remote};
 use super::forge::connection::Connection;
 use super::forge::own_request::{self, OwnRequest};
@@ -11,15 +21,6 @@ use super::locate::Situation;
 use super::names::REMOTE;
 use super::owner::Owner;
 use super::request::{Site, Start};
-use crate::charter::RefName;
-use crate::client::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
-use crate::client::changes::state::status::Blocker;
-use crate::client::session::Session;
-use crate::client::session::project::{LEDGER_FILE, Naming, WAYS_IN};
-use crate::client::{Code, Error, Note, Result, Writer};
-use crate::gate::clone::POLL_HEADER;
-use crate::id::{EntryId, Oid};
-use crate::repo::Repo;
 
 /// How long `start` waits for the tests of its commit. The panel goes on afterwards.
 const LANDING_TIME: Duration = Duration::from_secs(120);

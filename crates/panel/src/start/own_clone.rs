@@ -3,13 +3,14 @@
 use std::fs;
 use std::path::Path;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{Damage, Repo, remove_all};
+use git_quorum_team::client::file::create_private_directory;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Error, Result};
+
 use super::request::Site;
 use super::running::last_record;
-use crate::client::file::create_private_directory;
-use crate::client::session::Session;
-use crate::client::{Error, Result};
-use crate::id::EntryId;
-use crate::repo::{Damage, Repo, remove_all};
 use crate::service::panel::{Report, unlock_repositories};
 use crate::service::state::PanelHome;
 

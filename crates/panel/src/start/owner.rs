@@ -2,17 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::{Charter, MemberName, PublicKey};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::remove_all;
+use git_quorum_repository::signer::{Signer, SignerError, keygen};
+use git_quorum_team::client::file::directory_of;
+use git_quorum_team::client::session::identity::{OWNER_KEY_SETTING, owner_signer};
+use git_quorum_team::client::{Code, Error, Result, WriteOptions, parse_name, public_key};
+
 use super::names::OWNER;
 use super::owners::owners_of;
 use super::request::Site;
-use crate::charter::{Charter, MemberName, PublicKey};
-use crate::client::file::directory_of;
-use crate::client::session::identity::{OWNER_KEY_SETTING, owner_signer};
-use crate::client::{Code, Error, Result, WriteOptions, parse_name, public_key};
-use crate::quote;
-use crate::repo::remove_all;
 use crate::service::state::PanelHome;
-use crate::signer::{Signer, SignerError, keygen};
 
 /// The owner, who has unlocked her key.
 pub(super) struct Owner {

@@ -2,14 +2,15 @@
 //!
 //! The first owner is named in the rules. With a second one, a role takes the place of that name.
 
+use git_quorum_core::charter::{Charter, Holders, Member, MemberKind, MemberName, PublicKey};
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::session::machines::witnesses;
+use git_quorum_team::client::session::service::FORGE_MEMBER;
+use git_quorum_team::client::{Result, parse_name};
+
 use super::document::TESTER;
 use super::names::{AUTHOR, OWNER};
 use super::request::usage;
-use crate::charter::{Charter, Holders, Member, MemberKind, MemberName, PublicKey};
-use crate::client::charter::edit::CharterEdit;
-use crate::client::session::machines::witnesses;
-use crate::client::session::service::FORGE_MEMBER;
-use crate::client::{Result, parse_name};
 
 /// Returns the members that hold `override`.
 pub(super) fn owners_of(charter: &Charter) -> impl Iterator<Item = &Member> {

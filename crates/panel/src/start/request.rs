@@ -2,19 +2,19 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::{MemberName, PublicKey};
+use git_quorum_core::id::EntryId;
 use git_quorum_forge::Account;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::session::participant::Participant;
+use git_quorum_team::client::setup::join::{Join, join};
+use git_quorum_team::client::{Code, Context, Error, Result, WriteOptions, parse_name};
+use git_quorum_team::host::Host;
 use zeroize::Zeroizing;
 
 use super::names::OWNER;
-use crate::charter::{MemberName, PublicKey};
-use crate::client::session::Session;
-use crate::client::session::participant::Participant;
-use crate::client::setup::join::{Join, join};
-use crate::client::{Code, Context, Error, Result, WriteOptions, parse_name};
-use crate::hint::Hint;
-use crate::host::Host;
-use crate::id::EntryId;
-use crate::repo::Repo;
 use crate::service::daemon::Service;
 use crate::service::panel::context_of_panel;
 use crate::service::panel::settings::Settings;
@@ -212,7 +212,7 @@ impl Site<'_> {
 
     /// Opens another repository, without the variables and settings of this command.
     pub(super) fn open(&self, directory: &Path) -> Result<Repo> {
-        let git = crate::repo::Environment::scrubbed(self.host.environment.clone());
+        let git = git_quorum_repository::repo::Environment::scrubbed(self.host.environment.clone());
         Ok(Repo::at(directory, git)?)
     }
 

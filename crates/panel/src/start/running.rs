@@ -2,23 +2,24 @@
 
 use std::time::{Duration, Instant, SystemTime};
 
+use git_quorum_core::charter::{MemberName, Threshold};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::signer::Signer;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::file::replace;
+use git_quorum_team::client::{Code, Error, NextStep, Result};
+
 use super::charter::key_in;
 use super::copies::named_in;
 use super::document::{DEPLOY_KEY, Document, difference};
 use super::request::{Person, Site};
 use super::trial_log;
-use crate::charter::{MemberName, Threshold};
-use crate::client::file::replace;
-use crate::client::{Code, Error, NextStep, Result};
-use crate::id::EntryId;
 use crate::service::daemon::Service;
 use crate::service::forge::MirrorState;
 use crate::service::panel::settings::Settings;
 use crate::service::panel::{Report, log_in};
 use crate::service::state::directory::{Recorded, is_served};
 use crate::service::state::{PanelHome, ReviewerState, SignedSettings, StateFile};
-use crate::signer::Signer;
-use crate::wording::with_and;
 
 /// How long the service may take to try and open a panel, beside its jobs.
 const OPENING_TIME: Duration = Duration::from_secs(300);
@@ -184,8 +185,9 @@ pub fn rule_text(reviewers: &[MemberName], has_check: bool) -> String {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_team::host::Host;
+
     use super::*;
-    use crate::host::Host;
     use crate::service::state::Home;
 
     #[test]

@@ -1,5 +1,14 @@
 //! `stop`: ends the service, or takes one repository out of it.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::PANEL_KEY;
+use git_quorum_repository::store::find_ledgers;
+use git_quorum_team::background::Stopped;
+use git_quorum_team::client::runtime::events::EventKind;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Answer, Note, Result};
+
 use super::announce::announce;
 use super::attach::detach;
 use super::instructions;
@@ -9,18 +18,10 @@ use super::main_branch::main_branch;
 use super::moving::departure::move_of_clone;
 use super::owner::require_key_or_word;
 use super::request::{Site, usage};
-use crate::background::Stopped;
-use crate::charter::RefName;
-use crate::client::runtime::events::EventKind;
-use crate::client::session::Session;
-use crate::client::{Answer, Note, Result};
-use crate::id::EntryId;
-use crate::repo::PANEL_KEY;
 use crate::service::daemon::Service;
 use crate::service::forge::MirrorState;
 use crate::service::forge::requests::STATUS;
 use crate::service::state::{SignedSettings, StateFile, checks_directory, own_witness};
-use crate::store::find_ledgers;
 
 /// Ends the service of this user. Nothing lands until the next `start`.
 pub fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {
@@ -136,7 +137,7 @@ fn release_clone(site: &Site<'_>, ledger: EntryId) -> Result<Option<Note>> {
     announce(site, &session, EventKind::Removing, plan.concat())?;
     if has_home && find_ledgers(site.repo)?.contains(&ledger) {
         // By its path, because the service may be down.
-        let path = crate::client::error::path_setting(&panel.repository())?;
+        let path = git_quorum_team::client::error::path_setting(&panel.repository())?;
         Session::open(site.repo.clone(), site.context)?.fetch(&path)?;
         site.repo.fetch(&path, std::slice::from_ref(&branch))?;
     }

@@ -1,8 +1,8 @@
 //! Words the subject of a commit of `start` as the project would. Its CI may refuse another style.
 
-use crate::client::Result;
-use crate::id::Oid;
-use crate::repo::Repo;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::Result;
 
 /// How many commits show the style of a project.
 const SAMPLE: usize = 20;

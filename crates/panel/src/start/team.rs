@@ -2,6 +2,14 @@
 
 use std::rc::Rc;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::charter::propose::{ProposeCharter, propose_charter};
+use git_quorum_team::client::file::create_private_directory;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Note, Result, WriteOptions, Writer, choose_remote};
+
 use super::amend::edited;
 use super::charter::Wishes;
 use super::detect;
@@ -12,14 +20,7 @@ use super::own_clone;
 use super::request::{RequestOptions, Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
 use super::update::{Updated, put_in_use};
-use crate::charter::MemberName;
-use crate::client::charter::propose::{ProposeCharter, propose_charter};
-use crate::client::file::create_private_directory;
-use crate::client::session::Session;
-use crate::client::{Note, Result, WriteOptions, Writer, choose_remote};
-use crate::id::EntryId;
 use crate::service::state::{SignedSettings, for_repair};
-use crate::wording::with_commas;
 
 /// Sets up the panel. Also returns the proposal that the team must approve, if one is needed.
 pub(super) fn update(
@@ -79,7 +80,7 @@ pub(super) fn update(
     if Some(&*document.text()) != signed {
         site.confirm(&changes)?;
         create_private_directory(&panel.0)?;
-        let identity = crate::client::Identity::resolve(site.repo, &options)?;
+        let identity = git_quorum_team::client::Identity::resolve(site.repo, &options)?;
         let (_, signer) = identity.signer(writer.session(), site.context)?;
         save_settings(site, (ledger, &panel), &document, &signer)?;
     }

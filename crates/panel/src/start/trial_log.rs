@@ -4,7 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use crate::detection::patterns::{matches, words};
+use git_quorum_team::detection::patterns::{matches, words};
+
 use crate::service::state::PanelHome;
 use crate::service::state::directory::Tail;
 

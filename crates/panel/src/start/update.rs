@@ -2,6 +2,18 @@
 
 use std::rc::Rc;
 
+use git_quorum_core::charter::{Charter, RefName};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote;
+use git_quorum_team::client::changes::forge::ending_approvals::{
+    ended_by_charter, ended_by_settings,
+};
+use git_quorum_team::client::charter::propose::plan_charter;
+use git_quorum_team::client::file::remove_if_present;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::setup::install::{Install, install};
+use git_quorum_team::client::{Code, Error, Note, Result};
+
 use super::amend::{amend, edited, upgrade};
 use super::attach::{Link, attach, authors};
 use super::authority::{is_on_record, record_maintainers};
@@ -22,15 +34,6 @@ use super::owner::{self, Owner};
 use super::owners::further_owners;
 use super::request::{Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
-use crate::charter::{Charter, RefName};
-use crate::client::changes::forge::ending_approvals::{ended_by_charter, ended_by_settings};
-use crate::client::charter::propose::plan_charter;
-use crate::client::file::remove_if_present;
-use crate::client::session::Session;
-use crate::client::setup::install::{Install, install};
-use crate::client::{Code, Error, Note, Result};
-use crate::id::EntryId;
-use crate::quote;
 use crate::service::panel::settings::Settings;
 use crate::service::restore::Gap;
 use crate::service::state::{

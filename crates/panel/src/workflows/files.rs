@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use git_quorum_forge::Kind;
+use git_quorum_team::detection::ci::yaml;
 use serde_json::Value;
 
 use super::advice::is_advice;
 use super::trigger::{Event, Firing, Occasion, Trigger};
-use crate::detection::ci::yaml;
 
 /// Stands for the branch of an ordinary request, which no filter names.
 pub(super) const SOME_BRANCH: &str = "some-branch";

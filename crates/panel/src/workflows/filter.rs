@@ -1,10 +1,9 @@
 //! The filters on branches and paths in a workflow's trigger.
 
 use git_quorum_forge::Kind;
+use git_quorum_team::detection::ci::yaml::{items, texts};
 use regex_lite::Regex;
 use serde_json::Value;
-
-use crate::detection::ci::yaml::{items, texts};
 
 /// A pair of lists, such as `paths` and `paths-ignore`. An empty list excludes nothing.
 #[derive(Debug)]

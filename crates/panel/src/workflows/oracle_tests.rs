@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::ci::runs_of_jobs;
 use git_quorum_forge::testing::{Gitea, eventually};
 use git_quorum_forge::{Kind, Request, Run};
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::repo::testing::Sandbox;
 
 use super::{Choice, Expectation, Occasion, Versions, read_workflows};
-use crate::id::Oid;
-use crate::repo::Objects;
-use crate::repo::testing::Sandbox;
 
 /// The `on` of one workflow in each line.
 const TRIGGERS: &str = r"push
@@ -179,10 +179,10 @@ mod on_demand {
     use std::collections::BTreeMap;
     use std::path::PathBuf;
 
+    use git_quorum_repository::repo::Repo;
     use serde::Deserialize;
 
     use super::*;
-    use crate::repo::Repo;
 
     /// One line of the output of `bench/panels/triggers`.
     #[derive(Deserialize)]

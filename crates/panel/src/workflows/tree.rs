@@ -1,13 +1,13 @@
 //! Finds the workflow files in the tree of a commit.
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::Kind;
+use git_quorum_repository::reader;
+use git_quorum_repository::repo::{ObjectKind, Objects};
+use git_quorum_team::client::Result;
+use git_quorum_team::detection::ci::yaml;
 
 use super::files::Workflows;
-use crate::client::Result;
-use crate::detection::ci::yaml;
-use crate::id::Oid;
-use crate::reader;
-use crate::repo::{ObjectKind, Objects};
 
 pub(crate) fn read_workflows(objects: &Objects, forge: Kind, commit: Oid) -> Result<Workflows> {
     let Some(directory) = workflow_directory(objects, forge, commit)? else {

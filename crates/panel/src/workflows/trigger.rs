@@ -1,10 +1,10 @@
 //! The events in a workflow's `on` that can start it for a request.
 
 use git_quorum_forge::{Kind, Request};
+use git_quorum_team::detection::ci::yaml::texts;
 use serde_json::Value;
 
 use super::filter::Filter;
-use crate::detection::ci::yaml::texts;
 
 /// A change of more paths passes every filter, because matching would hold the panel up.
 const MOST_PATHS: usize = 10_000;

@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use git_quorum_core::id::Oid;
+
 use super::{Repo, RepoError};
-use crate::id::Oid;
 use crate::quote::{shell_path, shell_word};
 
 const BRANCHES: &str = "refs/heads/";
@@ -31,7 +32,7 @@ const SERVER_COMMANDS: [&str; 18] = [
 ];
 
 /// Makes a command line name its bare repository, as Git 3.0 demands.
-pub(crate) fn in_bare_repository(line: &str, git_dir: &Path) -> String {
+pub fn in_bare_repository(line: &str, git_dir: &Path) -> String {
     let mut commands = Vec::new();
     for command in line.split(" && ") {
         if let Some(rest) = command.strip_prefix("git ")

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::Oid;
+
 use super::process::git::parse_oid;
 use super::{RefEdit, Repo, RepoError};
-use crate::id::Oid;
 
 /// Whether a branch has moved. The error has the cause, such as Git's words, or is empty.
 type Moved = Result<(), String>;

@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use flate2::read::ZlibDecoder;
+use git_quorum_core::id::Oid;
 use walkdir::WalkDir;
 
 use super::object_store::ObjectStore;
-use crate::id::Oid;
 use crate::quote::{self, shell_path};
 
 /// How long a search reads the loose objects of one store. It begins with the newest, which a

@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::ObjectFormat;
+
 use super::error::RepoError;
 use super::process::cause::Cause;
 use super::process::git::{self, GitCommand, Output};
 use super::text::{clean_text, os_string};
-use crate::id::ObjectFormat;
 
 /// Where a repository is.
 pub(super) struct Found {

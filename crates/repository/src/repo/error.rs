@@ -3,12 +3,13 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Oid;
+
 use super::damage::Damage;
 use super::process::cause::reports_failed_write;
 use super::process::git::{self, GitError};
 use super::text::clean_text;
 use crate::hint::Hint;
-use crate::id::Oid;
 use crate::quote::shell_path;
 
 /// Why a repository could not be opened, read or written.
@@ -220,7 +221,7 @@ impl RepoError {
 
     /// Returns whether an object is here and intact, but is malformed or exceeds a limit. Every
     /// clone gets this error for it.
-    pub(crate) fn is_about_content(&self) -> bool {
+    pub fn is_about_content(&self) -> bool {
         matches!(self, Self::Malformed { .. } | Self::TooLarge { .. })
     }
 

@@ -19,7 +19,7 @@ const OPTIONS_WITH_VALUE: [&str; 8] = [
 ];
 
 /// A process of Git itself. A `git quorum` is none: it holds no lock, but may wait for days.
-pub(crate) struct GitProcess {
+pub struct GitProcess {
     pub id: u32,
     /// How long it has run. `Duration::MAX` if that is not known.
     pub age: Duration,
@@ -30,7 +30,7 @@ pub(crate) struct GitProcess {
 ///
 /// Git goes to the git directory when it receives a push. Processes of other users are not seen, and
 /// whoever examines a server does it as the user that receives pushes.
-pub(crate) fn git_processes_in(tops: &[PathBuf]) -> Option<Vec<GitProcess>> {
+pub fn git_processes_in(tops: &[PathBuf]) -> Option<Vec<GitProcess>> {
     if !Path::new("/proc/self/cwd").exists() {
         return None;
     }

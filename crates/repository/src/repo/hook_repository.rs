@@ -7,13 +7,13 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::ObjectFormat;
 use serde::{Deserialize, Serialize};
 
 use super::discover::Found;
 use super::process::environment::Environment;
 use super::settings::cache::{Listing, SettingsCache};
 use super::{Repo, RepoError};
-use crate::id::ObjectFormat;
 
 /// The place and the settings of a repository, as one hook of a push found them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,13 +12,13 @@ use super::git_processes::{GitProcess, git_processes_in};
 use super::{Repo, RepoError, list_directory};
 
 /// The setting that says how long Git waits for the one lock of all refs in tables.
-pub(crate) const TABLE_TIMEOUT_KEY: &str = "reftable.lockTimeout";
+pub const TABLE_TIMEOUT_KEY: &str = "reftable.lockTimeout";
 /// Our value for it, in milliseconds. Git's 100 are too few when hooks run under that lock.
-pub(crate) const TABLE_TIMEOUT: &str = "5000";
+pub const TABLE_TIMEOUT: &str = "5000";
 
 /// The same two for the lock of one ref in a file.
-pub(crate) const REF_TIMEOUT_KEY: &str = "core.filesRefLockTimeout";
-pub(crate) const REF_TIMEOUT: &str = "2000";
+pub const REF_TIMEOUT_KEY: &str = "core.filesRefLockTimeout";
+pub const REF_TIMEOUT: &str = "2000";
 
 /// Git's default for that lock.
 const DEFAULT_REF_TIMEOUT: &str = "100";
@@ -108,7 +108,7 @@ pub(super) fn is_overdue(lock: &Path) -> bool {
 }
 
 /// Returns the locks of refs and settings in a git directory, whether or not somebody holds them.
-pub(crate) fn locks_in(git_dir: &Path) -> Result<Vec<PathBuf>, RepoError> {
+pub fn locks_in(git_dir: &Path) -> Result<Vec<PathBuf>, RepoError> {
     let mut locks = locks_below(vec![git_dir.join("refs"), git_dir.join("reftable")])?;
     for entry in list_directory(git_dir)? {
         let path = entry.path();

@@ -43,20 +43,18 @@ mod working_trees;
 mod yielding;
 
 pub use advised_commands::Workplace;
-pub(crate) use advised_commands::in_bare_repository;
+pub use advised_commands::in_bare_repository;
 pub use branches::Edits;
 pub use clone_lock::CloneLock;
 pub use damage::Damage;
 pub use directory::{is_same_directory, list_directory};
 pub use error::RepoError;
-pub(crate) use git_processes::git_processes_in;
+pub use git_processes::git_processes_in;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
 pub use hosting::{GitService, HttpCall};
 pub use left_locks::remove_all_stale_locks;
-pub(crate) use left_locks::{
-    REF_TIMEOUT, REF_TIMEOUT_KEY, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, locks_in,
-};
+pub use left_locks::{REF_TIMEOUT, REF_TIMEOUT_KEY, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, locks_in};
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};
 pub use objects::blobs::PieceSink;
@@ -113,8 +111,8 @@ pub use repository::Repo;
 pub use root_cause::{git_output_behind, is_past_deadline, obstacle_behind};
 pub use settings::clone_kind::{CloneKind, Keeper, PANEL_KEY, REMOTE_KEY, service_key};
 pub use settings::hooks::HOOKS_PATH;
-pub(crate) use settings::hooks_off::HOOK_EVENTS;
-pub(crate) use settings::present_hooks::{CLONE_HOOKS, ORIGINAL_SUFFIX, OUR_HOOKS, hook_name};
+pub use settings::hooks_off::HOOK_EVENTS;
+pub use settings::present_hooks::{CLONE_HOOKS, ORIGINAL_SUFFIX, OUR_HOOKS, hook_name};
 pub use sharing::{FileKind, Sharing};
 pub use sharing::{QUORUM_DIR, STACKS_DIR};
 pub use snapshot::UntrackedFile;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use git_quorum_core::id::{ObjectFormat, Oid};
 use tempfile::TempDir;
 
 use super::damage::Damage;
@@ -18,7 +19,6 @@ use super::refs::lookup::{name_of_revision, refs_meant_by};
 use super::remotes::poll_memory::PollMemory;
 use super::settings::cache::SettingsCache;
 use super::text::clean_text;
-use crate::id::{ObjectFormat, Oid};
 
 /// The fewest digits of an id that git shows by default.
 const SHORT_ID: usize = 7;
@@ -283,7 +283,8 @@ impl Repo {
     }
 
     /// Returns the tree that the last merge in this working tree has computed.
-    pub(crate) fn merged_tree(&self) -> Result<Option<Oid>, RepoError> {
+    #[doc(hidden)]
+    pub fn merged_tree(&self) -> Result<Option<Oid>, RepoError> {
         self.rev_parse("AUTO_MERGE", "^{tree}")
     }
 

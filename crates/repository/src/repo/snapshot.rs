@@ -4,11 +4,12 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Oid;
+
 use super::process::git::{GitCommand, parse_oid};
 use super::process::ignored::ignored_for_user;
 use super::text::os_string;
 use super::{ObjectKind, Repo, RepoError};
-use crate::id::Oid;
 use crate::quote;
 
 /// A file or a symbolic link that Git neither tracks nor ignores.

@@ -4,10 +4,11 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Oid;
+
 use super::objects::export::lfs::is_filled;
 use super::text::clean_bytes;
 use super::{Lacking, Repo, RepoError};
-use crate::id::Oid;
 
 impl Repo {
     /// Returns the same repository, which also finds what these git directories have.

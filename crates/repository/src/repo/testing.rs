@@ -6,11 +6,11 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge_types::testing::temp_root;
 use tempfile::TempDir;
 
 use super::{Environment, Repo};
-use crate::id::Oid;
 
 /// A file for a commit: path, mode, content. The content of mode `160000` is a commit id.
 pub type File<'a> = (&'a [u8], &'a str, &'a [u8]);

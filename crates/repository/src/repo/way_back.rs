@@ -2,8 +2,9 @@
 
 use std::fs;
 
+use git_quorum_core::id::Oid;
+
 use super::{RefEdit, RefError, Repo};
-use crate::id::Oid;
 
 /// The refs that keep commits which a checkout left on no branch.
 const SAVED: &str = "refs/saved/";

@@ -1,8 +1,9 @@
 //! The files and the `HEAD` of the user's own working tree.
 
+use git_quorum_core::id::Oid;
+
 use super::working_trees::IN_PROGRESS;
 use super::{Repo, RepoError};
-use crate::id::Oid;
 
 /// The paths of a working tree that differ from its `HEAD`. Ignored files do not count.
 #[derive(Debug, Default)]
@@ -44,7 +45,8 @@ impl Repo {
     }
 
     /// Returns whether a merge or a rebase has stopped halfway in this working tree.
-    pub(crate) fn is_merging(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_merging(&self) -> bool {
         IN_PROGRESS.iter().any(|it| self.own_dir.join(it).exists())
     }
 
@@ -65,7 +67,8 @@ impl Repo {
     }
 
     /// Returns `cherry-pick` or `revert`, if that command has stopped here before its last commit.
-    pub(crate) fn unfinished_sequence(&self) -> Option<&'static str> {
+    #[doc(hidden)]
+    pub fn unfinished_sequence(&self) -> Option<&'static str> {
         // Here and below, a missing file means that the command is not under way.
         let todo = std::fs::read(self.own_dir.join("sequencer/todo")).ok()?;
         let is_revert = String::from_utf8_lossy(&todo)
@@ -76,25 +79,29 @@ impl Repo {
     }
 
     /// Returns whether `git am` is under way here.
-    pub(crate) fn is_applying_patches(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_applying_patches(&self) -> bool {
         self.own_dir.join("rebase-apply/applying").exists()
     }
 
     /// Returns whether `git commit PATH` runs here, which commits from an index of its own.
-    pub(crate) fn is_committing_paths(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_committing_paths(&self) -> bool {
         let mut files = self.own_dir.read_dir().into_iter().flatten().flatten();
         files.any(|it| it.file_name().to_string_lossy().starts_with("next-index-"))
     }
 
     /// Returns the last value in the reflog that `git branch -m` has put aside.
-    pub(crate) fn commit_of_renamed_branch(&self) -> Option<Oid> {
+    #[doc(hidden)]
+    pub fn commit_of_renamed_branch(&self) -> Option<Oid> {
         let log = std::fs::read(self.git_dir().join("logs/refs/.tmp-renamed-log")).ok()?;
         let text = String::from_utf8_lossy(&log);
         text.lines().last()?.split(' ').nth(1)?.parse().ok()
     }
 
     /// Returns the tip of the branch that `git merge --squash` has staged here.
-    pub(crate) fn squashed_commit(&self) -> Option<Oid> {
+    #[doc(hidden)]
+    pub fn squashed_commit(&self) -> Option<Oid> {
         let message = std::fs::read(self.own_dir.join("SQUASH_MSG")).ok()?;
         let text = String::from_utf8_lossy(&message);
         text.lines()
@@ -102,7 +109,8 @@ impl Repo {
     }
 
     /// Returns whether a cherry-pick or a revert has stopped here.
-    pub(crate) fn is_picking(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_picking(&self) -> bool {
         // Every landing asks several times, so only refs in tables are worth a process.
         let exists = |name: &str| match self.refs_are_files() {
             Ok(true) => self.own_dir.join(name).exists(),

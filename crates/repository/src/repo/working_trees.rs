@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Oid;
+
 use super::process::git::{GitCommand, parse_oid};
 use super::repository::has_head;
 use super::{Repo, RepoError};
-use crate::id::Oid;
 
 /// What a rebase or a merge leaves in the git directory while it may hold stashed changes.
 pub(super) const IN_PROGRESS: [&str; 3] = ["rebase-merge", "rebase-apply", "MERGE_HEAD"];

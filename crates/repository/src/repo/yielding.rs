@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use git_quorum_core::id::Oid;
 use sha2::{Digest as _, Sha256};
 
 use super::other_fetches::OtherFetches;
@@ -18,7 +19,6 @@ use super::refs::stand_in::ARRIVALS;
 use super::refs::temporary::TemporaryRefs;
 use super::{Expect, PushReport, RefEdit, RefError, RefPush, Repo, RepoError, TransportError};
 use crate::failpoint;
-use crate::id::Oid;
 
 /// How long a transaction waits for fetches. The member's key is locked meanwhile, and other commands
 /// wait twice as long for it.

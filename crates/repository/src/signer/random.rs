@@ -1,9 +1,9 @@
 //! Draws random bytes from the operating system.
 
+use git_quorum_core::id::LedgerNonce;
 use ssh_key::rand_core::{OsRng, RngCore as _};
 
 use super::SignerError;
-use crate::id::LedgerNonce;
 
 /// Draws the nonce of a new ledger from the operating system.
 ///

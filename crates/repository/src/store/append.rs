@@ -7,17 +7,17 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::{MemberName, PublicKey};
+use git_quorum_core::consensus::{UnpublishedBranch, leads_to, own_tips};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, LaneRef, Payload, Reject, Statement, encode, parse};
 use tracing::info;
 
 use super::read::loaded::Loaded;
 use super::refs::kept_refs::keeper_of;
 use super::refs::proposal_refs::{is_dropped, undecided_below};
 use super::refs::upgrade::{lane_end, lane_of, lane_refs};
-use crate::charter::{MemberName, PublicKey};
-use crate::consensus::{UnpublishedBranch, leads_to, own_tips};
 use crate::failpoint;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, LaneRef, Payload, Reject, Statement, encode, parse};
 use crate::repo::{RefEdit, RefError, Repo, RepoError, commit_id};
 use crate::signer::state::{SignState, SignedRecord, StateError};
 use crate::signer::{Signer, SignerError};

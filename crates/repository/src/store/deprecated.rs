@@ -3,6 +3,11 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, RefProposal};
+
 use super::append::{AppendError, Appender, NewEntry};
 use super::changes::batch::MergedParts;
 use super::changes::changed_paths::{ChangedPaths, ChangedSince};
@@ -12,10 +17,6 @@ use super::sync::exchange::ExchangeError;
 use super::sync::push::push_own;
 use super::sync::push_outcome::PushOutcome;
 use super::sync::ref_update::RefUpdate;
-use crate::charter::MemberName;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, RefProposal};
 use crate::repo::{IsolatedCommand, Objects, Ran, Repo, RepoError};
 
 /// The parts of a batch, and its last merge.

@@ -1,9 +1,10 @@
 //! Builds ledgers in repositories for unit tests.
 #![allow(clippy::unwrap_used, reason = "a failure ends the test")]
 
-use crate::id::EntryId;
-use crate::ledger::LedgerRefs;
-use crate::ledger::testing::signed_line;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::LedgerRefs;
+use git_quorum_core::ledger::testing::signed_line;
+
 use crate::repo::testing::Sandbox;
 use crate::repo::{Expect, RefEdit, Repo};
 

@@ -1,7 +1,8 @@
 //! The approval rules of a charter, in words.
 
+use git_quorum_core::charter::{ApprovalThreshold, Charter};
+
 use super::names::{counted, describe_holders, with_and, with_or};
-use crate::charter::{ApprovalThreshold, Charter};
 
 /// With more holders, a sentence describes them instead of naming them.
 const NAMED: usize = 5;

@@ -1,7 +1,8 @@
 //! How many approvals a proposal needs, and how many it has.
 
+use git_quorum_core::charter::{ApprovalThreshold, Holders, MemberKind, MemberName};
+
 use super::names::{counted, kind_name, with_commas};
-use crate::charter::{ApprovalThreshold, Holders, MemberKind, MemberName};
 
 /// Says who must approve, as in "1 approver other than the author" or "3 of 4 voters".
 pub fn required_approvers(threshold: ApprovalThreshold<'_>) -> String {

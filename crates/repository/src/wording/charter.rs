@@ -1,13 +1,13 @@
 //! What a change of the charter changes, in words.
 
+use git_quorum_core::charter::{Charter, Condition, Member, MemberKind, MemberName};
+
 use super::approval_rules::approval_rule_changes;
 use super::forge::forge_changes;
 use super::names::{describe_holders, with_and, with_commas};
 use super::policy::policy_changes;
 use super::workflow::workflow_changes;
 use std::cmp::Ordering;
-
-use crate::charter::{Charter, Condition, Member, MemberKind, MemberName};
 
 /// Returns what differs between two charters, one sentence part for each difference. The most
 /// important come first: format version, approval rules, thresholds, members, policy, protected refs, forge, rules,

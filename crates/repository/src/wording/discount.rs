@@ -1,7 +1,8 @@
 //! Sentences for reason codes: why a statement does not count, and what was found.
 
+use git_quorum_core::consensus::{Discount, DiscountReason};
+
 use super::names::counted;
-use crate::consensus::{Discount, DiscountReason};
 
 /// Returns the meaning of a reason as a part of a sentence, with no capital letter and no full
 /// stop.
@@ -94,9 +95,10 @@ pub fn discount_detail(discount: &Discount) -> String {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::id::EntryId;
+    use git_quorum_core::ledger::Round;
+
     use super::*;
-    use crate::id::EntryId;
-    use crate::ledger::Round;
 
     #[test]
     fn a_detail_names_rounds_counts_and_proposals() {

@@ -1,9 +1,9 @@
 //! Sentences for faults: how members broke the rules. The sentences name members and ids. They
 //! repeat no free text of members.
 
-use crate::consensus::{BrokenSlot, Fault, FaultKind, VoteRef};
-use crate::id::EntryId;
-use crate::ledger::Phase;
+use git_quorum_core::consensus::{BrokenSlot, Fault, FaultKind, VoteRef};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Phase;
 
 use super::discount::discount_reason;
 use super::names::with_commas;

@@ -1,6 +1,6 @@
 //! The forge branches and accounts of a charter, in words.
 
-use crate::charter::{Forge, ForgeAccount, ForgeBranch};
+use git_quorum_core::charter::{Forge, ForgeAccount, ForgeBranch};
 
 /// Returns everything that a charter says about the forge, one fact a line.
 pub fn describe_forge(forge: &Forge) -> Vec<String> {

@@ -1,7 +1,8 @@
 //! The commands with which a team gets tests and merged lines.
 
+use git_quorum_core::charter::Charter;
+
 use super::names::kind_name;
-use crate::charter::Charter;
 
 /// Returns the options that give the team a check like that of `team new --check`.
 pub fn options_of_check(charter: &Charter) -> String {

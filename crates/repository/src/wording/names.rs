@@ -1,6 +1,6 @@
 //! Names of kinds and holders, lists of names, and amounts.
 
-use crate::charter::{Holders, MemberKind};
+use git_quorum_core::charter::{Holders, MemberKind};
 
 /// Returns the name of a kind of member, as charters have it.
 pub fn kind_name(kind: MemberKind) -> &'static str {

@@ -1,7 +1,8 @@
 //! The policy of a charter, in words.
 
+use git_quorum_core::charter::{Charter, History, Holders, MemberName, PathPattern, Policy};
+
 use super::approval_rules::describe_approval_rules;
-use crate::charter::{Charter, History, Holders, MemberName, PathPattern, Policy};
 
 use super::names::{describe_holders, with_commas};
 

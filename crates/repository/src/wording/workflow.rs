@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::charter::Workflow;
+use git_quorum_core::charter::Workflow;
 
 /// Returns everything that a workflow says, one fact a line.
 ///

@@ -4,9 +4,10 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::is_same_directory;
+
 use crate::host::Host;
-use crate::quote;
-use crate::repo::is_same_directory;
 
 const RUNTIME: &str = "XDG_RUNTIME_DIR";
 

@@ -5,11 +5,12 @@
 
 use std::time::Duration;
 
+use git_quorum_repository::failpoint;
+use git_quorum_repository::repo::Repo;
+
 use super::registration::Registration;
 use super::watcher::BackgroundWatcher;
 use crate::client::session::watch_report::may_need_agent;
-use crate::failpoint;
-use crate::repo::Repo;
 
 /// How often the reports of the watcher are read.
 const INTERVAL: Duration = Duration::from_secs(10);

@@ -4,9 +4,10 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use git_quorum_repository::failpoint;
+
 use super::units::Unit;
 use crate::client::{Code, Error, Result};
-use crate::failpoint;
 use crate::host::Host;
 
 /// How long a process may take to show that it runs.

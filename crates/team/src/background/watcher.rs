@@ -6,6 +6,9 @@ use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::{self, shell_word};
+use git_quorum_repository::repo::{QUORUM_DIR, Repo, remove_all};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
@@ -18,10 +21,7 @@ use super::units::{AGENT_SOCKET, Unit};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, json_line, remove_if_present, replace};
 use crate::client::{Code, Error, Exit, Note, Result};
-use crate::hint::Hint;
 use crate::host::Host;
-use crate::quote::{self, shell_word};
-use crate::repo::{QUORUM_DIR, Repo, remove_all};
 
 /// The variables that lead to the member's key and sign state. One key must have one sign state.
 const OF_MEMBER: [&str; 5] = [

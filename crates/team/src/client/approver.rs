@@ -1,6 +1,6 @@
 //! Approvers: people who approve changes, but neither vote nor test (ADR 0055).
 
-use crate::charter::{Charter, Condition, Holders, MemberKind, MemberName};
+use git_quorum_core::charter::{Charter, Condition, Holders, MemberKind, MemberName};
 
 /// The role of approvers, and the name of the requirement that asks for one of them.
 pub(crate) const APPROVER: &str = "approver";

@@ -1,7 +1,7 @@
 //! A move of a protected ref past the gate, as notes and next steps name it.
 
-use crate::charter::RefName;
-use crate::id::{EntryId, Oid};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
 
 /// A protected ref with a value that nobody decided. Nothing lands until a decision starts there.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -5,7 +5,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crate::ledger::limits;
+use git_quorum_core::ledger::limits;
 
 /// Where a [`Writer`](crate::client::Writer) gets the time from.
 pub trait Clock: Send + Sync {

@@ -2,7 +2,7 @@
 //!
 //! The codes are stable: programs match on them. `docs/reference/json.md` prints this list, and a test keeps
 //! the two equal. Refusals of the gate and of a clone's hooks have codes of their own
-//! ([`RefusalCode`](crate::gate::RefusalCode)).
+//! ([`RefusalCode`](git_quorum_gate::RefusalCode)).
 
 /// The exit status of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

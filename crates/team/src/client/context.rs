@@ -4,11 +4,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use git_quorum_repository::repo::Watcher;
+use git_quorum_repository::signer::PassphraseSource;
+
 use super::clock::{Clock, SystemClock};
 use super::code::Code;
 use super::error::Error;
-use crate::repo::Watcher;
-use crate::signer::PassphraseSource;
 
 /// Everything that actions need from their caller beside their arguments.
 #[derive(Clone)]

@@ -1,17 +1,17 @@
 //! An entry of the ledger as plain data.
 
+use git_quorum_audit::account::notices::is_for_accounts;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, Statement};
+use git_quorum_repository::time::rfc3339;
+use git_quorum_repository::wording::{discount_detail, discount_reason};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::account::notices::is_for_accounts;
-use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, Statement};
-use crate::time::rfc3339;
-use crate::wording::{discount_detail, discount_reason};
 
 /// An entry of the ledger.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,16 +1,18 @@
 //! Why an action failed: a stable code, a message, and a typed next step.
 
+use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_repository::quote;
+use git_quorum_repository::reader::ReadError;
+use git_quorum_repository::repo::{
+    FileObstacle, GitError, RefError, RepoError, TransportError, obstacle_behind,
+};
+use git_quorum_repository::signer::SignerError;
+use git_quorum_repository::signer::state::StateError;
+use git_quorum_repository::store::{AppendError, ExchangeError, LoadError};
 use serde_json::Value;
 
 use super::code::{Code, Exit, Retry};
 use super::next_step::NextStep;
-use crate::hint::{Hint, Rank};
-use crate::quote;
-use crate::reader::ReadError;
-use crate::repo::{FileObstacle, GitError, RefError, RepoError, TransportError, obstacle_behind};
-use crate::signer::SignerError;
-use crate::signer::state::StateError;
-use crate::store::{AppendError, ExchangeError, LoadError};
 
 /// Why an action failed.
 #[derive(Debug, thiserror::Error)]

@@ -4,15 +4,15 @@ use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
+use git_quorum_audit::proof::PROOF_BYTES;
+use git_quorum_core::id::Digest;
+use git_quorum_repository::quote;
+use git_quorum_repository::reader::{ReadError, read_bytes, read_text};
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 
 use super::Code;
 use super::error::{Error, Result};
-use crate::audit::proof::PROOF_BYTES;
-use crate::id::Digest;
-use crate::quote;
-use crate::reader::{ReadError, read_bytes, read_text};
 
 /// Reads a proof.
 pub(crate) fn read_proof(path: &Path) -> Result<Vec<u8>> {
@@ -91,7 +91,7 @@ pub fn remove_if_present(path: &Path) -> Result<()> {
 
 /// Creates a directory that only the user may enter, unless it exists.
 pub fn create_private_directory(path: &Path) -> Result<()> {
-    crate::private_directory::create(path).map_err(|error| Error::file(path, error))
+    git_quorum_repository::private_directory::create(path).map_err(|error| Error::file(path, error))
 }
 
 /// Returns the directory that holds `path`, or `.` for a bare name.

@@ -1,7 +1,7 @@
 //! What the owner does in her clone when a panel cannot bring the forge up to date.
 
-use crate::charter::RefName;
-use crate::id::Oid;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
 
 /// A step that concerns the forge of a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::{KeyError, MemberName, NameError, PublicKey};
+use git_quorum_core::ledger::Dag;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::signer::read_public;
+
 use super::error::{Error, Result};
 use super::{Code, NextStep};
-use crate::charter::{KeyError, MemberName, NameError, PublicKey};
-use crate::ledger::Dag;
-use crate::repo::Repo;
-use crate::signer::read_public;
 
 /// Parses the name of a member.
 pub fn parse_name(text: &str) -> Result<MemberName> {

@@ -39,8 +39,6 @@ pub mod session;
 pub mod setup;
 mod withdrawn_question;
 
-pub use crate::consensus::Timers;
-pub use crate::time::{parse_date, rfc3339};
 pub use answer::{Answer, Outcome};
 pub use bypass::Bypass;
 pub use charter::warnings::charter_warnings;
@@ -50,7 +48,9 @@ pub use context::{Context, WriteOptions};
 pub use error::{Error, Result};
 pub use forge_step::ForgeAction;
 pub use forge_step::ForgeStep;
+pub use git_quorum_core::consensus::Timers;
 pub use git_quorum_owners::{Effect, Place, Remark};
+pub use git_quorum_repository::time::{parse_date, rfc3339};
 pub use input::{parse_key, parse_name, public_key};
 pub use list::{Bounded, SHOWN};
 pub use next_step::{NextStep, Repeat, Replacement, Ruling};

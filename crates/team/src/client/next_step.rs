@@ -3,12 +3,13 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::{Digest, EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::store::BoundField;
+
 use super::bypass::Bypass;
 use super::forge_step::ForgeStep;
-use crate::charter::{MemberName, RefName};
-use crate::id::{Digest, EntryId, ObjectFormat, Oid};
-use crate::ledger::RefProposal;
-use crate::store::BoundField;
 
 /// The next step after an action.
 #[derive(Debug, Clone, PartialEq, Eq)]

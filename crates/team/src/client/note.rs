@@ -2,20 +2,20 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::{Holders, MemberName, RefName};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Reject;
+use git_quorum_repository::quote::shell_word;
+use git_quorum_repository::repo::FileObstacle;
+use git_quorum_repository::signer::state::Repair;
+use git_quorum_repository::store::{KeptRemote, LaneEvent, RefusedProposal, Resettled, Untracked};
+use git_quorum_repository::wording::counted;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::bypass::Bypass;
 use super::next_step::NextStep;
-use crate::charter::{Holders, MemberName, RefName};
-use crate::consensus::Subject;
-use crate::id::{EntryId, Oid};
-use crate::ledger::Reject;
-use crate::quote::shell_word;
-use crate::repo::FileObstacle;
-use crate::signer::state::Repair;
-use crate::store::{KeptRemote, LaneEvent, RefusedProposal, Resettled, Untracked};
-use crate::wording::counted;
 use git_quorum_owners::Remark;
 
 /// Something to know beside the result.

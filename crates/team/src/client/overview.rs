@@ -1,11 +1,14 @@
 //! The state of the ledger here, and of one proposal.
 
+use git_quorum_audit::account::notices::is_for_accounts;
+use git_quorum_audit::people_changes::is_consent;
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::{Evidence, Opinion, RoundReport, Subject, own_tips};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::wording::{discount_detail, discount_reason};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::account::notices::is_for_accounts;
-use crate::audit::people_changes::is_consent;
-use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::inherited::is_inheritance;
 use crate::client::changes::messages::pause::is_pause;
@@ -22,9 +25,6 @@ use crate::client::list::Bounded;
 use crate::client::note::{CharterWarning, Note};
 use crate::client::session::{Session, configured_member};
 use crate::client::{NextStep, SHOWN};
-use crate::consensus::{Evidence, Opinion, RoundReport, Subject, own_tips};
-use crate::id::{EntryId, Oid};
-use crate::wording::{discount_detail, discount_reason};
 
 /// The state of the ledger here.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::PublicKey;
+
 use super::Code;
 use super::error::{Error, Result};
 use super::input::{parse_key, public_key};
-use crate::charter::PublicKey;
 
 /// How the Base64 of every ed25519 key begins, and how long it is.
 const START: &str = "AAAAC3";

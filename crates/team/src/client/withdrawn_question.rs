@@ -1,6 +1,6 @@
 //! The answer by which a member withdraws its own question. The ledger has no statement for that.
 
-use crate::consensus::{Proposal, Subject, Tally};
+use git_quorum_core::consensus::{Proposal, Subject, Tally};
 
 /// The title of that answer. Other members need not approve it.
 pub(crate) const WITHDRAWN: &str = "(withdrawn by whoever asked)";

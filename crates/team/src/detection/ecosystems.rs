@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::limits::COMMAND_BYTES;
+use git_quorum_repository::quote;
 use serde::Deserialize;
 
 use super::ci::{Ci, Proposal};
 use super::files::{Project, Tests};
 use super::patterns::{lines_of, matches, table, words};
-use crate::charter::limits::COMMAND_BYTES;
 use crate::client::Result;
-use crate::quote;
 
 /// How many directories below the top a project may lie.
 const DEPTH: usize = 5;

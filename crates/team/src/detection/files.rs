@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::reader::to_text_lossy;
+use git_quorum_repository::repo::{ObjectKind, Repo};
+
 use super::links::follow;
 use crate::client::Result;
-use crate::id::Oid;
-use crate::reader::to_text_lossy;
-use crate::repo::{ObjectKind, Repo};
 
 /// The largest file that is read to find the tests, in bytes.
 const FILE_BYTES: u64 = 1 << 23;

@@ -1,10 +1,11 @@
 //! Follows the links of a commit. An agent that obeys a link obeys its target.
 
-use crate::charter::PathPattern;
+use git_quorum_core::charter::PathPattern;
+use git_quorum_core::id::Oid;
+
 use crate::client::Result;
-use crate::id::Oid;
-pub use crate::repo::Way;
-use crate::repo::{Destination, Links, Objects};
+pub use git_quorum_repository::repo::Way;
+use git_quorum_repository::repo::{Destination, Links, Objects};
 
 /// Follows a path of a commit. Returns `None` if it leaves the repository, or goes in a circle.
 pub fn follow(objects: &Objects, commit: Oid, path: &str) -> Result<Option<Way>> {

@@ -1,9 +1,9 @@
 //! Lines and patterns, with which the tables of `start` read the files of other tools.
 
+use git_quorum_core::charter::wildcard;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::charter::wildcard;
 use crate::client::{Error, Result};
 
 /// Parses a table that is part of this program.

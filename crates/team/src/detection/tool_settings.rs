@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::Path;
 
+use git_quorum_repository::quote;
 use serde::Deserialize;
 
 use super::patterns::{lines_of, matches, table, words};
@@ -13,7 +14,6 @@ use crate::client::Result;
 use crate::client::masking::is_name_of_secret;
 use crate::host::Host;
 use crate::host::toolchains::in_home;
-use crate::quote;
 
 /// Some registries have a token in the path of their address. No name is as long, in bytes.
 const TOKEN_BYTES: usize = 16;

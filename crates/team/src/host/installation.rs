@@ -6,12 +6,13 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Digest;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::is_executable;
+
 use super::Host;
 use super::words::Words;
 use crate::client::{Code, Error, Result};
-use crate::id::Digest;
-use crate::quote;
-use crate::repo::is_executable;
 
 /// The largest script whose digest stands for its version, in bytes.
 const SCRIPT_BYTES: usize = 1 << 20;
@@ -76,7 +77,7 @@ impl Installation {
     /// Returns the name, and the digest of a script in place of a version.
     pub fn name_and_digest(&self) -> String {
         let file = self.script.as_ref().unwrap_or(&self.program);
-        match crate::reader::read_bytes(file, SCRIPT_BYTES) {
+        match git_quorum_repository::reader::read_bytes(file, SCRIPT_BYTES) {
             Ok(bytes) => format!(
                 "{} sha256:{:.12}",
                 self.name(),

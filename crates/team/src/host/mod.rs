@@ -10,9 +10,10 @@ mod words;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
+use git_quorum_repository::repo::Repo;
+
 use crate::client::Result;
 use crate::client::runtime::jobs::RunOptions;
-use crate::repo::Repo;
 pub use installation::{Installation, find_program};
 pub use notifier::Notifier;
 pub use words::Words;

@@ -6,12 +6,13 @@ use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, SyncSender, channel, sync_channel};
 use std::time::Duration;
 
+use git_quorum_repository::repo::{Ending, IsolatedCommand};
+
 use super::Host;
 use super::installation::Installation;
 use super::words::Words;
 use crate::client::Result;
 use crate::client::excerpt::{REASON, start_of};
-use crate::repo::{Ending, IsolatedCommand};
 
 /// How long the command may take for one event.
 const TIME_LIMIT: Duration = Duration::from_secs(30);

@@ -13,9 +13,10 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use git_quorum_repository::confine::MANAGERS;
+use git_quorum_repository::repo::{Ending, IsolatedCommand};
+
 use super::Host;
-use crate::confine::MANAGERS;
-use crate::repo::{Ending, IsolatedCommand};
 
 /// The variables that move a directory out of the home.
 const MOVED: [(&str, &str); 9] = [

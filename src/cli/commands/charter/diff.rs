@@ -1,10 +1,11 @@
 //! `git quorum charter diff`: compares two charters.
 
+use git_quorum_team::client::charter::show::{CharterDiff, charter_diff};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch::indented;
 use crate::cli::{CommandResult, shell};
-use crate::client::charter::show::{CharterDiff, charter_diff};
 
 /// Describe the differences between two charters.
 #[derive(Debug, clap::Args)]

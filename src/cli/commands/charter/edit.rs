@@ -8,16 +8,17 @@ use std::process::Command;
 use tempfile::TempPath;
 
 pub use super::propose::DATA;
+use git_quorum_repository::interrupt;
+use git_quorum_repository::quote::shell_path;
+use git_quorum_repository::reader::read_text;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::charter::file::{FILE_BYTES, to_toml};
+use git_quorum_team::client::{Code, Error};
+
 use super::propose::{DraftArgs, propose_next, read_next};
 use crate::cli::table::Examples;
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, Failure, environment, progress, shell};
-use crate::client::charter::file::{FILE_BYTES, to_toml};
-use crate::client::{Code, Error};
-use crate::interrupt;
-use crate::quote::shell_path;
-use crate::reader::read_text;
-use crate::repo::Repo;
 
 /// Edit the charter in force in your editor, and propose the result.
 ///

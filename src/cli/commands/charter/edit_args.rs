@@ -1,18 +1,19 @@
 //! Shared arguments and steps of the commands that change one thing in the charter.
 
+use git_quorum_core::charter::{Charter, Condition, Holders, MemberKind, MemberName};
+use git_quorum_team::client::charter::approvals::Approvals;
+use git_quorum_team::client::charter::approvers::requirements_for;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::file::ConditionTable;
+use git_quorum_team::client::charter::merged_lines::default_lines;
+use git_quorum_team::client::charter::policy::parse_kind;
+use git_quorum_team::client::charter::propose::NextCharter;
+use git_quorum_team::client::charter::workflow::parse_names;
+use git_quorum_team::client::{Code, Error, parse_name};
+
 use super::propose::{DraftArgs, propose_after_fetch};
-use crate::charter::{Charter, Condition, Holders, MemberKind, MemberName};
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, Failure};
-use crate::client::charter::approvals::Approvals;
-use crate::client::charter::approvers::requirements_for;
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::file::ConditionTable;
-use crate::client::charter::merged_lines::default_lines;
-use crate::client::charter::policy::parse_kind;
-use crate::client::charter::propose::NextCharter;
-use crate::client::charter::workflow::parse_names;
-use crate::client::{Code, Error, parse_name};
 
 /// How to propose a change of the charter.
 #[derive(Debug, clap::Args)]

@@ -1,13 +1,14 @@
 //! `git quorum charter history`: lists the charters that were in force.
 
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::charter::show::{CharterHistory, charter_history};
+use git_quorum_team::client::evidence::register::model::CharterPeriod;
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::charter::show::{CharterHistory, charter_history};
-use crate::client::evidence::register::model::CharterPeriod;
-use crate::quote::Untrusted;
-use crate::wording::with_commas;
 
 /// List all charters that were in force, and what each changed.
 #[derive(Debug, clap::Args)]

@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::Code;
+use git_quorum_team::client::charter::import::{Import, ImportedCharter, Source, import_charter};
+
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
-use crate::client::Code;
-use crate::client::charter::import::{Import, ImportedCharter, Source, import_charter};
-use crate::quote;
-use crate::wording::counted;
 
 /// Draft a charter from CODEOWNERS, OWNERS files or rulesets.
 ///

@@ -2,7 +2,17 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::charter::Charter;
+use git_quorum_core::charter::Charter;
+use git_quorum_team::client::changes::proposing::propose::Proposed;
+use git_quorum_team::client::charter::approvals::Approvals;
+use git_quorum_team::client::charter::file::CharterFile;
+use git_quorum_team::client::charter::merged_lines::repeats_default;
+use git_quorum_team::client::charter::propose::FurtherEdits;
+use git_quorum_team::client::charter::propose::{
+    CharterPlan, NextCharter, ProposeCharter, plan_charter_with, propose_charter_with,
+};
+use git_quorum_team::client::{Answer, Error, Writer};
+
 use crate::cli::commands::propose::proposed_text;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
@@ -10,15 +20,6 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::patch::indented;
 use crate::cli::{CommandResult, Failure};
-use crate::client::changes::proposing::propose::Proposed;
-use crate::client::charter::approvals::Approvals;
-use crate::client::charter::file::CharterFile;
-use crate::client::charter::merged_lines::repeats_default;
-use crate::client::charter::propose::FurtherEdits;
-use crate::client::charter::propose::{
-    CharterPlan, NextCharter, ProposeCharter, plan_charter_with, propose_charter_with,
-};
-use crate::client::{Answer, Error, Writer};
 
 const MERGES_LINES: &str =
     "The charter already merges the lines of all paths outside `lines_except`";

@@ -2,10 +2,11 @@
 
 use super::edit_args::{EditArgs, propose};
 pub use super::propose::DATA;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::file::parse_pattern;
+
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::file::parse_pattern;
 
 /// Propose to protect a ref.
 #[derive(Debug, clap::Args)]

@@ -2,10 +2,11 @@
 
 use super::edit_args::{ConditionArgs, EditArgs, propose};
 pub use super::propose::DATA;
-use crate::charter::Condition;
+use git_quorum_core::charter::Condition;
+use git_quorum_team::client::charter::edit::CharterEdit;
+
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
-use crate::client::charter::edit::CharterEdit;
 
 /// Propose to require approvals in addition to the quorum.
 ///

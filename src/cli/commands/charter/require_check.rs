@@ -2,9 +2,10 @@
 
 use super::edit_args::{ConditionArgs, EditArgs, propose_with_lines};
 pub use super::propose::DATA;
+use git_quorum_team::client::charter::edit::CharterEdit;
+
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
-use crate::client::charter::edit::CharterEdit;
 
 /// Propose to require a check, which members report with `git quorum check`.
 #[derive(Debug, clap::Args)]

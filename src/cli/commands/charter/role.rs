@@ -2,11 +2,12 @@
 
 use super::edit_args::{EditArgs, propose_derived};
 pub use super::propose::DATA;
+use git_quorum_team::client::charter::roles::change_roles;
+use git_quorum_team::client::charter::workflow::parse_names;
+use git_quorum_team::client::parse_name;
+
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
-use crate::client::charter::roles::change_roles;
-use crate::client::charter::workflow::parse_names;
-use crate::client::parse_name;
 
 /// Propose to give a member a role, or to take one away.
 #[derive(Debug, clap::Args)]

@@ -2,11 +2,12 @@
 
 use super::edit_args::{EditArgs, propose};
 pub use super::propose::DATA;
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::{parse_name, pasted_key};
+
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
-use crate::client::charter::edit::CharterEdit;
-use crate::client::{parse_name, pasted_key};
 
 /// Propose a new key for a member whose key was lost or stolen.
 ///

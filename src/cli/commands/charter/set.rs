@@ -2,14 +2,15 @@
 
 use super::edit_args::{EditArgs, propose_with_lines};
 pub use super::propose::DATA;
-use crate::charter::History;
+use git_quorum_core::charter::History;
+use git_quorum_team::client::charter::approvals::Approvals;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::policy::parse_holders;
+use git_quorum_team::client::charter::workflow::{parse_names, parse_paths};
+
 use crate::cli::CommandResult;
 use crate::cli::commands::policy_args::parse_history;
 use crate::cli::table::Examples;
-use crate::client::charter::approvals::Approvals;
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::policy::parse_holders;
-use crate::client::charter::workflow::{parse_names, parse_paths};
 
 /// Propose to change rules.
 ///

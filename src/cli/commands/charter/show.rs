@@ -1,17 +1,18 @@
 //! `git quorum charter show`: prints a charter.
 
-use crate::analysis::absences::describe_absences;
-use crate::charter::{Charter, Member, RoleName};
-use crate::cli::reply::{never, reply};
-use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell};
-use crate::client::charter::file::to_toml;
-use crate::client::charter::roles::is_role_used;
-use crate::client::charter::show::{CharterView, show_charter};
-use crate::wording::{
+use git_quorum_core::charter::{Charter, Member, RoleName};
+use git_quorum_repository::analysis::absences::describe_absences;
+use git_quorum_repository::wording::{
     describe_condition, describe_forge, describe_policy, describe_threshold, describe_workflow,
     kind_name,
 };
+use git_quorum_team::client::charter::file::to_toml;
+use git_quorum_team::client::charter::roles::is_role_used;
+use git_quorum_team::client::charter::show::{CharterView, show_charter};
+
+use crate::cli::reply::{never, reply};
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
 
 /// Show the charter in force, or another one.
 #[derive(Debug, clap::Args)]

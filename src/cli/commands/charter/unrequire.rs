@@ -2,10 +2,11 @@
 
 use super::edit_args::{EditArgs, propose};
 pub use super::propose::DATA;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::parse_name;
+
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
-use crate::client::charter::edit::CharterEdit;
-use crate::client::parse_name;
 
 /// Propose to remove a requirement or a check.
 #[derive(Debug, clap::Args)]

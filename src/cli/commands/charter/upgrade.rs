@@ -1,17 +1,18 @@
 //! `git quorum charter upgrade`: proposes a later format version.
 
 pub use super::propose::DATA;
+use git_quorum_core::charter::Version;
+use git_quorum_team::client::Writer;
+use git_quorum_team::client::charter::upgrade::{
+    ProposeUpgrade, began_in_default, plan_upgrade_towards, propose_upgrade_towards,
+};
+
 use super::propose::{DraftArgs, nothing_to_change, plan_text};
-use crate::charter::Version;
 use crate::cli::commands::init::parse_version;
 use crate::cli::commands::propose::proposed_text;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::Examples;
 use crate::cli::{CommandResult, shell};
-use crate::client::Writer;
-use crate::client::charter::upgrade::{
-    ProposeUpgrade, began_in_default, plan_upgrade_towards, propose_upgrade_towards,
-};
 
 /// Propose to move the ledger to a later format version.
 ///

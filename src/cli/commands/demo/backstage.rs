@@ -4,12 +4,13 @@
 use std::fs;
 use std::path::Path;
 
+use git_quorum_core::id::EntryId;
+
 use super::cue::Cue;
 use super::liar::LIAR;
 use super::play::Play;
 use super::stage::{SERVER, failed};
 use crate::cli::Failure;
-use crate::id::EntryId;
 
 /// The members. Each is an agent with a clone and a key.
 pub const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];

@@ -6,13 +6,13 @@ use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
+use git_quorum_repository::quote;
+use git_quorum_team::client::Code;
 use rustix::fs::{Access, access, statvfs};
 use tempfile::{NamedTempFile, TempDir};
 
 use super::janitor::PREFIX;
 use crate::cli::Failure;
-use crate::client::Code;
-use crate::quote;
 
 const MEGABYTE: u64 = 1_000_000;
 

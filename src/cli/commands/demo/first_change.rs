@@ -1,12 +1,12 @@
 //! The first part of the story: a change gets into `main`, and nothing competes with it.
 
+use git_quorum_core::id::EntryId;
 use serde_json::json;
 
 use super::backstage::{HONEST, MAIN, MEMBERS, branch, commit, sync_until_decided};
 use super::cue::Cue;
 use super::play::Play;
 use crate::cli::Failure;
-use crate::id::EntryId;
 
 /// The title of the change.
 const TITLE: &str = "Say hello";

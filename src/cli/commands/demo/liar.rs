@@ -2,14 +2,15 @@
 //! refuse. The liar writes entries with the public functions of `ledger`, and pushes with plain
 //! Git. It does not have the member's sign state, so nothing on its machine stops it.
 
+use git_quorum_core::charter::{MemberName, PublicKey, Version};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{LedgerRefs, Payload, Prevote, Round, Statement, encode, parse};
+use git_quorum_repository::signer::{PassphraseSource, Signer};
+use git_quorum_team::client::parse_name;
+
 use super::cue::Cue;
 use super::play::Play;
-use crate::charter::{MemberName, PublicKey, Version};
 use crate::cli::{Failure, shell};
-use crate::client::parse_name;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{LedgerRefs, Payload, Prevote, Round, Statement, encode, parse};
-use crate::signer::{PassphraseSource, Signer};
 
 /// The name of the liar.
 pub const LIAR: &str = "liar";

@@ -16,11 +16,11 @@ mod story;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use git_quorum_repository::quote::shell_word;
 use serde_json::{Map, Value, json};
 
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, shell};
-use crate::quote::shell_word;
 use directory::STORY_BYTES;
 use play::Play;
 use stage::{Stage, failed};

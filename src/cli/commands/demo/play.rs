@@ -4,6 +4,8 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::wording::fill_lines;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -11,8 +13,6 @@ use super::cue::{Cue, Run, StoryStep};
 use super::stage::{Ran, SERVER, Stage, failed};
 use crate::cli::output::print_line;
 use crate::cli::{Failure, progress, shell};
-use crate::id::EntryId;
-use crate::wording::fill_lines;
 
 /// The width of the printed text, in columns.
 const WIDTH: usize = 100;

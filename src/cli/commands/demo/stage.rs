@@ -5,9 +5,10 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
+use git_quorum_team::client::Code;
+
 use super::cue::{Cue, Tool};
 use crate::cli::{Failure, clean};
-use crate::client::Code;
 
 /// The name of the server's repository in the directory.
 pub const SERVER: &str = "server.git";

@@ -3,6 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::repo::list_directory;
+use git_quorum_team::client::changes::proposing::draft::approval;
 use serde_json::{Value, json};
 
 use super::backstage::{self, FAULTY, HONEST, MAIN, branch, commit, sync_until_decided};
@@ -11,10 +15,6 @@ use super::first_change;
 use super::liar::{Liar, prevote};
 use super::play::Play;
 use crate::cli::Failure;
-use crate::client::changes::proposing::draft::approval;
-use crate::id::EntryId;
-use crate::ledger::Statement;
-use crate::repo::list_directory;
 
 /// The reader, who verifies at the end.
 const READER: &str = "reader";

@@ -1,11 +1,12 @@
 //! The finding of `doctor` that says whether changes can get through.
 
+use git_quorum_gate::doctor::{Finding, Status, Weight};
+use git_quorum_team::client::changes::forge::roster::MachineRoster;
+
 use super::text::PANEL_HEALTH;
 use crate::cli::hints;
 use crate::cli::panel::Panel;
 use crate::cli::texts::machines::NO_QUORUM;
-use crate::client::changes::forge::roster::MachineRoster;
-use crate::doctor::{Finding, Status, Weight};
 
 /// Returns `None` for a clone without a panel, unless its ledger shows that the quorum is lost.
 pub(super) fn finding(

@@ -1,9 +1,10 @@
 //! The findings of `doctor` about several machines.
 
+use git_quorum_gate::doctor::{Finding, Status, Weight};
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::forge::roster::MachineRoster;
+
 use crate::cli::texts::machines as words;
-use crate::client::changes::forge::roster::MachineRoster;
-use crate::doctor::{Finding, Status, Weight};
-use crate::wording::with_and;
 
 pub(super) fn findings(roster: &MachineRoster, now: u64) -> [Finding; 2] {
     [tolerance(roster), attendance(roster, now)]

@@ -1,11 +1,12 @@
 //! What `doctor` prints: the verdict, what was not tested, the problems, and advice.
 
+use git_quorum_gate::doctor::{Diagnosis, Finding, Status, Weight};
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::setup::server_view::LANDING_REFUSED;
+
 use crate::cli::panel_health::WithPanel;
 use crate::cli::style::{Role, Text};
-use crate::client::setup::server_view::LANDING_REFUSED;
-use crate::doctor::{Diagnosis, Finding, Status, Weight};
-use crate::quote;
-use crate::wording::counted;
 
 /// The finding that says whether the panel can clear changes. It is a part of the verdict.
 pub(super) const PANEL_HEALTH: &str = "panel-health";
@@ -173,9 +174,10 @@ fn labelled(role: Role, label: &str, text: &str) -> Text {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::id::EntryId;
+    use git_quorum_gate::doctor::RepositoryKind;
+
     use super::*;
-    use crate::doctor::RepositoryKind;
-    use crate::id::EntryId;
 
     fn finding(check: &'static str, status: Status, weight: Weight, fix: &str) -> Finding {
         Finding {

@@ -1,7 +1,8 @@
 //! The choreography as a flowchart of Mermaid, which forges draw in Markdown.
 
+use git_quorum_team::client::charter::flow::FlowView;
+
 use crate::cli::texts::flow::{deed, terms};
-use crate::client::charter::flow::FlowView;
 
 /// Returns the chart. The steps of the member that was asked about have a thick frame.
 pub fn diagram(view: &FlowView) -> String {

@@ -5,12 +5,13 @@ mod text;
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_team::client::charter::file::CharterFile;
+use git_quorum_team::client::charter::flow::{FlowView, ShowFlow, flow, flow_of_file};
+use git_quorum_team::client::{Code, Error};
+
 use crate::cli::reply::reply;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::charter::file::CharterFile;
-use crate::client::charter::flow::{FlowView, ShowFlow, flow, flow_of_file};
-use crate::client::{Code, Error};
 
 /// How many kinds of change, and orders of each, are listed.
 const ORDERS_SHOWN: usize = 8;

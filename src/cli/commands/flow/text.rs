@@ -1,11 +1,12 @@
 //! The choreography for a terminal.
 
-use crate::analysis::flow::{FlowStep, Neighbour, Part, Routes, Silence};
+use git_quorum_repository::analysis::flow::{FlowStep, Neighbour, Part, Routes, Silence};
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::charter::flow::{FlowCheck, FlowView};
+
 use crate::cli::style::{Role, Text};
 use crate::cli::texts::flow::{deed, details, terms};
-use crate::client::charter::flow::{FlowCheck, FlowView};
-use crate::quote;
-use crate::wording::with_commas;
 
 pub fn text(view: &FlowView) -> Text {
     let mut lines = match &view.part {

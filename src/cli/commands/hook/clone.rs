@@ -2,16 +2,17 @@
 
 use std::path::Path;
 
-use crate::cli::{CommandResult, Failure, Reply};
-use crate::client::Code;
-use crate::gate::clone::{
+use git_quorum_gate::clone::{
     PushTarget, StrangeLine, judge_merge_of, judge_push, judge_transaction, prepare_judgement,
     pushes, updates,
 };
-use crate::gate::{NextCommand, Refusal};
-use crate::hint::Hint;
-use crate::repo::{PROPOSED_COMMIT, Repo};
-use crate::store::despite_damage;
+use git_quorum_gate::{NextCommand, Refusal};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::{PROPOSED_COMMIT, Repo};
+use git_quorum_repository::store::despite_damage;
+use git_quorum_team::client::Code;
+
+use crate::cli::{CommandResult, Failure, Reply};
 
 pub fn reference_transaction(args: &[std::ffi::OsString]) -> CommandResult {
     let updates = updates(&input()?).map_err(strange)?;

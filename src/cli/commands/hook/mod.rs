@@ -5,9 +5,10 @@ mod server;
 
 use std::ffi::OsString;
 
+use git_quorum_team::client::Code;
+
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure};
-use crate::client::Code;
 
 /// Called by Git's hooks; not for people.
 #[derive(Debug, clap::Args)]

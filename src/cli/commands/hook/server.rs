@@ -5,19 +5,19 @@ use std::io::{BufReader, BufWriter, Read as _};
 use std::os::unix::process::parent_id;
 use std::path::PathBuf;
 
-use crate::cli::{CommandResult, Failure, Reply, clean, shell};
-use crate::client::{Code, rfc3339};
-use crate::gate::after_landing::run_hooks_after;
-use crate::gate::commands::Push;
-use crate::gate::pre_receive::judge_early;
-use crate::gate::proc_receive::converse;
-use crate::gate::push::{ServerRepository, receive};
+use git_quorum_core::id::EntryId;
+use git_quorum_gate::after_landing::run_hooks_after;
+use git_quorum_gate::clone::updates;
+use git_quorum_gate::commands::Push;
+use git_quorum_gate::pre_receive::judge_early;
+use git_quorum_gate::proc_receive::converse;
+use git_quorum_gate::push::{ServerRepository, receive};
+use git_quorum_gate::shadow::{Arrival, observe};
+use git_quorum_gate::single_hook::{judge_push, judge_transaction};
+use git_quorum_repository::store::despite_damage;
+use git_quorum_team::client::{Code, rfc3339};
 
-use crate::gate::clone::updates;
-use crate::gate::shadow::{Arrival, observe};
-use crate::gate::single_hook::{judge_push, judge_transaction};
-use crate::id::EntryId;
-use crate::store::despite_damage;
+use crate::cli::{CommandResult, Failure, Reply, clean, shell};
 
 /// The variables in which forges and web servers name the pusher.
 const PUSHER: [&str; 5] = [

@@ -5,14 +5,15 @@ mod graph;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use git_quorum_repository::wording::fill_lines;
+use git_quorum_team::client::entry::EntryView;
+use git_quorum_team::client::evidence::log::{Log, LogView, log};
+use git_quorum_team::client::excerpt::start_of;
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::entry::EntryView;
-use crate::client::evidence::log::{Log, LogView, log};
-use crate::client::excerpt::start_of;
-use crate::wording::fill_lines;
 use graph::Node;
 
 /// The width of the graph and its texts, in columns.

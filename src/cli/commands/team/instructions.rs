@@ -1,12 +1,12 @@
 //! What `team new` says about the new team, and the steps that put it to work.
 
-use crate::analysis::absences::{describe_absences, describe_machines};
-use crate::charter::{Charter, MemberName, RefName, Threshold};
-use crate::client::approver::{approvers, needs_no_watcher};
-use crate::client::setup::team::Team;
-use crate::quote;
-use crate::repo::Repo;
-use crate::wording::{counted, describe_approvals, with_and, with_or};
+use git_quorum_core::charter::{Charter, MemberName, RefName, Threshold};
+use git_quorum_repository::analysis::absences::{describe_absences, describe_machines};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::{counted, describe_approvals, with_and, with_or};
+use git_quorum_team::client::approver::{approvers, needs_no_watcher};
+use git_quorum_team::client::setup::team::Team;
 
 pub(super) fn summary(team: &Team, charter: &Charter, steps: &[String]) -> String {
     let protected = charter.protected().iter();

@@ -1,9 +1,9 @@
 //! The members that `team new` is given: `NAME` or `NAME=KEY`.
 
-use crate::charter::{MemberName, PublicKey};
-use crate::client::setup::team::Elsewhere;
-use crate::client::{Code, Error, Result, parse_name, pasted_key};
-use crate::hint::{Hint, Rank};
+use git_quorum_core::charter::{MemberName, PublicKey};
+use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_team::client::setup::team::Elsewhere;
+use git_quorum_team::client::{Code, Error, Result, parse_name, pasted_key};
 
 #[derive(Default)]
 pub(super) struct Members {

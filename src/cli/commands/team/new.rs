@@ -2,15 +2,26 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::charter::Version;
+use git_quorum_repository::analysis::absences::may_be_away;
+use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_team::client::charter::approvals::Approvals;
+use git_quorum_team::client::charter::file::parse_pattern;
+use git_quorum_team::client::charter::policy::parse_kind;
+use git_quorum_team::client::charter::warnings::open_points;
+use git_quorum_team::client::charter::workflow::parse_paths;
+use git_quorum_team::client::runtime::jobs::describe_exposure;
+use git_quorum_team::client::session::own_key::OwnKey;
+use git_quorum_team::client::session::test_settings::{CONFINE_KEY, UNCONFINED_TESTS, runner};
+use git_quorum_team::client::setup::team::{NewTeam, Team, TeamOptions, new_team_with};
+use git_quorum_team::client::{Code, Note, Result, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::instructions::{steps, summary};
 use super::member_args::Members;
 use super::test_advice::advice_on_tests;
-use crate::analysis::absences::may_be_away;
-use crate::charter::MemberName;
-use crate::charter::Version;
 use crate::cli::commands::init::parse_version;
 use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
@@ -20,17 +31,6 @@ use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
-use crate::client::charter::approvals::Approvals;
-use crate::client::charter::file::parse_pattern;
-use crate::client::charter::policy::parse_kind;
-use crate::client::charter::warnings::open_points;
-use crate::client::charter::workflow::parse_paths;
-use crate::client::runtime::jobs::describe_exposure;
-use crate::client::session::own_key::OwnKey;
-use crate::client::session::test_settings::{CONFINE_KEY, UNCONFINED_TESTS, runner};
-use crate::client::setup::team::{NewTeam, Team, TeamOptions, new_team_with};
-use crate::client::{Code, Note, Result, Session};
-use crate::hint::{Hint, Rank};
 
 /// Create a team: its ledger, its hooks, and keys for the members on this machine.
 ///

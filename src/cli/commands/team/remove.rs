@@ -1,11 +1,12 @@
 //! `git quorum team remove`: ends a membership, and then deletes the worktree and the key.
 
+use git_quorum_repository::quote;
+use git_quorum_team::client::parse_name;
+use git_quorum_team::client::setup::team::{Departure, RemoveFromTeam, remove_from_team};
+
 use crate::cli::reply::reply;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::parse_name;
-use crate::client::setup::team::{Departure, RemoveFromTeam, remove_from_team};
-use crate::quote;
 
 /// Remove a member on this machine by a decision, then delete its worktree and key.
 ///

@@ -1,15 +1,16 @@
 //! What `team new` says about tests: that they let lines merge, or what a team without them lacks.
 
-use crate::charter::Charter;
-use crate::charter::limits::COMMAND_BYTES;
+use git_quorum_core::charter::Charter;
+use git_quorum_core::charter::limits::COMMAND_BYTES;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::options_of_check;
+use git_quorum_team::client::charter::merged_lines::has_default_lines;
+use git_quorum_team::client::setup::team::Team;
+use git_quorum_team::client::{Result, Session};
+use git_quorum_team::detection::files::in_commit;
+use git_quorum_team::host::find_program;
+
 use crate::cli::run_options::host;
-use crate::client::charter::merged_lines::has_default_lines;
-use crate::client::setup::team::Team;
-use crate::client::{Result, Session};
-use crate::detection::files::in_commit;
-use crate::host::find_program;
-use crate::quote;
-use crate::wording::options_of_check;
 
 /// Returns `None` if the team has tests, and has chosen its own paths or cannot merge lines.
 pub(super) fn advice_on_tests(team: &Team, session: &Session) -> Result<Option<String>> {

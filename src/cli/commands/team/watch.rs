@@ -1,6 +1,7 @@
 //! `git quorum team watch`: runs `watch` for every member of a team, each in a thread.
 
-use crate::background::WatchCommand;
+use git_quorum_team::background::WatchCommand;
+
 use crate::cli::CommandResult;
 use crate::cli::commands::watch::{
     Summary, TaskEvent, TeamEvent, WaitingEvent, WatchOptions, WithdrawnEvent, run_as,

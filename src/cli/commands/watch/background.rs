@@ -7,25 +7,27 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::signer::PassphraseSource;
+use git_quorum_team::background::{
+    BackgroundWatcher, Manager, WatchCommand, WatcherOptions, linger_command,
+};
+use git_quorum_team::client::runtime::watch::Watched;
+use git_quorum_team::client::session::configured_member;
+use git_quorum_team::client::session::watch_report::forget_end;
+use git_quorum_team::client::{Answer, Code, Exit, Identity, Note, Result, Session};
+use git_quorum_team::detection::test_variables::test_variables;
+use git_quorum_team::host::Host;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::options::WatchOptions;
 use super::subject::{Subject, describe};
-use crate::background::{BackgroundWatcher, Manager, WatchCommand, WatcherOptions, linger_command};
 use crate::cli::output::note_if_possible;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::{host, host_with};
 use crate::cli::{CommandResult, environment, shell};
-use crate::client::runtime::watch::Watched;
-use crate::client::session::configured_member;
-use crate::client::session::watch_report::forget_end;
-use crate::client::{Answer, Code, Exit, Identity, Note, Result, Session};
-use crate::detection::test_variables::test_variables;
-use crate::host::Host;
-use crate::quote;
-use crate::repo::Repo;
-use crate::signer::PassphraseSource;
 
 /// How often a watcher looks for a clone that is missing.
 const CLONE_POLL: Duration = Duration::from_secs(1);

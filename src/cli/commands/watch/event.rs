@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::{with_and, with_or};
+use git_quorum_team::client::changes::state::next::Task;
+use git_quorum_team::client::runtime::awaited_members::{AwaitedMembers, AwaitedWork};
+use git_quorum_team::client::runtime::events::{Details, Withdrawal};
+use git_quorum_team::client::runtime::watch::WatchedEvent;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
 use crate::cli::commands::next::{self, ListedTask};
 use crate::cli::texts::request::event_text;
-use crate::client::changes::state::next::Task;
-use crate::client::runtime::awaited_members::{AwaitedMembers, AwaitedWork};
-use crate::client::runtime::events::{Details, Withdrawal};
-use crate::client::runtime::watch::WatchedEvent;
-use crate::quote::Untrusted;
-use crate::wording::{with_and, with_or};
 
 /// Returns the line of an event.
 pub(super) fn text_of(seen: &WatchedEvent) -> String {

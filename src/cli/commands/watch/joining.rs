@@ -1,16 +1,17 @@
 //! Joins the ledger before a watcher starts, if that is left to do.
 
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::background::WatchCommand;
+use git_quorum_team::client::charter::workflow::parse_names;
+use git_quorum_team::client::setup::join::{Join, join};
+use git_quorum_team::client::setup::team::{MemberDirectory, enrol, member_directories};
+use git_quorum_team::client::{Code, Note, Session, pinned_ledger};
+
 use super::options::WatchOptions;
 use super::subject::Subject;
-use crate::background::WatchCommand;
 use crate::cli::commands::install::this_program;
 use crate::cli::output::note_if_possible;
 use crate::cli::{Failure, notes, shell};
-use crate::client::charter::workflow::parse_names;
-use crate::client::setup::join::{Join, join};
-use crate::client::setup::team::{MemberDirectory, enrol, member_directories};
-use crate::client::{Code, Note, Session, pinned_ledger};
-use crate::repo::Repo;
 
 /// Returns whom the command watches for.
 pub(super) fn join_and_find(

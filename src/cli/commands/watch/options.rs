@@ -4,16 +4,17 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::background::{WatchCommand, WatcherOptions};
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::background::{WatchCommand, WatcherOptions};
+use git_quorum_team::client::runtime::jobs::Checker;
+use git_quorum_team::client::session::test_settings::{CONFINE_KEY, WatcherTests, confines_tests};
+use git_quorum_team::client::session::watch_mark::{Mark, is_watching};
+use git_quorum_team::client::{Code, Result, WriteOptions};
+use git_quorum_team::host::{Host, Notifier, Words};
+
 use crate::cli::run_options::{TIMEOUT, check_options, host};
 use crate::cli::{Failure, confining};
-use crate::client::runtime::jobs::Checker;
-use crate::client::session::test_settings::{CONFINE_KEY, WatcherTests, confines_tests};
-use crate::client::session::watch_mark::{Mark, is_watching};
-use crate::client::{Code, Result, WriteOptions};
-use crate::host::{Host, Notifier, Words};
-use crate::repo::Repo;
 
 /// The longest pause between two syncs unless an option sets it, in seconds.
 const INTERVAL: u64 = 10;

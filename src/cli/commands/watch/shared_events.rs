@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::runtime::awaited_members::AwaitedWork;
+use git_quorum_team::client::runtime::watch::{EventKind, Found};
+
 use super::subject::Subject;
-use crate::charter::MemberName;
-use crate::client::runtime::awaited_members::AwaitedWork;
-use crate::client::runtime::watch::{EventKind, Found};
-use crate::id::EntryId;
 
 /// How many events are remembered. Forgetting them all repeats those that a member has yet to see.
 const REMEMBERED: usize = 10_000;

@@ -1,12 +1,13 @@
 //! Whom a watcher works for. This is where the defaults of `watch` and `team watch` differ.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::runtime::landing::Lander;
+use git_quorum_team::client::setup::team::MemberDirectory;
+use git_quorum_team::client::{Error, Identity, Result, WriteOptions};
+
 use super::options::WatchOptions;
-use crate::charter::MemberName;
-use crate::client::runtime::landing::Lander;
-use crate::client::setup::team::MemberDirectory;
-use crate::client::{Error, Identity, Result, WriteOptions};
-use crate::repo::Repo;
-use crate::wording::with_and;
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Subject {

@@ -6,6 +6,20 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread;
 use std::time::Duration;
 
+use git_quorum_repository::backoff::Backoff;
+use git_quorum_repository::interrupt;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::lazily_despite_damage;
+use git_quorum_repository::time::rfc3339_of_millis;
+use git_quorum_team::client::runtime::bookmark::Bookmark;
+use git_quorum_team::client::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
+use git_quorum_team::client::runtime::shared_polls::SharedPolls;
+use git_quorum_team::client::runtime::watch::{
+    Duties, Found, Watched, WatchedEvent, watch_in_full,
+};
+use git_quorum_team::client::setup::team::MemberDirectory;
+use git_quorum_team::client::{Code, Error, Identity, Note};
+use git_quorum_team::host::{Host, Notifier};
 use serde::Serialize;
 
 use super::event::{TaskEvent, TeamEvent, WaitingEvent, WithdrawnEvent, text_of};
@@ -13,21 +27,9 @@ use super::journal::is_journal;
 use super::options::WatchOptions;
 use super::shared_events::{SharedEvents, is_seen_by_all};
 use super::subject::Subject;
-use crate::backoff::Backoff;
 use crate::cli::output::{note_if_possible, print_one};
 use crate::cli::texts::event::goes_on;
 use crate::cli::{Failure, Reply, hints, notes, shell};
-use crate::client::runtime::bookmark::Bookmark;
-use crate::client::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
-use crate::client::runtime::shared_polls::SharedPolls;
-use crate::client::runtime::watch::{Duties, Found, Watched, WatchedEvent, watch_in_full};
-use crate::client::setup::team::MemberDirectory;
-use crate::client::{Code, Error, Identity, Note};
-use crate::host::{Host, Notifier};
-use crate::interrupt;
-use crate::repo::Repo;
-use crate::store::lazily_despite_damage;
-use crate::time::rfc3339_of_millis;
 
 /// The first pause before a member's watcher starts again.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);

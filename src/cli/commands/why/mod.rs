@@ -4,17 +4,18 @@ mod text;
 
 use std::mem::ManuallyDrop;
 
-use crate::audit::account::CommitStatus;
+use git_quorum_audit::account::CommitStatus;
+use git_quorum_team::client::evidence::compat::why::WhyWithRecords;
+use git_quorum_team::client::evidence::explanation::explain;
+use git_quorum_team::client::evidence::explanation::model::{Explanation, Source, Why};
+use git_quorum_team::client::evidence::freshness::Freshness;
+use git_quorum_team::client::session::backend::fetch_published;
+use git_quorum_team::client::{NextStep, SHOWN, Session};
+
 use crate::cli::reply::{reply, with_hint};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, hints, shell, texts};
-use crate::client::evidence::compat::why::WhyWithRecords;
-use crate::client::evidence::explanation::explain;
-use crate::client::evidence::explanation::model::{Explanation, Source, Why};
-use crate::client::evidence::freshness::Freshness;
-use crate::client::session::backend::fetch_published;
-use crate::client::{NextStep, SHOWN, Session};
 use text::Story;
 
 /// Show who approved a line, a file, a commit, a tag or a change.

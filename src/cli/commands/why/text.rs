@@ -2,20 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::audit::account::{CommitStatus, Way};
-use crate::audit::walk::CommitResult;
+use git_quorum_audit::account::{CommitStatus, Way};
+use git_quorum_audit::walk::CommitResult;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{counted, with_and};
+use git_quorum_team::client::evidence::explanation::model::{Explanation, Source};
+use git_quorum_team::client::evidence::merges::origins::ForgeOrigin;
+use git_quorum_team::client::evidence::records::{ChangeRecord, ChangeState, CheckOutcome};
+use git_quorum_team::client::evidence::wording::phrases;
+use git_quorum_team::client::evidence::wording::rows::remarks_on_source;
+use git_quorum_team::client::{Bounded, SHOWN, Session};
+
 use crate::cli::report::parts::verdict::omissions;
 use crate::cli::report::terminal::indented;
 use crate::cli::style::{Role, Text};
 use crate::cli::texts::{decision_record, defects, merges, records};
-use crate::client::evidence::explanation::model::{Explanation, Source};
-use crate::client::evidence::merges::origins::ForgeOrigin;
-use crate::client::evidence::records::{ChangeRecord, ChangeState, CheckOutcome};
-use crate::client::evidence::wording::phrases;
-use crate::client::evidence::wording::rows::remarks_on_source;
-use crate::client::{Bounded, SHOWN, Session};
-use crate::quote::{self, Untrusted};
-use crate::wording::{counted, with_and};
 
 /// How many ranges of lines a sentence names.
 const RANGES_NAMED: usize = 8;

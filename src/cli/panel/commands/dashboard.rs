@@ -5,6 +5,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use git_quorum_panel::http::{Request, Response, Server, Token};
+use git_quorum_panel::start::dashboard_of;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::interrupt;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::lazily_despite_damage;
+use git_quorum_team::client::runtime::follow::follow;
+use git_quorum_team::client::{Code, Context, Error, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -13,14 +21,6 @@ use crate::cli::panel::dashboard::{Site, Source};
 use crate::cli::panel::home::home;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, shell};
-use crate::client::runtime::follow::follow;
-use crate::client::{Code, Context, Error, Session};
-use crate::hint::Hint;
-use crate::http::{Request, Response, Server, Token};
-use crate::interrupt;
-use crate::repo::Repo;
-use crate::start::dashboard_of;
-use crate::store::lazily_despite_damage;
 
 /// Show changes, and what needs you, in a browser.
 ///

@@ -1,12 +1,13 @@
 //! `git quorum pause`: switches the program of a reviewer off, or on again.
 
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::changes::messages::pause::{Pauses, set_paused};
+use git_quorum_team::client::{WriteOptions, Writer, configured_owner, parse_name};
+
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
-use crate::client::changes::messages::pause::{Pauses, set_paused};
-use crate::client::{WriteOptions, Writer, configured_owner, parse_name};
-use crate::wording::with_commas;
 
 /// Pause a reviewer of a panel, or resume it.
 ///

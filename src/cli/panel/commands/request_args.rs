@@ -1,8 +1,9 @@
 //! The options about pull requests that `start` and `machines settings` share.
 
+use git_quorum_panel::start::RequestOptions;
+use git_quorum_team::client::Code;
+
 use crate::cli::Failure;
-use crate::client::Code;
-use crate::start::RequestOptions;
 
 /// Their heading in the help.
 pub(super) const REQUESTS: &str = "Pull requests";

@@ -4,6 +4,14 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use git_quorum_panel::http::{Request, Response};
+use git_quorum_panel::service::daemon::run_service;
+use git_quorum_panel::service::panel::{PanelEvent, PanelNews, Serve, serve};
+use git_quorum_panel::service::state::{Address, Home};
+use git_quorum_repository::interrupt;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Environment;
+
 use crate::cli::output::{note, print_one};
 use crate::cli::panel::dashboard::{Site, Source};
 use crate::cli::panel::home::home;
@@ -12,13 +20,6 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::texts::event::goes_on;
 use crate::cli::texts::request::event_text;
 use crate::cli::{CommandResult, Reply, notes, shell};
-use crate::http::{Request, Response};
-use crate::interrupt;
-use crate::quote;
-use crate::repo::Environment;
-use crate::service::daemon::run_service;
-use crate::service::panel::{PanelEvent, PanelNews, Serve, serve};
-use crate::service::state::{Address, Home};
 
 /// How long jobs may take to end and to remove their files after a signal.
 const GRACE: Duration = Duration::from_secs(5);

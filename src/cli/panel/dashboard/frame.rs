@@ -1,11 +1,11 @@
 //! What every page has: its head, its header, and the files that it loads.
 
+use git_quorum_panel::http::Response;
+use git_quorum_repository::quote;
 use maud::{DOCTYPE, Markup, html};
 
 use super::parts::{line, notice};
 use super::route::Links;
-use crate::http::Response;
-use crate::quote;
 
 /// The name, type and content of each file that pages load.
 pub const ASSETS: [(&str, &str, &str); 4] = [

@@ -4,8 +4,9 @@ use std::io::{self, Write};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use git_quorum_panel::service::dashboard::Reader;
+
 use super::source::Source;
-use crate::service::dashboard::Reader;
 
 /// How often a stream looks at the times of files.
 const GLANCE: Duration = Duration::from_millis(100);

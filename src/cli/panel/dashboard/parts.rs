@@ -1,14 +1,14 @@
 //! What pages share: untrusted text, times, commands, and the marks for states.
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::duration;
+use git_quorum_team::client::changes::forge::request::RequestView;
+use git_quorum_team::client::{parse_date, rfc3339};
 use maud::{Markup, html};
 
-use crate::charter::{MemberName, RefName};
 use crate::cli::clean;
-use crate::client::changes::forge::request::RequestView;
-use crate::client::{parse_date, rfc3339};
-use crate::hint::Hint;
-use crate::quote;
-use crate::wording::duration;
 
 /// How a state feels. A colour and a shape show it, and words always stand beside them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! The addresses of the dashboard, both ways.
 
-use crate::charter::MemberName;
-use crate::id::EntryId;
-use crate::service::dashboard::transcript::Kind;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_panel::service::dashboard::transcript::Kind;
 
 /// What a path asks for. Its texts are untrusted, and are only ever compared.
 #[derive(Debug, PartialEq, Eq)]

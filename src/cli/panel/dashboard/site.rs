@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
+use git_quorum_panel::http::{Request, Response};
+use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_team::client::{Code, Result};
+
 use super::frame::{ASSETS, Document, Frame, Place};
 use super::live::Live;
 use super::pages;
 use super::route::{Links, Page, Route};
 use super::source::Source;
 use crate::cli::shell;
-use crate::client::{Code, Result};
-use crate::http::{Request, Response};
-use crate::service::dashboard::Reader;
 
 /// The dashboard of some ledgers, below one path.
 pub(crate) struct Site {

@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::id::Digest;
+use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_repository::store::lazily_despite_damage;
+use git_quorum_team::client::{Context, Result};
+
 use crate::cli::shell;
-use crate::client::{Context, Result};
-use crate::id::Digest;
-use crate::repo::{Environment, Repo};
-use crate::service::dashboard::Reader;
-use crate::store::lazily_despite_damage;
 
 /// A ledger that the dashboard shows. Somebody else keeps its clone fresh.
 #[derive(Debug, Clone, PartialEq, Eq)]

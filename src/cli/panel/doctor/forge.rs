@@ -1,17 +1,17 @@
 //! The findings of `doctor` about the forge of a panel in pull-request mode.
 
 use git_quorum_forge::Answer as Told;
-
-use crate::cli::panel::home::home;
-use crate::cli::run_options::host;
-use crate::client::{Result, Session};
-use crate::doctor::{Finding, Status, Weight};
-use crate::service::forge::requests::STATUS;
-use crate::start::{
+use git_quorum_gate::doctor::{Finding, Status, Weight};
+use git_quorum_panel::service::forge::requests::STATUS;
+use git_quorum_panel::start::{
     Access, Advice, CiOverview, ExaminedForge, OWN_ACCOUNT_ADVICE, PLAN_ADVICE, StatusSource,
     examine_forge,
 };
-use crate::wording::with_and;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::{Result, Session};
+
+use crate::cli::panel::home::home;
+use crate::cli::run_options::host;
 
 /// Calls the forge, and returns the findings about it. There are none in direct mode.
 pub(super) fn examine(session: &Session) -> Result<Vec<Finding>> {

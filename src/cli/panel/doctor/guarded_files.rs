@@ -1,9 +1,9 @@
 //! The finding of `doctor` about files that a new panel would guard, and this one does not.
 
-use crate::charter::{Charter, PathPattern};
-use crate::client::Result;
-use crate::doctor::{Finding, Status, Weight};
-use crate::start::unguarded_paths;
+use git_quorum_core::charter::{Charter, PathPattern};
+use git_quorum_gate::doctor::{Finding, Status, Weight};
+use git_quorum_panel::start::unguarded_paths;
+use git_quorum_team::client::Result;
 
 /// This is only advice, because the owner may have removed a pattern on purpose.
 pub(super) fn finding(charter: &Charter) -> Result<Option<Finding>> {

@@ -4,9 +4,10 @@ mod forge;
 mod guarded_files;
 mod reviewers;
 
+use git_quorum_gate::doctor::Finding;
+use git_quorum_team::client::{Result, Session};
+
 use super::home::home;
-use crate::client::{Result, Session};
-use crate::doctor::Finding;
 
 pub fn findings(session: &Session) -> Result<Vec<Finding>> {
     let mut findings = reviewers::findings(&home()?.panel(session.ledger()));

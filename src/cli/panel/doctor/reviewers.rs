@@ -1,8 +1,8 @@
 //! The findings of `doctor` about the reviewers of a panel.
 
-use crate::doctor::{Finding, Status, Weight};
-use crate::service::panel::Report;
-use crate::service::state::PanelHome;
+use git_quorum_gate::doctor::{Finding, Status, Weight};
+use git_quorum_panel::service::panel::Report;
+use git_quorum_panel::service::state::PanelHome;
 
 /// Returns advice for each reviewer that reads only the patch.
 pub(super) fn findings(panel: &PanelHome) -> Vec<Finding> {

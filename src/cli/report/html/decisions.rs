@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::consensus::Subject;
+use git_quorum_repository::quote;
+use git_quorum_team::client::evidence::wording::phrases::day;
 use maud::{Markup, html};
 
 use super::inline::{Anchors, cell, said};
 use crate::cli::report::document::{Decision, Emphasis};
-use crate::client::evidence::wording::phrases::day;
-use crate::consensus::Subject;
-use crate::quote;
 
 /// How many bytes the certificates of a report may have together. They are about half of a small
 /// report, and would make a large one too large for a browser.

@@ -2,11 +2,11 @@
 
 use std::collections::HashMap;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote;
 use maud::{Markup, html};
 
 use crate::cli::report::document::{Cell, Link};
-use crate::id::EntryId;
-use crate::quote;
 
 /// The numbers of the decisions that the page lists.
 pub type Anchors = HashMap<EntryId, usize>;

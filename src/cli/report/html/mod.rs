@@ -9,11 +9,11 @@ mod timeline;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use git_quorum_core::id::Digest;
+use git_quorum_repository::quote;
 use maud::{DOCTYPE, PreEscaped, html};
 
 use super::document::{Block, Decisions, Document};
-use crate::id::Digest;
-use crate::quote;
 use inline::Anchors;
 
 const STYLE: &str = include_str!("report.css");

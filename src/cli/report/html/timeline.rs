@@ -5,13 +5,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use git_quorum_core::consensus::Subject;
+use git_quorum_repository::quote;
+use git_quorum_team::client::evidence::wording::phrases::day;
+use git_quorum_team::client::{parse_date, rfc3339};
 use maud::{Markup, html};
 
 use crate::cli::report::document::{Decision, Decisions, Emphasis};
-use crate::client::evidence::wording::phrases::day;
-use crate::client::{parse_date, rfc3339};
-use crate::consensus::Subject;
-use crate::quote;
 
 const DAY: u64 = 86_400;
 const YEAR: u64 = 365 * DAY;

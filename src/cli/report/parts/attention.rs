@@ -1,12 +1,13 @@
 //! What needs attention: the findings, each with the details of its change.
 
+use git_quorum_team::client::Bounded;
+use git_quorum_team::client::evidence::findings::model::AuditFinding;
+use git_quorum_team::client::evidence::records::checks::AuthorsPass;
+use git_quorum_team::client::evidence::wording::findings;
+use git_quorum_team::client::evidence::wording::labels::label;
+
 use crate::cli::report::document::{Block, Cell, Item, Link, Section, Severity};
 use crate::cli::texts::{defects, records};
-use crate::client::Bounded;
-use crate::client::evidence::findings::model::AuditFinding;
-use crate::client::evidence::records::checks::AuthorsPass;
-use crate::client::evidence::wording::findings;
-use crate::client::evidence::wording::labels::label;
 
 /// Lists the first `limit` findings that are at least as serious as `least`.
 pub fn section(findings: &[AuditFinding], least: Severity, limit: usize) -> Option<Section> {

@@ -2,19 +2,22 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use crate::charter::Charter;
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::{
+    counted, describe_approval_rules, kind_name, with_and, with_commas,
+};
+use git_quorum_team::client::evidence::records::MaintainerList;
+use git_quorum_team::client::evidence::register::Audited;
+use git_quorum_team::client::evidence::register::model::{CharterPeriod, ListedDecision, Register};
+use git_quorum_team::client::evidence::register::panels::PanelCounts;
+use git_quorum_team::client::evidence::wording::handovers::earlier_ledger;
+use git_quorum_team::client::evidence::wording::phrases::day;
+use git_quorum_team::client::evidence::wording::rules;
+
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::texts::machines;
-use crate::client::evidence::records::MaintainerList;
-use crate::client::evidence::register::Audited;
-use crate::client::evidence::register::model::{CharterPeriod, ListedDecision, Register};
-use crate::client::evidence::register::panels::PanelCounts;
-use crate::client::evidence::wording::handovers::earlier_ledger;
-use crate::client::evidence::wording::phrases::day;
-use crate::client::evidence::wording::rules;
-use crate::id::EntryId;
-use crate::quote::Untrusted;
-use crate::wording::{counted, describe_approval_rules, kind_name, with_and, with_commas};
 
 pub fn section(view: &Audited) -> Option<Section> {
     let table = &view.table;

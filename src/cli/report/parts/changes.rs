@@ -2,20 +2,21 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::{counted, with_and, with_commas};
+use git_quorum_team::client::Bounded;
+use git_quorum_team::client::evidence::examination::Examination;
+use git_quorum_team::client::evidence::findings::kind::FindingKind;
+use git_quorum_team::client::evidence::findings::model::{AuditFinding, Basis};
+use git_quorum_team::client::evidence::incidents::Outcome;
+use git_quorum_team::client::evidence::records::{ChangeRecord, ExceptionKind};
+use git_quorum_team::client::evidence::register::model::{Exception, Question};
+use git_quorum_team::client::evidence::wording::labels::{change_label, label};
+use git_quorum_team::client::evidence::wording::phrases;
+
 use super::commits;
 use crate::cli::report::document::{Block, Cell, Link, Row, Section, Table};
 use crate::cli::texts::records;
-use crate::client::Bounded;
-use crate::client::evidence::examination::Examination;
-use crate::client::evidence::findings::kind::FindingKind;
-use crate::client::evidence::findings::model::{AuditFinding, Basis};
-use crate::client::evidence::incidents::Outcome;
-use crate::client::evidence::records::{ChangeRecord, ExceptionKind};
-use crate::client::evidence::register::model::{Exception, Question};
-use crate::client::evidence::wording::labels::{change_label, label};
-use crate::client::evidence::wording::phrases;
-use crate::quote::Untrusted;
-use crate::wording::{counted, with_and, with_commas};
 
 /// The column of the people other than the author who approved a change.
 pub const OTHER_PERSON: &str = "Other person";

@@ -1,16 +1,17 @@
 //! The accounts: how many commits have each status, and on request a row for each commit.
 
-use crate::audit::account::CommitStatus;
+use git_quorum_audit::account::CommitStatus;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::time::rfc3339;
+use git_quorum_repository::wording::{counted, with_commas};
+use git_quorum_team::client::evidence::account_view::{AccountView, ListedCommit};
+use git_quorum_team::client::evidence::examination::Examination;
+use git_quorum_team::client::evidence::findings::index::FindingIndex;
+use git_quorum_team::client::evidence::wording::labels::label;
+use git_quorum_team::client::evidence::wording::phrases::{OPEN, day};
+use git_quorum_team::client::evidence::wording::rows;
+
 use crate::cli::report::document::{Block, Row, Section, Table};
-use crate::client::evidence::account_view::{AccountView, ListedCommit};
-use crate::client::evidence::examination::Examination;
-use crate::client::evidence::findings::index::FindingIndex;
-use crate::client::evidence::wording::labels::label;
-use crate::client::evidence::wording::phrases::{OPEN, day};
-use crate::client::evidence::wording::rows;
-use crate::quote::Untrusted;
-use crate::time::rfc3339;
-use crate::wording::{counted, with_commas};
 
 /// Returns `None` for an account without counts or without commits.
 pub fn summary(account: &AccountView) -> Option<String> {

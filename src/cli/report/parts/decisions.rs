@@ -3,17 +3,18 @@
 use std::collections::HashSet;
 use std::iter::once;
 
-use crate::audit::provenance::Provenance;
+use git_quorum_audit::provenance::Provenance;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::reviewing::finding_state::Mark;
+use git_quorum_team::client::evidence::merges::report::{ClearanceView, ForgeReport};
+use git_quorum_team::client::evidence::records::history::Records;
+use git_quorum_team::client::evidence::register::model::{ListedDecision, Question, Register};
+
 use crate::cli::report::document::{Block, Decision, Decisions, Emphasis, Event, Section};
 use crate::cli::style::Text;
 use crate::cli::texts::decision_record::{self, Times};
 use crate::cli::texts::merges;
 use crate::cli::texts::proposal::ref_value;
-use crate::client::changes::reviewing::finding_state::Mark;
-use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
-use crate::client::evidence::records::history::Records;
-use crate::client::evidence::register::model::{ListedDecision, Question, Register};
-use crate::wording::counted;
 
 /// Returns `None` if nothing was decided.
 pub fn section(register: &Register, changes: &Records, forge: &ForgeReport) -> Option<Section> {

@@ -1,17 +1,18 @@
 //! The protocol's details, which readers get on request: counts, lanes, steps and approvals.
 
+use git_quorum_audit::{Backing, RefAudit};
+use git_quorum_core::consensus::Subject;
+use git_quorum_repository::analysis::flow::StepKind;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::{counted, with_commas};
+use git_quorum_team::client::evidence::examination::Examination;
+use git_quorum_team::client::evidence::register::model::{Counts, Delays, Register, SubjectCount};
+use git_quorum_team::client::evidence::register::table::MergeTable;
+use git_quorum_team::client::evidence::wording::phrases;
+
 use super::members;
-use crate::analysis::flow::StepKind;
-use crate::audit::{Backing, RefAudit};
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::texts::{flow, merges};
-use crate::client::evidence::examination::Examination;
-use crate::client::evidence::register::model::{Counts, Delays, Register, SubjectCount};
-use crate::client::evidence::register::table::MergeTable;
-use crate::client::evidence::wording::phrases;
-use crate::consensus::Subject;
-use crate::quote::Untrusted;
-use crate::wording::{counted, with_commas};
 
 /// Returns the details before the list of decisions. They begin with `values`.
 pub fn tables(register: &Register, table: &MergeTable, values: Vec<String>) -> Vec<Section> {
@@ -219,7 +220,10 @@ fn delay(seconds: i64) -> String {
 /// A number of seconds in the largest unit that fits.
 pub fn duration(seconds: i64) -> String {
     let sign = if seconds < 0 { "-" } else { "" };
-    format!("{sign}{}", crate::wording::duration(seconds.unsigned_abs()))
+    format!(
+        "{sign}{}",
+        git_quorum_repository::wording::duration(seconds.unsigned_abs())
+    )
 }
 
 /// Returns how many decisions there are about each subject, and how many of them the report lists.
@@ -246,8 +250,9 @@ fn counts_by_subject(subjects: &[SubjectCount]) -> Vec<(String, usize, usize)> {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::id::EntryId;
+
     use super::*;
-    use crate::id::EntryId;
 
     #[test]
     fn questions_are_counted_together_after_everything_else() {

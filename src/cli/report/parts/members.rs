@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::wording::kind_name;
+use git_quorum_team::client::evidence::register::model::{CharterMember, CharterPeriod};
+use git_quorum_team::client::evidence::wording::phrases::day;
+
 use crate::cli::report::document::{Block, Row, Section, Table};
-use crate::client::evidence::register::model::{CharterMember, CharterPeriod};
-use crate::client::evidence::wording::phrases::day;
-use crate::wording::kind_name;
 
 /// A member, and the consecutive charters that list it with the same properties.
 #[derive(Debug, PartialEq, Eq)]
@@ -72,9 +73,10 @@ pub fn section(charters: &[CharterPeriod]) -> Option<Section> {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::charter::MemberKind;
+    use git_quorum_core::id::EntryId;
+
     use super::*;
-    use crate::charter::MemberKind;
-    use crate::id::EntryId;
 
     fn charter(names: &[&str]) -> CharterPeriod {
         let member = |name: &&str| CharterMember {

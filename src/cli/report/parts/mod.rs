@@ -11,18 +11,19 @@ mod members;
 mod reviewers;
 pub mod verdict;
 
+use git_quorum_core::charter::MemberKind;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::SHOWN;
+use git_quorum_team::client::evidence::records::ChangeRecord;
+use git_quorum_team::client::evidence::register::Audited;
+use git_quorum_team::client::evidence::register::model::Register;
+use git_quorum_team::client::evidence::wording::limits::not_shown;
+use git_quorum_team::client::evidence::wording::phrases::day;
+use git_quorum_team::client::evidence::wording::terms::used_in;
+
 use super::document::{Block, Document, Row, Section, Severity, Table};
 use super::terminal;
-use crate::charter::MemberKind;
-use crate::client::SHOWN;
-use crate::client::evidence::records::ChangeRecord;
-use crate::client::evidence::register::Audited;
-use crate::client::evidence::register::model::Register;
-use crate::client::evidence::wording::limits::not_shown;
-use crate::client::evidence::wording::phrases::day;
-use crate::client::evidence::wording::terms::used_in;
-use crate::id::EntryId;
-use crate::wording::counted;
 
 /// Returns the report. Long lists are cut after `limit` items.
 pub fn audit(view: &Audited, limit: usize) -> Document {

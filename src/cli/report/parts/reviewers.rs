@@ -1,10 +1,11 @@
 //! The measures of the reviewers.
 
+use git_quorum_repository::analysis::reviewers::Reviewer;
+use git_quorum_team::client::evidence::register::model::Register;
+use git_quorum_team::client::evidence::wording::limits::REVIEWERS_NOT_SHOWN;
+
 use super::details::duration;
-use crate::analysis::reviewers::Reviewer;
 use crate::cli::report::document::{Block, Row, Section, Table};
-use crate::client::evidence::register::model::Register;
-use crate::client::evidence::wording::limits::REVIEWERS_NOT_SHOWN;
 
 /// The names of the columns.
 const HEAD: [&str; 12] = [

@@ -2,23 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::Backing;
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::{counted, with_and, with_commas, with_or};
+use git_quorum_team::client::Bounded;
+use git_quorum_team::client::evidence::examination::{AuditVerdict, Examination, Extent};
+use git_quorum_team::client::evidence::findings::kind::FindingKind;
+use git_quorum_team::client::evidence::findings::model::{AuditFinding, Basis};
+use git_quorum_team::client::evidence::freshness::Freshness;
+use git_quorum_team::client::evidence::records::{ChangeState, ExceptionKind};
+use git_quorum_team::client::evidence::violation::{Failure, ViolationKind};
+use git_quorum_team::client::evidence::wording::findings::summary;
+use git_quorum_team::client::evidence::wording::labels::{label, verdict_label};
+
 use super::changes;
-use crate::audit::Backing;
-use crate::charter::RefName;
 use crate::cli::report::document::{Severity, Verdict};
 use crate::cli::style::Role;
 use crate::cli::texts::records::stand_ins;
-use crate::client::Bounded;
-use crate::client::evidence::examination::{AuditVerdict, Examination, Extent};
-use crate::client::evidence::findings::kind::FindingKind;
-use crate::client::evidence::findings::model::{AuditFinding, Basis};
-use crate::client::evidence::freshness::Freshness;
-use crate::client::evidence::records::{ChangeState, ExceptionKind};
-use crate::client::evidence::violation::{Failure, ViolationKind};
-use crate::client::evidence::wording::findings::summary;
-use crate::client::evidence::wording::labels::{label, verdict_label};
-use crate::quote;
-use crate::wording::{counted, with_and, with_commas, with_or};
 
 /// How many refs a sentence names.
 const REFS_NAMED: usize = 3;

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::reviewer_answer::is_cut;
-use crate::client::{Error, NextStep};
-use crate::id::Oid;
-use crate::ledger::Verdict;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::reviewer_answer::is_cut;
+use git_quorum_team::client::{Error, NextStep};
+
 use crate::preview::view::{Fate, Opinion, PreviewedChange, PreviewedReview};
 use crate::service::forge::requests::layout::{self, LIST_BYTES, PROBLEM_BYTES, Reported};
 use crate::service::forge::requests::markdown::{folded, limited, paragraphs, prose};
-use crate::wording::with_and;
 
 const ONLY_ADVICE: &str =
     "*This is advice from git-quorum. It runs no tests, signs nothing and takes no commands.*";

@@ -5,15 +5,14 @@ use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::{Address, Kind, Request, RequestState, Token};
+use git_quorum_repository::quote;
+use git_quorum_repository::reader::read_bytes;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::host::Host;
 use serde::Deserialize;
-
-use crate::client::{Code, Error, Result};
-use crate::host::Host;
-use crate::id::Oid;
-use crate::quote;
-use crate::reader::read_bytes;
-use crate::repo::Repo;
 
 /// The largest event that GitHub sends, in bytes.
 const EVENT_BYTES: usize = 25 << 20;

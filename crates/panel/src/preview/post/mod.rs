@@ -6,17 +6,17 @@ mod job;
 #[cfg(test)]
 mod tests;
 
+use git_quorum_core::id::Digest;
 use git_quorum_forge::{
     Account, Error as ApiError, Forge, Network, Post, PostKind, Request, connect_through,
 };
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::host::Host;
 
 use super::reviewers::name_in;
 use super::selection::Selection;
 use super::view::{Fate, Previewed};
-use crate::client::{Code, Error, Result};
-use crate::host::Host;
-use crate::id::Digest;
-use crate::repo::Repo;
 use crate::service::forge::code_of_api_error;
 use crate::service::forge::requests::{layout, markdown};
 use job::Job;

@@ -1,8 +1,8 @@
 use git_quorum_forge::{Kind, RequestState};
+use git_quorum_team::client::changes::reviewing::findings::Finding;
 use serde_json::json;
 
 use super::*;
-use crate::client::changes::reviewing::findings::Finding;
 use crate::preview::view::{Opinion, PreviewedChange, PreviewedFinding, PreviewedReview};
 
 const HEAD: &str = "bb3f278000000000000000000000000000000000";

@@ -1,10 +1,10 @@
 //! The provider in the user's settings of Claude Code, which `--restricted` ignores.
 
+use git_quorum_team::client::Result;
+use git_quorum_team::host::Host;
 use serde_json::{Map, Value, json};
 
 use super::route::{Route, directory, malformed, read};
-use crate::client::Result;
-use crate::host::Host;
 
 /// The settings that choose an account, or name the models of a provider.
 const KEPT: [&str; 4] = [

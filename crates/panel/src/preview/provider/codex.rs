@@ -1,10 +1,10 @@
 //! The provider in the user's settings of Codex, which `--ignore-user-config` ignores.
 
+use git_quorum_team::client::Result;
+use git_quorum_team::host::Host;
 use toml_edit::{DocumentMut, InlineTable, Value};
 
 use super::route::{Route, directory, malformed, read};
-use crate::client::Result;
-use crate::host::Host;
 
 /// The settings that choose a server or an account, or say where the login is.
 const KEPT: [&str; 6] = [

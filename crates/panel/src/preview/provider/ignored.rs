@@ -5,12 +5,12 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use git_quorum_repository::quote;
+use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::host::Host;
 use regex_lite::Regex;
 
 use super::route::{directory, read};
-use crate::client::{Code, Error, Result};
-use crate::host::Host;
-use crate::quote;
 
 /// Patterns for the names of the settings that choose a provider.
 const CLAUDE: &str = concat!(

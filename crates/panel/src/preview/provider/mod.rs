@@ -13,8 +13,9 @@ mod tests;
 
 use std::path::PathBuf;
 
-use crate::client::Result;
-use crate::host::Host;
+use git_quorum_team::client::Result;
+use git_quorum_team::host::Host;
+
 use crate::reviewer::settings::ReviewerSettings;
 pub(super) use route::Route;
 

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 
-use crate::client::{Code, Error, Result};
-use crate::host::Host;
-use crate::quote;
-use crate::reader::{read_bytes, to_text_lossy};
+use git_quorum_repository::quote;
+use git_quorum_repository::reader::{read_bytes, to_text_lossy};
+use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::host::Host;
 
 /// The largest settings file, in bytes.
 const FILE_BYTES: usize = 8 << 20;

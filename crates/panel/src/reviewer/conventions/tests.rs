@@ -1,5 +1,6 @@
+use git_quorum_repository::repo::testing::Sandbox;
+
 use super::*;
-use crate::repo::testing::Sandbox;
 
 const FILE: &str = "100644";
 const LINK: &str = "120000";

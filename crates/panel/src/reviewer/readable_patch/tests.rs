@@ -1,6 +1,7 @@
+use git_quorum_repository::repo::objects::patch::Pathspecs;
+use git_quorum_repository::repo::testing::{Sandbox, lfs_pointer};
+
 use super::*;
-use crate::repo::objects::patch::Pathspecs;
-use crate::repo::testing::{Sandbox, lfs_pointer};
 
 const LIMIT: usize = 20_000;
 

@@ -10,15 +10,15 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use flate2::read::GzDecoder;
+use git_quorum_core::id::{EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{LaneRef, LedgerRefs};
+use git_quorum_gate::clone::POLL_HEADER;
+use git_quorum_gate::pkt_line;
+use git_quorum_repository::repo::{Environment, GitService, HttpCall};
+use git_quorum_team::client::changes::landing::conflict_queue::QUEUE_HEADER;
+use git_quorum_team::client::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADER};
 
-use crate::client::changes::landing::conflict_queue::QUEUE_HEADER;
-use crate::client::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADER};
-use crate::gate::clone::POLL_HEADER;
-use crate::gate::pkt_line;
 use crate::http::{Request, Response};
-use crate::id::{EntryId, ObjectFormat, Oid};
-use crate::ledger::{LaneRef, LedgerRefs};
-use crate::repo::{Environment, GitService, HttpCall};
 use crate::service::panel::{Wake, Waker, Wakers};
 use crate::service::state::StateFile;
 use crate::service::state::directory::Recorded;

@@ -4,16 +4,17 @@ use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::Path;
 
-use crate::background::process::{
+use git_quorum_repository::quote;
+use git_quorum_team::background::process::{
     Daemon, START_TIME, passed_variables, response_time, silent_command, spawn_detached, wait_for,
 };
-use crate::background::{Manager, Registration, Unit, lock};
-use crate::client::excerpt::{REASON, start_of};
-use crate::client::file::{create_private_directory, directory_of};
-use crate::client::{Code, Error, Note, Result};
-use crate::host::Host;
+use git_quorum_team::background::{Manager, Registration, Unit, lock};
+use git_quorum_team::client::excerpt::{REASON, start_of};
+use git_quorum_team::client::file::{create_private_directory, directory_of};
+use git_quorum_team::client::{Code, Error, Note, Result};
+use git_quorum_team::host::Host;
+
 use crate::http::{Token, is_silent};
-use crate::quote;
 use crate::service::state::home::{Address, Home};
 
 /// How much of two programs is compared at a time.

@@ -6,13 +6,13 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use git_quorum_team::background::lock::acquire;
+use git_quorum_team::client::file::create_private_directory;
+use git_quorum_team::client::{Code, Context, Error, NextStep, Result};
 use rustix::process::{Resource, getrlimit, setrlimit};
 
 use super::git_server;
 use super::supervisor::{Supervised, supervise};
-use crate::background::lock::acquire;
-use crate::client::file::create_private_directory;
-use crate::client::{Code, Context, Error, NextStep, Result};
 use crate::http::{Request, Response, Server, Token};
 use crate::service::health::is_service_healthy;
 use crate::service::panel::{PanelNews, Serve, Wakers};

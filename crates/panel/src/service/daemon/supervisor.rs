@@ -12,10 +12,12 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use crate::client::file::{directory_of, json_line};
-use crate::client::{Context, Error, Result, Session, WriteOptions};
-use crate::id::Digest;
-use crate::repo::Repo;
+use git_quorum_core::id::Digest;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::lazily_despite_damage;
+use git_quorum_team::client::file::{directory_of, json_line};
+use git_quorum_team::client::{Context, Error, Result, Session, WriteOptions};
+
 use crate::service::forge::{DryPush, MirrorState, Standby};
 use crate::service::panel::opening::{fetched_session, open_clone};
 use crate::service::panel::proof::{Bench, Proof};
@@ -28,7 +30,6 @@ use crate::service::panel::{
 use crate::service::restore::ensure_may_sign;
 use crate::service::state::signed::{SignedSettings, unsigned};
 use crate::service::state::{MachineState, PanelHome, StateFile, check_signature};
-use crate::store::lazily_despite_damage;
 
 /// How often the service looks for new panels and requests.
 const POLL: Duration = Duration::from_secs(1);

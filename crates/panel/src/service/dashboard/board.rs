@@ -2,19 +2,20 @@
 
 use std::cmp::Reverse;
 
+use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_team::client::changes::attention::Need;
+use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::client::changes::forge::roster::MachineRoster;
+use git_quorum_team::client::changes::state::dormant::Dormant;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::status::Duty;
+use git_quorum_team::client::design::is_design_decision;
+use git_quorum_team::client::evidence::fault_view::{FaultView, first_faults};
+use git_quorum_team::client::{Bounded, NextStep, Note, Result};
+
 use super::Reader;
 use super::progress::Progress;
-use crate::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
-use crate::client::changes::attention::Need;
-use crate::client::changes::forge::branches::ForgeBranchView;
-use crate::client::changes::forge::roster::MachineRoster;
-use crate::client::changes::state::dormant::Dormant;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::Duty;
-use crate::client::design::is_design_decision;
-use crate::client::evidence::fault_view::{FaultView, first_faults};
-use crate::client::{Bounded, NextStep, Note, Result};
-use crate::id::{EntryId, Oid};
 use crate::service::attention::attention;
 use crate::service::health::PanelHealth;
 use crate::service::own_machine::roster;

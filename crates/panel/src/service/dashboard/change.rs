@@ -2,24 +2,25 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::objects::patch::{NumberedFile, Pathspecs};
+use git_quorum_team::client::changes::attention::{Need, need_of_change, owner_of};
+use git_quorum_team::client::changes::messages::notices::standing_comments;
+use git_quorum_team::client::changes::reviewing::background::Background;
+use git_quorum_team::client::changes::reviewing::diff::patch_of;
+use git_quorum_team::client::changes::reviewing::finding_likeness::latest_forms;
+use git_quorum_team::client::changes::reviewing::finding_state::{TrackedFinding, findings_of};
+use git_quorum_team::client::changes::reviewing::findings::SignedFinding;
+use git_quorum_team::client::changes::reviewing::show::charter_difference;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::versions::replaced_changes;
+use git_quorum_team::client::evidence::facts::{ProposalFacts, proposal_facts};
+use git_quorum_team::client::{Error, Result};
+
 use super::Reader;
 use super::progress::Progress;
 use super::transcript::Transcript;
-use crate::charter::MemberName;
-use crate::client::changes::attention::{Need, need_of_change, owner_of};
-use crate::client::changes::messages::notices::standing_comments;
-use crate::client::changes::reviewing::background::Background;
-use crate::client::changes::reviewing::diff::patch_of;
-use crate::client::changes::reviewing::finding_likeness::latest_forms;
-use crate::client::changes::reviewing::finding_state::{TrackedFinding, findings_of};
-use crate::client::changes::reviewing::findings::SignedFinding;
-use crate::client::changes::reviewing::show::charter_difference;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::versions::replaced_changes;
-use crate::client::evidence::facts::{ProposalFacts, proposal_facts};
-use crate::client::{Error, Result};
-use crate::id::{EntryId, Oid};
-use crate::repo::objects::patch::{NumberedFile, Pathspecs};
 use crate::service::state::Usage;
 
 /// How much of a patch a page has, in bytes.

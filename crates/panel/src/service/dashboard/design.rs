@@ -1,9 +1,10 @@
 //! The design decisions of a ledger.
 
+use git_quorum_team::client::Bounded;
+use git_quorum_team::client::design::Design;
+use git_quorum_team::client::questions::design_list::DesignDecisionView;
+
 use super::Reader;
-use crate::client::Bounded;
-use crate::client::design::Design;
-use crate::client::questions::design_list::DesignDecisionView;
 
 impl Reader {
     /// Returns design decisions in any state, the latest first, without the first `skip`.

@@ -3,23 +3,24 @@
 use std::cmp::Reverse;
 use std::collections::HashMap;
 
+use git_quorum_audit::reverts::reverts;
+use git_quorum_core::consensus::{State, Subject};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::forge::clearance::last_merges;
+use git_quorum_team::client::changes::forge::request::RequestView;
+use git_quorum_team::client::changes::messages::notices::is_disputed;
+use git_quorum_team::client::changes::proposing::branch_claim::claimed_branch;
+use git_quorum_team::client::changes::reviewing::finding_likeness::latest_forms;
+use git_quorum_team::client::changes::reviewing::finding_state::{TrackedFinding, findings_of};
+use git_quorum_team::client::changes::state::status::{ProposalState, Status};
+use git_quorum_team::client::evidence::facts::{ProposalFacts, proposal_facts};
+use git_quorum_team::client::evidence::records::defects::{KnownDefect, may_have_defects};
+use git_quorum_team::client::evidence::records::record::ChangeState;
+use git_quorum_team::client::evidence::records::recorder::Recorder;
+
 use super::Reader;
-use crate::audit::reverts::reverts;
-use crate::client::Result;
-use crate::client::changes::forge::clearance::last_merges;
-use crate::client::changes::forge::request::RequestView;
-use crate::client::changes::messages::notices::is_disputed;
-use crate::client::changes::proposing::branch_claim::claimed_branch;
-use crate::client::changes::reviewing::finding_likeness::latest_forms;
-use crate::client::changes::reviewing::finding_state::{TrackedFinding, findings_of};
-use crate::client::changes::state::status::{ProposalState, Status};
-use crate::client::evidence::facts::{ProposalFacts, proposal_facts};
-use crate::client::evidence::records::defects::{KnownDefect, may_have_defects};
-use crate::client::evidence::records::record::ChangeState;
-use crate::client::evidence::records::recorder::Recorder;
-use crate::consensus::{State, Subject};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
 
 /// A part of the history.
 pub struct History {

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ConditionKind, ConditionReport};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::checks::test_result::{TestResult, TestedAs, test_results};
+use git_quorum_team::client::changes::forge::relayed::RelayedAct;
+use git_quorum_team::client::changes::landing::conflict_queue::QueuePlace;
+use git_quorum_team::client::changes::proposing::branch_claim::claimed_branch;
+use git_quorum_team::client::changes::reviewing::findings::SignedFinding;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+
 use super::Reader;
-use crate::charter::MemberName;
-use crate::client::Result;
-use crate::client::changes::checks::test_result::{TestResult, TestedAs, test_results};
-use crate::client::changes::forge::relayed::RelayedAct;
-use crate::client::changes::landing::conflict_queue::QueuePlace;
-use crate::client::changes::proposing::branch_claim::claimed_branch;
-use crate::client::changes::reviewing::findings::SignedFinding;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::consensus::{ConditionKind, ConditionReport};
-use crate::ledger::Verdict;
 
 /// A change with its steps.
 pub struct Progress {

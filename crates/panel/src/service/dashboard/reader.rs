@@ -2,12 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::charter::MemberName;
-use crate::client::changes::attention::Need;
-use crate::client::changes::attention::takeover;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::{Context, Result, Session};
-use crate::repo::Repo;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::changes::attention::Need;
+use git_quorum_team::client::changes::attention::takeover;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::{Context, Result, Session};
+
 use crate::service::health::PanelHealth;
 use crate::service::state::RunningJob;
 

@@ -1,10 +1,11 @@
 //! Notices that a page is out of date, from the times of a few directories.
 
+use git_quorum_core::ledger::LedgerRefs;
+use git_quorum_repository::store::LedgerStamps;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::session::usual_remote;
+
 use super::Reader;
-use crate::client::Result;
-use crate::client::session::usual_remote;
-use crate::ledger::LedgerRefs;
-use crate::store::LedgerStamps;
 
 impl Reader {
     /// Returns a function that reports whether the lanes or the panel's files have changed since

@@ -4,14 +4,15 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::changes::checks::test_result::test_results;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::evidence::facts::proposal_facts;
+use git_quorum_team::client::runtime::jobs::Logs;
+use git_quorum_team::client::{Code, Error, NextStep, Result};
+
 use super::Reader;
-use crate::charter::MemberName;
-use crate::client::changes::checks::test_result::test_results;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::evidence::facts::proposal_facts;
-use crate::client::runtime::jobs::Logs;
-use crate::client::{Code, Error, NextStep, Result};
-use crate::id::EntryId;
 use crate::reviewer::prompt::review_key;
 use crate::service::state::Record;
 use crate::service::state::directory::Tail;

@@ -2,6 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Period;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::store::{ForgeDraft, request_proposal};
+use git_quorum_team::client::runtime::events::{Event, EventKind};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::session::ref_choice::choose_ref;
+use git_quorum_team::client::{Context, NextStep, Result, WriteOptions};
+
 use super::condition::MirrorCondition;
 use super::connection::Commits;
 use super::direct::landed::LandedBranch;
@@ -14,16 +24,7 @@ use super::publication::{Publication, Publisher};
 use super::requests::history::{Branch, Memo};
 use super::requests::reconciler::{History, NewProposal};
 use super::requests::tracker::RequestClone;
-use crate::charter::RefName;
-use crate::client::runtime::events::{Event, EventKind};
-use crate::client::session::Session;
-use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Context, NextStep, Result, WriteOptions};
-use crate::consensus::Period;
-use crate::id::Oid;
-use crate::ledger::RefProposal;
 use crate::service::state::StateFile;
-use crate::store::{ForgeDraft, request_proposal};
 
 /// The setting of the panel's clone which shows that its mirror has had a memory.
 const HAS_RUN_KEY: &str = "quorum.mirrored";

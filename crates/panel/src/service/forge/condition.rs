@@ -2,12 +2,11 @@
 
 use std::mem::discriminant;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::{FileObstacle, RepoError};
+use git_quorum_team::client::{Code, Error};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::client::{Code, Error};
-use crate::id::{EntryId, Oid};
-use crate::repo::{FileObstacle, RepoError};
 
 /// The result of a contact with the forge. An error is the condition that it leaves a mirror in.
 pub(crate) type ForgeResult<T> = Result<T, MirrorCondition>;

@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
 use git_quorum_forge::Forge;
+use git_quorum_repository::repo::{Objects, RefPush, RepoError};
+use git_quorum_team::client::Result;
 
 use super::condition::ForgeResult;
 use super::intake::Findings;
 use super::publication::{Offer, Updates};
-use crate::charter::RefName;
-use crate::client::Result;
-use crate::id::Oid;
-use crate::repo::{Objects, RefPush, RepoError};
 
 /// The values of refs on the forge, by name.
 pub(crate) type Listing = BTreeMap<String, Oid>;

@@ -5,7 +5,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
 use git_quorum_forge::Kind;
+use git_quorum_team::client::{Code, Error, Result};
 
 use super::condition::MirrorCondition;
 use super::direct::mirror::{Mirror, MirrorClone};
@@ -17,10 +21,6 @@ use super::requests::{RequestSettings, SigningPlan};
 use super::schedule::{Contact, Pace, Schedule};
 use super::settings::MirrorSettings;
 use super::task::{Report, Task};
-use crate::charter::{MemberName, RefName};
-use crate::client::{Code, Error, Result};
-use crate::consensus::Tally;
-use crate::id::EntryId;
 use crate::service::state::Rival;
 
 /// A panel's clone and files: real ones, or models in the simulator.

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use crate::charter::RefName;
-use crate::client::{Code, Error, Result};
-use crate::gate::settings::LEDGER_KEY;
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::{RefEdit, Repo};
-use crate::store::{Trust, load};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_gate::settings::LEDGER_KEY;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{RefEdit, Repo};
+use git_quorum_repository::store::{Trust, load};
+use git_quorum_team::client::{Code, Error, Result};
 
 /// Sets a forge branch of the gated repository at `copy` to `value`, a commit that `clone` has
 /// fetched from the forge. The branch may be absent, and may move backwards.

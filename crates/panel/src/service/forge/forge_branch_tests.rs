@@ -3,6 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ed25519_dalek::{Signer as _, SigningKey};
+use git_quorum_core::charter::{Charter, ProposedCharter, RefName};
+use git_quorum_core::consensus::{Tally, agreement_statement, pre_authentication_encoding};
+use git_quorum_core::id::{EntryId, LedgerNonce, ObjectFormat, Oid};
+use git_quorum_core::ledger::testing::charter_protecting;
+use git_quorum_core::ledger::{
+    CharterProposal, GenesisPayload, LedgerRefs, Payload, Precommit, Prevote, Review, Statement,
+    Unsigned, Verdict, encode, encode_genesis, parse, signed_data,
+};
+use git_quorum_repository::repo::testing::Sandbox;
+use git_quorum_repository::repo::{RefEdit, Repo};
+use git_quorum_repository::store::{exchange, lane_of, push_kept};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Code, Context, Result, WriteOptions};
 use serde_json::json;
 
 use super::clone::{CloneState, OpenClone};
@@ -13,20 +26,7 @@ use super::publication::{Offer, Publisher, Selection};
 use super::task::Report;
 use super::testing::{MAIN, proposal_of_file};
 use super::{ForgeRemote, MirrorSettings, MirrorState, is_forge_ahead};
-use crate::charter::{Charter, ProposedCharter, RefName};
-use crate::client::session::Session;
-use crate::client::{Code, Context, Result, WriteOptions};
-use crate::consensus::{Tally, agreement_statement, pre_authentication_encoding};
-use crate::id::{EntryId, LedgerNonce, ObjectFormat, Oid};
-use crate::ledger::testing::charter_protecting;
-use crate::ledger::{
-    CharterProposal, GenesisPayload, LedgerRefs, Payload, Precommit, Prevote, Review, Statement,
-    Unsigned, Verdict, encode, encode_genesis, parse, signed_data,
-};
-use crate::repo::testing::Sandbox;
-use crate::repo::{RefEdit, Repo};
 use crate::reviewer::rules::commit_with_rules;
-use crate::store::{exchange, lane_of, push_kept};
 
 /// The home of a ledger of one member, a panel's clone of it, and an empty forge.
 struct Panel {

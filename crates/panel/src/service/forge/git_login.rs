@@ -9,12 +9,12 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use git_quorum_forge::{self as api, Address, Installation, Kind};
+use git_quorum_repository::repo::{Login, Repo, TransportError};
+use git_quorum_team::client::{Error, Result};
 use zeroize::Zeroizing;
 
 use super::api_error::code_of_api_error;
 use super::identity::{Identity, network_of};
-use crate::client::{Error, Result};
-use crate::repo::{Login, Repo, TransportError};
 
 /// The result of a command that reaches the forge.
 pub(super) type Transfer<T> = std::result::Result<T, TransportError>;

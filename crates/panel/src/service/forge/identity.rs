@@ -6,12 +6,11 @@
 use std::path::Path;
 
 use git_quorum_forge::{self as api, Address, App, Forge, Network, Token};
+use git_quorum_repository::quote;
+use git_quorum_repository::reader::{ReadError, read_text};
+use git_quorum_repository::repo::Environment;
+use git_quorum_team::client::{Code, Error, Result};
 use zeroize::Zeroizing;
-
-use crate::client::{Code, Error, Result};
-use crate::quote;
-use crate::reader::{ReadError, read_text};
-use crate::repo::Environment;
 
 /// No token has a space.
 const APP_PREFIX: &str = "app ";

@@ -6,21 +6,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Tally, leads_to};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, LaneRef};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::RefPush;
+use git_quorum_repository::store::{is_genesis_name, keeper_of, lane_of};
+use git_quorum_team::client::Result;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::session::published::{Geneses, LEDGERS_NAMED};
+
 use super::lacking::{GateView, RefGroup, commit_of, is_undecided, linked};
 use super::publication::{ever_had_forge_branch, is_for_machines, present_refs};
 use super::remote::{ForgeRemote, deletion, forward, words_of};
 use super::rival::{find_rival, unknown_lanes};
-use crate::charter::MemberName;
-use crate::client::Result;
-use crate::client::session::Session;
-use crate::client::session::published::{Geneses, LEDGERS_NAMED};
-use crate::consensus::{Tally, leads_to};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, LaneRef};
-use crate::quote;
-use crate::repo::RefPush;
 use crate::service::state::Rival;
-use crate::store::{is_genesis_name, keeper_of, lane_of};
 
 /// The most refs that one push deletes.
 const MAX_DELETIONS: usize = 100;

@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::charter::MemberName;
-use crate::consensus::{Admission, Proposal, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, LaneRef};
-use crate::store::{Budget, KeptChain, Loaded, Purpose, lane_of, purpose_of_ref};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Admission, Proposal, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, LaneRef};
+use git_quorum_repository::store::{Budget, KeptChain, Loaded, Purpose, lane_of, purpose_of_ref};
 
 /// Among how many of a member's last entries the panel looks for a clearance that no ref keeps.
 const RECENT_ENTRIES: u64 = 500;

@@ -5,7 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
 use git_quorum_forge::Forge;
+use git_quorum_repository::repo::{RefPush, Repo};
+use git_quorum_repository::store::lazily_despite_damage;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Context, Error, Result};
 
 use super::condition::ForgeResult;
 use super::connection::{Commits, Connection, Listing};
@@ -14,13 +20,7 @@ use super::follow::follow_forge;
 use super::intake::{Findings, Intake};
 use super::publication::{Offer, Updates};
 use super::remote::ForgeRemote;
-use crate::charter::RefName;
-use crate::client::session::Session;
-use crate::client::{Context, Error, Result};
-use crate::id::Oid;
-use crate::repo::{RefPush, Repo};
 use crate::service::state::Rival;
-use crate::store::lazily_despite_damage;
 
 /// The connection of one thread.
 pub(super) struct Network {

@@ -3,18 +3,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::LaneRef;
+use git_quorum_repository::repo::RefPush;
+use git_quorum_repository::store::{Loaded, picked_versions};
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::attention::{need_of_change, owner_of};
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::session::machines::Machine;
+use git_quorum_team::client::session::published::{Geneses, landed_ref};
+use git_quorum_team::client::session::{Session, usual_remote};
+
 use super::lacking::{commit_of, is_undecided};
-use crate::client::Result;
-use crate::client::changes::attention::{need_of_change, owner_of};
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::session::machines::Machine;
-use crate::client::session::published::{Geneses, landed_ref};
-use crate::client::session::{Session, usual_remote};
-use crate::consensus::{Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::LaneRef;
-use crate::repo::RefPush;
-use crate::store::{Loaded, picked_versions};
 
 /// What the forge should have of one ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -7,12 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::backoff::time_left;
+use git_quorum_repository::quote;
+
 use super::condition::{ForgeResult, MirrorCondition};
 use super::publication::{Offer, Publication, Selection};
 use super::schedule::Schedule;
-use crate::backoff::time_left;
-use crate::id::EntryId;
-use crate::quote;
 
 /// How many refused commits a message names.
 const NAMED: usize = 5;

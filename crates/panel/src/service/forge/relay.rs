@@ -6,16 +6,17 @@
 
 use std::time::Duration;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_repository::backoff::time_left;
+use git_quorum_repository::store::charter_in_force;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::session::machines::Machine;
+
 use super::connection::{Connection, Listing};
 use super::intake::Findings;
 use super::remote::LEDGERS;
 use super::schedule::{Pace, Schedule};
-use crate::backoff::time_left;
-use crate::charter::RefName;
-use crate::client::Result;
-use crate::client::session::machines::Machine;
-use crate::consensus::Tally;
-use crate::store::charter_in_force;
 
 /// For how long the lanes count as current after a poll. It covers two idle pauses.
 const CURRENT: Duration = Duration::from_secs(180);
@@ -175,8 +176,9 @@ impl Relay {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::id::Oid;
+
     use super::*;
-    use crate::id::Oid;
     use crate::service::forge::testing::MAIN;
 
     const LANE: &str = "refs/quorum/1/lane/a";

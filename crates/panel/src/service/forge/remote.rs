@@ -2,18 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{
+    Expect, GitError, PushReport, PushStatus, RefPush, Repo, RepoError, TransportError,
+    remote_label,
+};
+use git_quorum_team::client::{Code, Error, Result};
+
 use super::condition::{ForgeResult, MirrorCondition};
 use super::git_login::{GitLogin, Transfer};
 use super::ref_limit::RefLimit;
 use super::settings::MirrorSettings;
-use crate::charter::RefName;
-use crate::client::{Code, Error, Result};
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::{
-    Expect, GitError, PushReport, PushStatus, RefPush, Repo, RepoError, TransportError,
-    remote_label,
-};
 
 /// Matches the refs of all ledgers.
 pub(super) const LEDGERS: &str = "refs/quorum/*";

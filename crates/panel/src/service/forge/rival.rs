@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::charter::{MemberName, PublicKey};
-use crate::client::Result;
-use crate::id::{EntryId, Oid};
-use crate::ledger::Dag;
+use git_quorum_core::charter::{MemberName, PublicKey};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Dag;
+use git_quorum_repository::store::Loaded;
+use git_quorum_team::client::Result;
+
 use crate::service::state::Rival;
-use crate::store::Loaded;
 
 /// Below how many commits of rubbish the panel still looks for an entry.
 pub(super) const SEARCHED_COMMITS: usize = 100;
@@ -85,12 +86,13 @@ fn load_below_rubbish(loaded: &mut Loaded, mut commit: Oid) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::ledger::LedgerRefs;
+    use git_quorum_core::ledger::testing::{SignedLine, signed_line};
+    use git_quorum_repository::repo::testing::Sandbox;
+    use git_quorum_repository::repo::{RefEdit, Repo};
+    use git_quorum_repository::store::{Trust, load};
+
     use super::*;
-    use crate::ledger::LedgerRefs;
-    use crate::ledger::testing::{SignedLine, signed_line};
-    use crate::repo::testing::Sandbox;
-    use crate::repo::{RefEdit, Repo};
-    use crate::store::{Trust, load};
 
     /// The clone of a panel whose member `a` has signed two entries.
     struct Panel {

@@ -8,16 +8,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::runtime::events::Event;
+use git_quorum_team::client::runtime::jobs::Alarm;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Error, NextStep, Result, choose_remote};
+
 use super::clone::{CloneState, OpenClone};
 use super::driver::{Driver, Step};
 use super::network::Network;
 use super::requests::SigningPlan;
 use super::task::{Report, Task};
-use crate::client::runtime::events::Event;
-use crate::client::runtime::jobs::Alarm;
-use crate::client::session::Session;
-use crate::client::{Error, NextStep, Result, choose_remote};
-use crate::id::EntryId;
 
 /// How long a panel that opens waits for the relay's first poll. A silent forge must not stop it.
 const FIRST_POLL: Duration = Duration::from_secs(5);

@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::backoff::{Backoff, time_left};
+use git_quorum_repository::backoff::{Backoff, time_left};
 
 /// The first pause after a refusal, in push intervals. By default that is a minute.
 const FIRST_REFUSAL: u32 = 6;

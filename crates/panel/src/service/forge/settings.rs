@@ -4,11 +4,10 @@ use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
 use git_quorum_forge::GitAddress;
+use git_quorum_repository::repo::Login;
 use serde::Deserialize;
-
-use crate::charter::MemberName;
-use crate::repo::Login;
 
 /// Seconds between two polls. A poll takes up to four HTTP requests, with a redirect and a login. So
 /// an idle hour takes at most 48.

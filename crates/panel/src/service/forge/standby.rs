@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use git_quorum_team::client::{Context, Result, Session, choose_remote};
+
 use super::condition::MirrorCondition;
 use super::connection::Connection as _;
 use super::driver::DriverSettings;
@@ -10,7 +12,6 @@ use super::network::Network;
 use super::publication::present_refs;
 use super::relay::RelayPoll;
 use super::remote::forward;
-use crate::client::{Context, Result, Session, choose_remote};
 
 /// The longest pause between two polls. The others may already wait for this machine.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);

@@ -2,13 +2,14 @@
 //!
 //! A task changes no state of the panel. So nobody waits for it, and one that ends late does no harm.
 
+use git_quorum_repository::repo::RefPush;
+use git_quorum_team::client::Result;
+
 use super::condition::ForgeResult;
 use super::connection::Connection;
 use super::direct::visit::{MirrorReport, MirrorVisit};
 use super::relay::{RelayNews, RelayPoll};
 use super::requests::visit::{RequestReport, RequestVisit};
-use crate::client::Result;
-use crate::repo::RefPush;
 
 /// A poll of the relay can run beside one task of the other kinds.
 pub(crate) enum Task {

@@ -1,7 +1,7 @@
 //! What the tests with real repositories share.
 
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::{RefProposal, Statement};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement};
 
 pub const MAIN: &str = "refs/heads/main";
 

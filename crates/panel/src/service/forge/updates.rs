@@ -4,17 +4,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{LaneRef, LedgerRefs};
+use git_quorum_repository::repo::{Expect, RefPush, RepoError};
+use git_quorum_repository::store::{
+    Budget, KeptChain, KeptError, Loaded, Trust, is_exempt_from_ref, kept_versions, load,
+};
+
 use super::condition::{ForgeResult, MirrorCondition};
 use super::publication::{LedgerCopy, Offer, Selection, Updates};
 use super::remote::{ForgeRemote, deletion, forward};
 use super::rival::{SEARCHED_COMMITS, key_of, load_lanes, unknown_lanes};
-use crate::charter::MemberName;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{LaneRef, LedgerRefs};
-use crate::repo::{Expect, RefPush, RepoError};
-use crate::store::{
-    Budget, KeptChain, KeptError, Loaded, Trust, is_exempt_from_ref, kept_versions, load,
-};
 
 /// The most `proposal/` refs in one push. A member's flood of them must not make the push fail.
 const MAX_PROPOSALS: usize = 500;

@@ -3,25 +3,26 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::client::changes::reviewing::review::review;
+use git_quorum_team::client::changes::reviewing::withdrawn::check_not_withdrawn;
+use git_quorum_team::client::changes::state::stopped::kind_for_person;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{
+    Answer, Code, Context, Error, NextStep, Result, WriteOptions, Writer, parse_name,
+};
+use git_quorum_team::host::Host;
+use git_quorum_team::host::network::NETWORK;
+use git_quorum_team::host::toolchains::manager_roots;
+
 use super::planner::History;
 use super::repetition::fingerprint;
 use super::settings::Settings;
 use super::survey::paths_of;
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::response::ProposalAnswer;
-use crate::client::changes::reviewing::review::review;
-use crate::client::changes::reviewing::withdrawn::check_not_withdrawn;
-use crate::client::changes::state::stopped::kind_for_person;
-use crate::client::session::Session;
-use crate::client::{
-    Answer, Code, Context, Error, NextStep, Result, WriteOptions, Writer, parse_name,
-};
-use crate::hint::Hint;
-use crate::host::Host;
-use crate::host::network::NETWORK;
-use crate::host::toolchains::manager_roots;
-use crate::id::EntryId;
-use crate::quote;
 use crate::reviewer::isolation::Isolation;
 use crate::reviewer::no_result::NoResult;
 use crate::reviewer::program::{Program, prompt_text};

@@ -6,9 +6,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
-use crate::charter::MemberName;
-use crate::client::{Error, Result};
-use crate::repo::{Scratch, remove_all};
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::repo::{Scratch, remove_all};
+use git_quorum_team::client::{Error, Result};
 
 /// The caches of a panel, one for each check. Clones share them.
 #[derive(Debug, Clone)]

@@ -4,12 +4,12 @@
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
+use git_quorum_core::id::{Digest, Oid};
+use git_quorum_repository::repo::{Keeping, Repo, WarmDirectory, Warmth};
+use git_quorum_team::client::Result;
+use git_quorum_team::client::file::create_private_directory;
 use serde::{Deserialize, Serialize};
 
-use crate::client::Result;
-use crate::client::file::create_private_directory;
-use crate::id::{Digest, Oid};
-use crate::repo::{Keeping, Repo, WarmDirectory, Warmth};
 use crate::service::state::StateFile;
 
 /// After how long the main branch is tested cold again, if warm runs have landed.

@@ -3,6 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::store::LedgerStamps;
+use git_quorum_team::client::note::Note;
+use git_quorum_team::client::runtime::events::{Event, EventKind, Happening};
+use git_quorum_team::client::runtime::jobs::Job;
+use git_quorum_team::client::runtime::landing::Lander;
+use git_quorum_team::client::runtime::member_loop::{
+    CloneNode, LoopOptions, SHORTEST, glance_after,
+};
+use git_quorum_team::client::runtime::moment::Moment;
+use git_quorum_team::client::runtime::tick::{Tick, Ticker};
+use git_quorum_team::client::{Context, Error, Result, Session, WriteOptions};
+
 use super::guards::Guards;
 use super::jobs::{Jobs, Permit, Surroundings};
 use super::keys::CloneKeys;
@@ -19,21 +32,11 @@ use super::survey::{Sources, Survey, date, main_branch};
 use super::team_settings::TeamDuties;
 use super::testers::Testers;
 use super::watchdog::Watchdog;
-use crate::client::note::Note;
-use crate::client::runtime::events::{Event, EventKind, Happening};
-use crate::client::runtime::jobs::Job;
-use crate::client::runtime::landing::Lander;
-use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
-use crate::client::runtime::moment::Moment;
-use crate::client::runtime::tick::{Tick, Ticker};
-use crate::client::{Context, Error, Result, Session, WriteOptions};
-use crate::id::{EntryId, Oid};
 use crate::service::forge::RunningDriver;
 use crate::service::forge::driver::Driver;
 use crate::service::state::directory::Directory;
 use crate::service::state::memory::Memory;
 use crate::service::state::{Health, Limits, Rival, StateFile};
-use crate::store::LedgerStamps;
 
 /// How often a panel looks at its own repository although no push has come. Somebody may have
 /// written there by its path.

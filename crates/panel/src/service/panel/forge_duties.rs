@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::charter::MemberName;
-use crate::client::{Error, Remote, Result, Retry, Workspace, Writer};
-use crate::consensus::{State, Tally};
-use crate::id::{Digest, EntryId};
-use crate::ledger::{Content, Statement, limits};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{State, Tally};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{Content, Statement, limits};
+use git_quorum_repository::store::charter_in_force;
+use git_quorum_team::client::{Error, Remote, Result, Retry, Workspace, Writer};
+
 use crate::service::forge::requests::SigningPlan;
-use crate::store::charter_in_force;
 
 /// The most statements in one entry. The rest of it is left to votes.
 const STATEMENTS: usize = limits::STATEMENTS / 2;

@@ -5,15 +5,16 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::backoff::Backoff;
+use git_quorum_repository::repo::{Login, Repo, SubmodulePointer, submodule_url};
+use git_quorum_team::client::changes::hazards::binaries::BinaryGuard;
+use git_quorum_team::client::changes::hazards::guards::{Hazard, HazardKind, inspect};
+use git_quorum_team::client::runtime::jobs::{Alarm, Job};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Error, Result};
+
 use super::planner::{Guard, OpenChange};
-use crate::backoff::Backoff;
-use crate::client::changes::hazards::binaries::BinaryGuard;
-use crate::client::changes::hazards::guards::{Hazard, HazardKind, inspect};
-use crate::client::runtime::jobs::{Alarm, Job};
-use crate::client::session::Session;
-use crate::client::{Error, Result};
-use crate::id::{EntryId, Oid};
-use crate::repo::{Login, Repo, SubmodulePointer, submodule_url};
 use crate::service::forge::{GitLogin, MirrorSettings};
 
 /// How long the address of a submodule may take to serve one commit.

@@ -2,11 +2,12 @@
 
 use std::ffi::OsString;
 
+use git_quorum_repository::confine::CACHES;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::runtime::jobs::shell_command;
+use git_quorum_team::host::Host;
+
 use super::settings::TesterSettings;
-use crate::client::Result;
-use crate::client::runtime::jobs::shell_command;
-use crate::confine::CACHES;
-use crate::host::Host;
 use crate::reviewer::isolation::read_secrets;
 
 /// The variables that are `true` in a job. Turborepo and Nx would repeat a cached pass after a change
@@ -59,8 +60,9 @@ mod tests {
     use std::fs;
     use std::process::Command;
 
+    use git_quorum_repository::repo::testing::executable;
+
     use super::*;
-    use crate::repo::testing::executable;
 
     /// Runs a line as a tester with these settings would. `TOP` stands for the job's directory.
     fn printed(settings: &str, environment: &[(&str, &str)], line: &str) -> String {

@@ -5,6 +5,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_team::client::changes::checks::check::CheckOutcome;
+use git_quorum_team::client::runtime::events::{Event, EventKind};
+use git_quorum_team::client::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Clock, Error, Result};
+
 use super::main_branch::run_on;
 use super::planner::{JobId, JobResult, Load, NewJob, Priority, ReviewKind, Work};
 use super::reruns::Candidate;
@@ -12,13 +20,6 @@ use super::runner::Shared;
 use super::survey::date;
 use super::test_run::TestRun;
 use super::testers::Testers;
-use crate::charter::MemberName;
-use crate::client::changes::checks::check::CheckOutcome;
-use crate::client::runtime::events::{Event, EventKind};
-use crate::client::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
-use crate::client::session::Session;
-use crate::client::{Clock, Error, Result};
-use crate::id::{Digest, EntryId};
 use crate::reviewer::program::Program;
 use crate::reviewer::prompt::Assignment;
 use crate::reviewer::reading::Reading;

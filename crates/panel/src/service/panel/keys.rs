@@ -1,15 +1,16 @@
 //! The keys of a panel in its clone, and what is checked before they sign.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_team::client::changes::reviewing::last_word::check_may_still_count;
+use git_quorum_team::client::changes::reviewing::review::{check_objects, repeats_latest_review};
+use git_quorum_team::client::runtime::member_loop::CloneNode;
+use git_quorum_team::client::runtime::tick::Node as _;
+use git_quorum_team::client::{Code, Error, GitRemote, MemberClone, Participant, Result, Writer};
+
 use super::members::Keys;
 use super::settings::Settings;
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::last_word::check_may_still_count;
-use crate::client::changes::reviewing::review::{check_objects, repeats_latest_review};
-use crate::client::runtime::member_loop::CloneNode;
-use crate::client::runtime::tick::Node as _;
-use crate::client::{Code, Error, GitRemote, MemberClone, Participant, Result, Writer};
-use crate::consensus::Tally;
-use crate::ledger::{Statement, Verdict};
 use crate::service::state::PanelHome;
 
 /// The keys that the settings of a panel name.

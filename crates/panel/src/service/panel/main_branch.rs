@@ -3,13 +3,14 @@
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
+use git_quorum_team::client::Result;
+use git_quorum_team::client::runtime::jobs::Logs;
+use git_quorum_team::client::session::Session;
+
 use super::planner::{MainBranch, checks_with_commands};
 use super::survey::main_branch;
 use super::test_run::TestRun;
 use super::testers::Testers;
-use crate::client::Result;
-use crate::client::runtime::jobs::Logs;
-use crate::client::session::Session;
 use crate::service::state::MainCheck;
 
 /// Runs each check once on the main branch, as the panel would, and waits for the results.

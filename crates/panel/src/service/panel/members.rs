@@ -5,19 +5,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_audit::provenance::name_panel;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{State, Tally};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_repository::store::charter_in_force;
+use git_quorum_team::client::runtime::events::{Event, EventKind};
+use git_quorum_team::client::runtime::tick::{Merges, Node, Ticker};
+use git_quorum_team::client::session::test_queue::TestQueue;
+use git_quorum_team::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
+
 use super::forge_duties::{ForgeDuties, digest};
 use super::planner::is_due;
-use crate::audit::provenance::name_panel;
-use crate::charter::MemberName;
-use crate::client::runtime::events::{Event, EventKind};
-use crate::client::runtime::tick::{Merges, Node, Ticker};
-use crate::client::session::test_queue::TestQueue;
-use crate::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
-use crate::consensus::{State, Tally};
-use crate::id::{Digest, EntryId};
-use crate::ledger::{Statement, Verdict};
 use crate::service::forge::requests::SigningPlan;
-use crate::store::charter_in_force;
 
 /// After how long a voter looks at news even if no vote seems due. Rare duties rely on that, such as
 /// relaying entries.

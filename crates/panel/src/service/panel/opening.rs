@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
+use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{
+    Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions,
+};
+use git_quorum_team::host::Host;
+
 use super::jobs::Programs;
 use super::queue::Waker;
 use super::settings::Settings;
-use crate::client::session::Session;
-use crate::client::{
-    Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions,
-};
-use crate::host::Host;
-use crate::repo::{Environment, Repo};
 use crate::reviewer::export::Exports;
 use crate::reviewer::isolation::Isolation;
 use crate::reviewer::program::Program;

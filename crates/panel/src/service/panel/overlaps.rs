@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use crate::client::{Result, Session};
-use crate::consensus::{Slot, Subject, Tally};
-use crate::id::EntryId;
-use crate::store::{ChangedPaths, overlap};
+use git_quorum_core::consensus::{Slot, Subject, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::store::{ChangedPaths, overlap};
+use git_quorum_team::client::{Result, Session};
 
 #[derive(Default)]
 pub(super) struct Overlaps {

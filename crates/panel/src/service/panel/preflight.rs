@@ -3,12 +3,13 @@
 use std::path::Path;
 use std::process::Command;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::host::toolchains::toolchain_variables;
+use git_quorum_team::host::{Host, Installation};
+
 use super::settings::Settings;
-use crate::charter::MemberName;
-use crate::client::{Code, Error, Result};
-use crate::host::toolchains::toolchain_variables;
-use crate::host::{Host, Installation};
-use crate::repo::Repo;
 use crate::reviewer::isolation::{Isolation, home_of, is_for_login, prepare_home};
 use crate::service::state::directory::home_in;
 use crate::service::state::signed::SignedSettings;

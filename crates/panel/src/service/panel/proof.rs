@@ -4,6 +4,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::quote;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::host::Host;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -11,11 +16,6 @@ use super::main_branch::check_main;
 use super::opening::open_programs;
 use super::settings::Settings;
 use super::testers::Testers;
-use crate::charter::MemberName;
-use crate::client::Result;
-use crate::client::session::Session;
-use crate::host::Host;
-use crate::quote;
 use crate::reviewer::isolation::Isolation;
 use crate::reviewer::no_result::{Lack, Reaction};
 use crate::reviewer::patch_only::PatchOnly;

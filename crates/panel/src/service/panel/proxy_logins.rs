@@ -6,9 +6,10 @@
 
 use std::path::Path;
 
-use crate::client::Result;
-use crate::host::Host;
-use crate::host::network::{addresses_with_login, without_login};
+use git_quorum_team::client::Result;
+use git_quorum_team::host::Host;
+use git_quorum_team::host::network::{addresses_with_login, without_login};
+
 use crate::service::state::StateFile;
 
 /// The addresses with logins that a panel knows.

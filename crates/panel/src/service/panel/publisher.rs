@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use git_quorum_team::client::changes::forge::request::Requests;
+use git_quorum_team::client::note::Note;
+use git_quorum_team::client::runtime::events::{Event, EventKind};
+use git_quorum_team::client::{Context, Error, Result};
+use git_quorum_team::host::{Host, Notifier};
+
 use super::runner::{Link, PanelEvent, PanelNews};
 use super::settings::Settings;
-use crate::client::changes::forge::request::Requests;
-use crate::client::note::Note;
-use crate::client::runtime::events::{Event, EventKind};
-use crate::client::{Context, Error, Result};
-use crate::host::{Host, Notifier};
 use crate::service::state::directory::append_to_log;
 use crate::service::state::{HealthStatus, Readiness};
 

@@ -5,10 +5,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::changes::landing::conflict_queue::ConflictQueue;
+use git_quorum_team::client::runtime::jobs::Alarm;
+
 use super::waiters::Waiters;
-use crate::client::changes::landing::conflict_queue::ConflictQueue;
-use crate::client::runtime::jobs::Alarm;
-use crate::id::EntryId;
 
 /// Why a panel wakes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -107,8 +108,9 @@ impl Waker {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_team::client::changes::landing::conflict_queue::{QueueItem, QueuePlace};
+
     use super::*;
-    use crate::client::changes::landing::conflict_queue::{QueueItem, QueuePlace};
 
     #[test]
     fn a_poll_wakes_the_panel_only_if_its_author_is_new_or_hears_of_her_turn() {

@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::charter::MemberName;
-use crate::client::changes::forge::roster::{LocalFacts, MachineRoster};
-use crate::client::session::machines::Machine;
-use crate::consensus::Tally;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_repository::store::charter_in_force;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::forge::roster::{LocalFacts, MachineRoster};
+use git_quorum_team::client::session::machines::Machine;
+
 use crate::service::forge::driver::Driver;
 use crate::service::state::request::HeadState;
 use crate::service::state::{Readiness, ReviewerHealth, ReviewerState};
-use crate::store::charter_in_force;
-use crate::wording::with_and;
 
 /// Returns what the ledger, the panel's reviewers and its forge say about its health.
 pub(crate) fn assess(

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::charter::Charter;
-use crate::client::Result;
-use crate::client::changes::reviewing::comments::statements_of_owners;
-use crate::client::changes::state::versions::revisions;
-use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::{Digest, EntryId};
-use crate::ledger::{Statement, Verdict};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::reviewing::comments::statements_of_owners;
+use git_quorum_team::client::changes::state::versions::revisions;
+use git_quorum_team::client::session::Session;
 
 /// Returns what a change does, whatever its base and its white space. `None` if it changes only white
 /// space, or no files.

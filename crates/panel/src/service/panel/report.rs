@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::Digest;
+use git_quorum_repository::signer::new_nonce;
+use git_quorum_team::client::{Context, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::proof::{Proof, Trial};
-use crate::charter::MemberName;
-use crate::client::{Context, Result};
-use crate::id::Digest;
 use crate::service::state::StateFile;
-use crate::signer::new_nonce;
 
 /// How the service fared with a panel.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]

@@ -8,15 +8,16 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Warmth;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::checks::check::CheckOutcome;
+use git_quorum_team::client::changes::checks::retry::SECOND_RUN;
+use git_quorum_team::client::runtime::jobs::{CheckId, passed_again, unconfirmed_failure};
+
 use super::company::Company;
-use crate::charter::MemberName;
-use crate::client::Result;
-use crate::client::changes::checks::check::CheckOutcome;
-use crate::client::changes::checks::retry::SECOND_RUN;
-use crate::client::runtime::jobs::{CheckId, passed_again, unconfirmed_failure};
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::repo::Warmth;
 
 /// What a job does next.
 pub(crate) enum Next<T> {
@@ -224,10 +225,10 @@ pub(crate) fn on_main_cold(commit: Oid, may_be_warm: bool, runs: &[Ended]) -> Ne
 #[cfg(test)]
 mod tests {
     use Ending::{Fails, FailsColdAndAlone, Passes};
+    use git_quorum_core::id::Digest;
+    use git_quorum_team::client::Code;
 
     use super::*;
-    use crate::client::Code;
-    use crate::id::Digest;
 
     #[derive(Debug, Clone, Copy, PartialEq, Eq)]
     enum Ending {

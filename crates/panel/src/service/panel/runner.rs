@@ -8,19 +8,19 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{Scope, ScopedJoinHandle};
 use std::time::Duration;
 
+use git_quorum_repository::repo::Environment;
+use git_quorum_repository::time::rfc3339_of_millis;
+use git_quorum_team::client::changes::forge::request::RequestView;
+use git_quorum_team::client::note::Note;
+use git_quorum_team::client::runtime::events::Event;
+use git_quorum_team::client::{Context, Error, Result};
+use git_quorum_team::host::Host;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::planner::Load;
 use super::queue::{Queue, Wake, Waker};
-use crate::client::changes::forge::request::RequestView;
-use crate::client::note::Note;
-use crate::client::runtime::events::Event;
-use crate::client::{Context, Error, Result};
-use crate::host::Host;
-use crate::repo::Environment;
 use crate::service::state::Readiness;
-use crate::time::rfc3339_of_millis;
 
 /// What to serve.
 pub struct Serve {

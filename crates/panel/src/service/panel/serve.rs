@@ -3,11 +3,12 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use git_quorum_repository::store::lazily_despite_damage;
+use git_quorum_team::client::{Context, Result};
+
 use super::executor::{LoopEnd, Panel, Polling};
 use super::runner::{PanelNews, Runner, Serve, Wakers};
 use super::settings::Settings;
-use crate::client::{Context, Result};
-use crate::store::lazily_despite_damage;
 
 /// How often the main thread looks whether the process was asked to end.
 const LOOK: Duration = Duration::from_millis(100);

@@ -5,9 +5,10 @@
 use std::ffi::OsStr;
 use std::path::Path;
 
-use crate::client::Result;
-use crate::host::Host;
-use crate::repo::Environment;
+use git_quorum_repository::repo::Environment;
+use git_quorum_team::client::Result;
+use git_quorum_team::host::Host;
+
 use crate::service::state::StateFile;
 
 const VARIABLE: &str = "SSH_AUTH_SOCK";

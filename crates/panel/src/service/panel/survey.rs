@@ -3,23 +3,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::State;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_repository::repo::objects::patch::Pathspecs;
+use git_quorum_team::client::changes::reviewing::finding_state::TrackedFinding;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::client::changes::state::stopped::kind_for_person;
+use git_quorum_team::client::runtime::jobs::is_safe_to_check;
+use git_quorum_team::client::runtime::moment::Moment;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Clock, Code, Error, Result};
+
 use super::planner::{
     Guard, History, MainBranch, OpenChange, Roster, Situation, budget_holder,
     candidates_for_landing, kept_findings, order_changes, was_merged_before,
 };
 use super::repetition;
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::finding_state::TrackedFinding;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::Blocker;
-use crate::client::changes::state::stopped::kind_for_person;
-use crate::client::runtime::jobs::is_safe_to_check;
-use crate::client::runtime::moment::Moment;
-use crate::client::session::Session;
-use crate::client::{Clock, Code, Error, Result};
-use crate::consensus::State;
-use crate::id::{Digest, EntryId, Oid};
-use crate::repo::objects::patch::Pathspecs;
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;
 use crate::reviewer::rules::{Exemptions, commit_with_rules};

@@ -1,15 +1,15 @@
 //! The settings that an owner signs once for all machines (`ledger-spec/team-settings.md`).
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_repository::quote;
+use git_quorum_repository::store::charter_in_force;
+use git_quorum_team::client::changes::messages::notice_format::TeamSettings;
+use git_quorum_team::client::session::machines::is_witness;
+use git_quorum_team::client::{Code, Error, Result, Session};
 use toml_edit::{DocumentMut, Item, TableLike};
 
-use crate::charter::MemberName;
-use crate::client::changes::messages::notice_format::TeamSettings;
-use crate::client::session::machines::is_witness;
-use crate::client::{Code, Error, Result, Session};
-use crate::consensus::Tally;
-use crate::quote;
 use crate::service::state::{PanelHome, own_witness};
-use crate::store::charter_in_force;
 
 /// The shared settings at the top of a panel's file.
 const AT_TOP: [&str; 3] = ["guard_binaries", "reviews_per_day", "wait_for_reviewer"];

@@ -4,14 +4,15 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::repo::{Keeping, prune_cache};
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::checks::check::CheckOutcome;
+use git_quorum_team::client::runtime::jobs::CheckRun;
+
 use super::cache::CacheCopy;
 use super::company::{CHECKS, Company};
 use super::warm_run::WarmRun;
-use crate::charter::MemberName;
-use crate::client::Result;
-use crate::client::changes::checks::check::CheckOutcome;
-use crate::client::runtime::jobs::CheckRun;
-use crate::repo::{Keeping, prune_cache};
 
 /// What the report of a pass adds if the tester keeps everything.
 const WARM_NOTE: &str =

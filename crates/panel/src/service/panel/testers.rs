@@ -6,6 +6,18 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{Checkout, Keeping};
+use git_quorum_team::client::changes::checks::by_hand::command_of;
+use git_quorum_team::client::changes::checks::check::proposed_commit;
+use git_quorum_team::client::runtime::jobs::{
+    CheckCommand, CheckRun, Logs, RunOptions, create_log, shell_command,
+};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Error, Result};
+use git_quorum_team::host::Host;
+
 use super::cache::{CacheCopy, Caches};
 use super::check_directory::CheckDirectory;
 use super::planner::{MainBranch, TestEnvironment, Tester};
@@ -14,17 +26,6 @@ use super::settings::{Settings, TesterSettings};
 use super::survey::main_branch;
 use super::test_run::{NewDirectoryRun, TestRun};
 use super::warm_run::{Directories, Tested, WarmRun};
-use crate::charter::MemberName;
-use crate::client::changes::checks::by_hand::command_of;
-use crate::client::changes::checks::check::proposed_commit;
-use crate::client::runtime::jobs::{
-    CheckCommand, CheckRun, Logs, RunOptions, create_log, shell_command,
-};
-use crate::client::session::Session;
-use crate::client::{Error, Result};
-use crate::host::Host;
-use crate::id::EntryId;
-use crate::repo::{Checkout, Keeping};
 use crate::reviewer::isolation::Isolation;
 use crate::service::forge::requests::CheckedHead;
 use crate::service::state::checks_directory;

@@ -9,10 +9,10 @@ use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::client::Session;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::Blocker;
-use crate::id::EntryId;
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::Session;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::status::Blocker;
 
 /// How long a change is remembered after the last request about it.
 const REMEMBERED: Duration = Duration::from_secs(600);
@@ -163,8 +163,9 @@ fn is_on_its_way(view: &ProposalView) -> bool {
 mod tests {
     use std::sync::mpsc::channel;
 
+    use git_quorum_team::client::runtime::subscription::FIRST_STAMP;
+
     use super::*;
-    use crate::client::runtime::subscription::FIRST_STAMP;
 
     const OWN: EntryId = EntryId::new([1; 32]);
     const OTHER: EntryId = EntryId::new([2; 32]);

@@ -6,16 +6,19 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{Digest, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Checkout, Keeping, Warmth};
+use git_quorum_team::client::changes::checks::check::{
+    CheckOutcome, note_on_lacking, refuse_lacking_in,
+};
+use git_quorum_team::client::runtime::jobs::{CheckCommand, RunLog};
+use git_quorum_team::client::{Error, Result};
+
 use super::check_directory::{CheckDirectory, Pass};
 use super::company::CHECKS;
 use super::reruns::{self, Base, Candidate, Ended, Next, Run};
-use crate::charter::MemberName;
-use crate::client::changes::checks::check::{CheckOutcome, note_on_lacking, refuse_lacking_in};
-use crate::client::runtime::jobs::{CheckCommand, RunLog};
-use crate::client::{Error, Result};
-use crate::id::{Digest, Oid};
-use crate::quote;
-use crate::repo::{Checkout, Keeping, Warmth};
 use crate::reviewer::isolation::Isolation;
 use crate::service::state::StateFile;
 

@@ -4,12 +4,13 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
-use crate::client::Result;
-use crate::install::incomplete_gate_file;
-use crate::quote;
-use crate::repo::{Damage, Repo, remove_all_stale_locks};
+use git_quorum_gate::install::incomplete_gate_file;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Damage, Repo, remove_all_stale_locks};
+use git_quorum_repository::store::find_ledgers;
+use git_quorum_team::client::Result;
+
 use crate::service::state::PanelHome;
-use crate::store::find_ledgers;
 
 /// How long rounds may fail before the panel counts as failing.
 const GRACE: Duration = Duration::from_secs(25);

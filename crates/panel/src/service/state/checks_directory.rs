@@ -8,9 +8,10 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, symlink};
 use std::path::{Path, PathBuf};
 
+use git_quorum_repository::repo::remove_all;
+use git_quorum_team::client::{Error, Result};
+
 use super::StateFile;
-use crate::client::{Error, Result};
-use crate::repo::remove_all;
 
 const PREFIX: &str = "git-quorum-checks-";
 

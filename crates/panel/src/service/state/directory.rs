@@ -6,19 +6,19 @@ use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Scratch, remove_all};
+use git_quorum_team::background::lock;
+use git_quorum_team::client::file::create_private_directory;
+use git_quorum_team::client::runtime::jobs::without_colors;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Code, Error, Result};
 use serde::{Deserialize, Serialize};
 
 use super::health::Health;
 use super::upkeep::Upkeep;
 use super::{Readiness, StateFile};
-use crate::background::lock;
-use crate::charter::MemberName;
-use crate::client::file::create_private_directory;
-use crate::client::runtime::jobs::without_colors;
-use crate::client::session::Session;
-use crate::client::{Code, Error, Result};
-use crate::quote;
-use crate::repo::{Scratch, remove_all};
 
 /// How the name of a panel's temporary directory begins. It is short, because tests put sockets below
 /// it, and the path of a socket has at most 107 bytes.

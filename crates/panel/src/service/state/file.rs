@@ -9,14 +9,13 @@ use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::{failpoint, quote};
+use git_quorum_team::client::file::{directory_of, json_line, remove_if_present};
+use git_quorum_team::client::{Code, Error, NextStep, Result};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-
-use crate::client::file::{directory_of, json_line, remove_if_present};
-use crate::client::{Code, Error, NextStep, Result};
-use crate::hint::Hint;
-use crate::{failpoint, quote};
 
 /// The field that holds the version of a file.
 const VERSION: &str = "version";

@@ -9,15 +9,15 @@ use std::num::NonZeroU16;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_team::client::changes::landing::conflict_queue::ConflictQueue;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::request::OpenRequest;
-use crate::charter::MemberName;
-use crate::client::changes::landing::conflict_queue::ConflictQueue;
-use crate::id::{EntryId, Oid};
-use crate::quote;
 
 /// The state of a panel. It holds no time that moves, so an idle panel never rewrites it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]

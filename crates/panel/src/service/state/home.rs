@@ -2,15 +2,15 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::{MemberName, PublicKey};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::list_directory;
+use git_quorum_team::background::lock;
+use git_quorum_team::client::{Result, public_key};
 use serde::{Deserialize, Serialize};
 
 use super::{SignedSettings, StateFile, for_repair};
-use crate::background::lock;
-use crate::charter::{MemberName, PublicKey};
-use crate::client::{Result, public_key};
 use crate::http::{Token, origin};
-use crate::id::EntryId;
-use crate::repo::list_directory;
 
 /// The directory that holds the panels of a user.
 const PANELS: &str = "panels";
@@ -260,8 +260,9 @@ impl Address {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::signer::keygen;
+
     use super::*;
-    use crate::signer::keygen;
 
     #[test]
     fn a_key_file_with_the_name_of_a_member_need_not_hold_its_key() {

@@ -1,13 +1,13 @@
 //! Whether a panel is one of a team's machines (`ledger-spec/team-settings.md`).
 
+use git_quorum_core::charter::{Charter, Member};
+use git_quorum_team::client::session::machines::is_witness;
+use git_quorum_team::client::{Result, Session, public_key};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::home::PanelHome;
 use super::signed::{SignedSettings, Signers};
-use crate::charter::{Charter, Member};
-use crate::client::session::machines::is_witness;
-use crate::client::{Result, Session, public_key};
 
 /// What the charter says about a machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_team::client::Result;
 use serde::{Deserialize, Serialize};
 
 use super::StateFile;
 use super::health::Usage;
-use crate::charter::MemberName;
-use crate::client::Result;
-use crate::id::{Digest, EntryId};
 use crate::reviewer::reading::Reading;
 
 /// How many rejections are recent at most.

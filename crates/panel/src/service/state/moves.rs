@@ -1,10 +1,10 @@
 //! The record of a panel's last move between machines (`ledger-spec/steps.md`, "Moved panels").
 
+use git_quorum_core::id::LedgerNonce;
+use git_quorum_team::client::{Code, Error, Result};
 use serde::{Deserialize, Serialize};
 
 use super::{PanelHome, StateFile};
-use crate::client::{Code, Error, Result};
-use crate::id::LedgerNonce;
 
 /// One move, as this machine takes part in it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

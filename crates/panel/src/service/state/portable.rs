@@ -4,9 +4,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Digest;
 use serde_json::{Map, Value, json};
-
-use crate::id::Digest;
 
 /// The settings that describe the machine.
 pub(crate) const OF_MACHINE: [&str; 4] = ["source", "hide", "environment", "versions"];

@@ -2,10 +2,9 @@
 
 use std::fmt;
 
+use git_quorum_repository::wording::counted;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::wording::counted;
 
 /// Whether a panel can clear changes now.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -5,13 +5,12 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::forge::relayed::Relayed;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::charter::MemberName;
-use crate::client::changes::forge::relayed::Relayed;
-use crate::id::EntryId;
-use crate::wording::with_and;
 
 /// The label with which a writer admits a draft, or one head of a fork.
 pub(crate) const LABEL: &str = "quorum";

@@ -3,12 +3,12 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::{Code, Error, NextStep, Result};
 use serde::{Deserialize, Serialize};
 
 use super::StateFile;
-use crate::charter::MemberName;
-use crate::client::{Code, Error, NextStep, Result};
-use crate::id::EntryId;
 
 const WAYS_ON: &str = "if the other copy should go on, leave this one stopped; otherwise stop the \
                        other copy, and the owner continues here with new keys: git quorum start --again";

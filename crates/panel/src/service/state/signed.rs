@@ -6,19 +6,19 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use git_quorum_audit::dsse::{Envelope, EnvelopeSignature};
+use git_quorum_core::charter::{Charter, PublicKey};
+use git_quorum_core::consensus::dsse_encoding;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::quote;
+use git_quorum_repository::signer::Signer;
+use git_quorum_team::client::file::{digest_and_size, directory_of, json_line};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::session::service::FORGE_MEMBER;
+use git_quorum_team::client::{Code, Error, NextStep, Result};
 use serde::{Deserialize, Serialize};
 
 use super::{StateFile, portable};
-use crate::audit::dsse::{Envelope, EnvelopeSignature};
-use crate::charter::{Charter, PublicKey};
-use crate::client::file::{digest_and_size, directory_of, json_line};
-use crate::client::session::Session;
-use crate::client::session::service::FORGE_MEMBER;
-use crate::client::{Code, Error, NextStep, Result};
-use crate::consensus::dsse_encoding;
-use crate::id::{Digest, EntryId};
-use crate::quote;
-use crate::signer::Signer;
 
 const PAYLOAD_TYPE: &str = "application/vnd.git-quorum.settings+json";
 

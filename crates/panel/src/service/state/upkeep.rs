@@ -11,11 +11,12 @@ use std::path::{Path, PathBuf};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::repo::{list_directory, remove_all};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Error, Result};
+
 use super::{PanelHome, Record};
-use crate::client::session::Session;
-use crate::client::{Error, Result};
-use crate::ledger::Verdict;
-use crate::repo::{list_directory, remove_all};
 use crate::reviewer::prompt::review_key;
 
 /// The shortest time between two runs.
@@ -137,10 +138,10 @@ fn directories_except(parent: &Path, names: &BTreeSet<String>) -> io::Result<Vec
 mod tests {
     use std::time::SystemTime;
 
+    use git_quorum_core::id::Digest;
     use serde_json::json;
 
     use super::*;
-    use crate::id::Digest;
 
     /// Makes the files of a run whose prompt was written at this second.
     fn run_at(second: u64, directory: &Path, verdict: &str) {

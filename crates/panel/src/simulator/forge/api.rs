@@ -2,6 +2,7 @@
 
 use std::sync::{Mutex, MutexGuard};
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::{
     Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
     MergeEvent, MergeMethod, MergeOutcome, NewRequest, NewReview, Post, PostKind, Push, Repository,
@@ -9,7 +10,6 @@ use git_quorum_forge::{
 };
 
 use super::site::{Site, WRITER, account};
-use crate::id::Oid;
 use crate::simulator::panel::millis;
 
 /// How many requests one call lists.

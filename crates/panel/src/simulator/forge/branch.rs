@@ -2,19 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::walk::ReceiptCode;
+use git_quorum_core::consensus::{Period, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Head, Receipt, limits};
 use git_quorum_forge::Request;
+use git_quorum_repository::store::lists_authors;
+use git_quorum_team::client::{Error, Result};
 
 use super::git::{Git, tree_id};
 use super::site::Site;
-use crate::audit::walk::ReceiptCode;
-use crate::client::{Error, Result};
-use crate::consensus::{Period, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Head, Receipt, limits};
 use crate::service::forge::requests::RequestSettings;
 use crate::service::forge::requests::reconciler::{HeadFacts, History};
 use crate::simulator::panel::{Ledger, OWNER, name};
-use crate::store::lists_authors;
 use crate::workflows::{Expectation, Occasion, Versions, Workflows};
 
 /// The text of a line that makes its tree too odd to be merged.

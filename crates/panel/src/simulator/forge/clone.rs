@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Period;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{LedgerRefs, RefProposal};
+use git_quorum_repository::repo::RepoError;
+use git_quorum_team::client::{Code, Error, Result};
+
 use super::branch::Branch;
 use super::git::Git;
 use super::site::Site;
-use crate::charter::RefName;
-use crate::client::{Code, Error, Result};
-use crate::consensus::Period;
-use crate::id::Oid;
-use crate::ledger::{LedgerRefs, RefProposal};
-use crate::repo::RepoError;
 use crate::service::forge::connection::Commits;
 use crate::service::forge::direct::landed::LandedBranch;
 use crate::service::forge::direct::mirror::MirrorClone;

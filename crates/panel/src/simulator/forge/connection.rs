@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use git_quorum_core::charter::{MemberName, RefName, wildcard};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{LaneRef, LedgerRefs};
 use git_quorum_forge::Forge;
+use git_quorum_repository::repo::{Expect, RefPush, RepoError};
+use git_quorum_team::client;
 
 use super::api::Api;
-use crate::charter::{MemberName, RefName, wildcard};
-use crate::client;
-use crate::id::Oid;
-use crate::ledger::{LaneRef, LedgerRefs};
-use crate::repo::{Expect, RefPush, RepoError};
 use crate::service::forge::condition::{ForgeResult, MirrorCondition};
 use crate::service::forge::connection::{Commits, Connection, Listing};
 use crate::service::forge::intake::Findings;

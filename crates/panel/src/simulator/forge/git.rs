@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::charter::{Charter, MemberName};
-use crate::consensus::Period;
-use crate::id::{Digest, Oid};
-use crate::ledger::RefProposal;
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Period;
+use git_quorum_core::id::{Digest, Oid};
+use git_quorum_core::ledger::RefProposal;
+
 use crate::simulator::panel::commit;
 
 /// The text of each line, by `PATH:NUMBER`.

@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::{
     Account, Answer, CheckState, Error, Labelling, MergeMethod, Push, Request, RequestState, Run,
     Status,
 };
+use git_quorum_repository::repo::RefPush;
 
 use super::git::{Files, Git};
 use super::page::Page;
-use crate::charter::MemberName;
-use crate::id::{EntryId, Oid};
-use crate::repo::RefPush;
 use crate::service::forge::MirrorCondition;
 use crate::service::forge::requests::view::LABEL;
 

@@ -4,15 +4,15 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::Error;
 use serde_json::json;
 
 use super::api::Api;
 use super::clone::{Files, ModelClone};
 use super::connection::ModelConnection;
 use super::site::Site;
-use crate::charter::MemberName;
-use crate::client::Error;
-use crate::id::EntryId;
 use crate::service::forge::MirrorSettings;
 use crate::service::forge::driver::{Driver, DriverSettings, Step};
 use crate::service::forge::requests::SigningPlan;

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::RefProposal;
+
 use super::edits::{SHARED, conflicts};
 use super::process::millis;
 use super::programs::Quality;
 use super::promises::check_safety;
 use super::world::{AUTHORS, Fate, World};
-use crate::id::EntryId;
-use crate::ledger::RefProposal;
 
 /// How often an author acts at most.
 pub const BEAT: Duration = Duration::from_secs(5);

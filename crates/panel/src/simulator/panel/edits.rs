@@ -1,9 +1,10 @@
 //! Which simulated changes conflict. A change with the path `shared:ab` edits the places `a` and `b`
 //! of one file.
 
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::EntryId;
+
 use super::programs::files_of;
-use crate::consensus::{Subject, Tally};
-use crate::id::EntryId;
 
 pub const SHARED: &str = "shared:";
 

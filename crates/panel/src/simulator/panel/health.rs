@@ -1,8 +1,9 @@
 //! Health is bad while a panel's reviewers keep changes from landing, and good afterwards.
 
+use git_quorum_team::client::changes::messages::notice_format::Notice;
+
 use super::programs::{Habit, Quality};
 use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes};
-use crate::client::changes::messages::notice_format::Notice;
 use crate::service::panel::readiness::assess;
 use crate::service::state::{HealthStatus, Readiness};
 

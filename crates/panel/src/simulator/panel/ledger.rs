@@ -7,18 +7,20 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ed25519_dalek::{Signer as _, SigningKey};
-
-use super::edits::conflicts;
-use crate::charter::{Charter, MemberName, PublicKey};
-use crate::client::runtime::tick::Merges;
-use crate::client::{Clock, Error, Note, Remote, Result, Timers, Workspace, Writer};
-use crate::consensus::{Draft, Slot, Tally, agreement_statement, pre_authentication_encoding};
-use crate::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
-use crate::ledger::{
+use git_quorum_core::charter::{Charter, MemberName, PublicKey};
+use git_quorum_core::consensus::{
+    Draft, Slot, Tally, agreement_statement, pre_authentication_encoding,
+};
+use git_quorum_core::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
+use git_quorum_core::ledger::{
     GenesisPayload, Payload, Precommit, RefProposal, Round, Statement, Unsigned, encode,
     encode_genesis, parse, signed_data,
 };
-use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate};
+use git_quorum_repository::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate};
+use git_quorum_team::client::runtime::tick::Merges;
+use git_quorum_team::client::{Clock, Error, Note, Remote, Result, Timers, Workspace, Writer};
+
+use super::edits::conflicts;
 
 pub fn name(text: &str) -> MemberName {
     text.parse().unwrap()

@@ -4,22 +4,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Proposal, State, Subject, Tally};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::Statement;
+use git_quorum_team::client::changes::forge::clearance::forge_state;
+use git_quorum_team::client::changes::hazards::guards::HazardKind;
+use git_quorum_team::client::changes::landing::conflict_queue::ConflictQueue;
+use git_quorum_team::client::changes::messages::pause::paused_reviewers;
+use git_quorum_team::client::changes::reviewing::finding_state::TrackedFinding;
+use git_quorum_team::client::changes::state::status::{Blocker, ProposalState, Status};
+use git_quorum_team::client::changes::state::stopped::kind_for_person_in;
+use git_quorum_team::client::runtime::events::Event;
+use git_quorum_team::client::{Code, Error, Result, Retry, Timers};
+
 use super::edits::{conflicts, overlap};
 use super::ledger::{Desk, Ledger, NoRemote, Power, SimWriter, commit};
 use super::programs::Programs;
-use crate::charter::MemberName;
-use crate::client::changes::forge::clearance::forge_state;
-use crate::client::changes::hazards::guards::HazardKind;
-use crate::client::changes::landing::conflict_queue::ConflictQueue;
-use crate::client::changes::messages::pause::paused_reviewers;
-use crate::client::changes::reviewing::finding_state::TrackedFinding;
-use crate::client::changes::state::status::{Blocker, ProposalState, Status};
-use crate::client::changes::state::stopped::kind_for_person_in;
-use crate::client::runtime::events::Event;
-use crate::client::{Code, Error, Result, Retry, Timers};
-use crate::consensus::{Proposal, State, Subject, Tally};
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::Statement;
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;
 use crate::service::forge::requests::{LiveProposal, SigningPlan};

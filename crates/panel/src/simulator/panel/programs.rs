@@ -3,15 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::charter::MemberName;
-use crate::client::Error;
-use crate::client::changes::checks::check::CheckOutcome;
-use crate::client::changes::reviewing::finding_state::Mark;
-use crate::client::design::Design;
-use crate::client::runtime::jobs::CheckId;
-use crate::consensus::{Subject, Tally};
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::Verdict;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::Error;
+use git_quorum_team::client::changes::checks::check::CheckOutcome;
+use git_quorum_team::client::changes::reviewing::finding_state::Mark;
+use git_quorum_team::client::design::Design;
+use git_quorum_team::client::runtime::jobs::CheckId;
+
 use crate::reviewer::no_result::{NoResult, Reaction};
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;

@@ -2,18 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_team::client::changes::reviewing::request_versions::standing_verdict;
+use git_quorum_team::client::changes::state::objection::signed_report;
+use git_quorum_team::client::runtime::events::EventKind;
+
 use super::edits::overlap;
 use super::ledger::name;
 use super::process::{Ending, Machine, Run};
 use super::programs::Quality;
 use super::world::{Fate, OWNER, World};
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::request_versions::standing_verdict;
-use crate::client::changes::state::objection::signed_report;
-use crate::client::runtime::events::EventKind;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Statement, Verdict};
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::{INHERITED_FINDINGS, KEPT_FINDINGS};
 use crate::service::panel::members::{Keys as _, NOT_SIGNED};

@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
+use git_quorum_core::consensus::State;
+use git_quorum_core::ledger::{Statement, Verdict, Withdraw};
+use git_quorum_team::client::changes::checks::retry::due_retries;
+use git_quorum_team::client::changes::messages::notice_format::Notice;
+
 use super::edits::CONTESTED;
 use super::process::Disk;
 use super::programs::{Dice, Habit, Quality, Suite};
 use super::promises::{check_repetitions, check_safety};
 use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes, review};
-use crate::client::changes::checks::retry::due_retries;
-use crate::client::changes::messages::notice_format::Notice;
-use crate::consensus::State;
-use crate::ledger::{Statement, Verdict, Withdraw};
 
 const QUALITIES: [Quality; 12] = [
     Quality::Good,

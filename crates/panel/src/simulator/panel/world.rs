@@ -3,26 +3,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::ledger::{Ledger, Power, SimWriter, commit, keys_of, name};
-use super::process::{Disk, MAIN, Machine, Process, millis};
-use super::programs::{Dice, Habit, Programs, Quality, Suite};
-use crate::charter::{
+use git_quorum_core::charter::{
     Charter, Condition, History, Holders, Member, MemberKind, MemberName, Policy, ProposedCharter,
     Version, Workflow,
 };
-use crate::client::changes::landing::renew::vote_and_renew;
-use crate::client::changes::messages::notice_format::Notice;
-use crate::client::changes::messages::notices::needs_person;
-use crate::client::changes::proposing::draft::append_proposal;
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::file::{RulesInput, assemble_in};
-use crate::client::charter::workflow::parse_paths;
-use crate::consensus::{Subject, Tally};
-use crate::id::{Digest, EntryId};
-use crate::ledger::{
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{
     CharterProposal, CheckReport, Comment, Override, RefProposal, Review, Statement, Verdict,
     Withdraw,
 };
+use git_quorum_team::client::changes::landing::renew::vote_and_renew;
+use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::client::changes::messages::notices::needs_person;
+use git_quorum_team::client::changes::proposing::draft::append_proposal;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::file::{RulesInput, assemble_in};
+use git_quorum_team::client::charter::workflow::parse_paths;
+
+use super::ledger::{Ledger, Power, SimWriter, commit, keys_of, name};
+use super::process::{Disk, MAIN, Machine, Process, millis};
+use super::programs::{Dice, Habit, Programs, Quality, Suite};
 use crate::service::panel::members::Keys as _;
 use crate::service::panel::planner::{Roster, TestEnvironment, Tester};
 

@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{CheckState, Post, ReviewState};
 
 use super::world::World;
-use crate::ledger::Verdict;
 use crate::service::forge::requests::marker::{Marker, Purpose};
 use crate::simulator::forge::page::offered_in;
 use crate::simulator::forge::site::WRITER;

@@ -1,8 +1,11 @@
 //! What the faulty voter signs.
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{
+    Head, PullRequest, Receipt, RefProposal, Revoke, Statement, Tip, Verdict,
+};
+
 use super::world::{LIAR, World};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Head, PullRequest, Receipt, RefProposal, Revoke, Statement, Tip, Verdict};
 use crate::simulator::forge::site::account;
 use crate::simulator::panel::review;
 

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::id::EntryId;
 use serde_json::json;
 
-use crate::id::EntryId;
 use crate::service::forge::driver::DriverSettings;
 use crate::service::forge::requests::LiveProposal;
 use crate::service::panel::planner::Roster;

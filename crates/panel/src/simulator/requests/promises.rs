@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::walk::ReceiptCode;
+use git_quorum_core::consensus::{Period, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{ForgeStatement, Receipt};
 use git_quorum_forge::CheckState;
 
 use super::panel::BUG;
 use super::world::{VOTERS, World};
-use crate::audit::walk::ReceiptCode;
-use crate::consensus::{Period, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{ForgeStatement, Receipt};
 use crate::service::forge::requests::reconciler::{Action, History as _};
 use crate::service::forge::requests::view::ForgeView;
 use crate::service::panel::planner::{ReviewKind, Work};

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{CheckState, Error, MergeMethod, RequestState};
 
 use super::health::FAULTS;
 use super::panel::BUG;
 use super::world::{LIAR, Setup, World};
-use crate::ledger::Verdict;
 use crate::service::state::request::HeadState;
 use crate::simulator::forge::site::{BRANCH, Site, WORKFLOW, WRITER};
 use crate::simulator::panel::{Dice, commit, minutes, schedule_count, variable};

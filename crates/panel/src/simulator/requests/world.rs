@@ -3,21 +3,22 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::panel::Panel;
-use super::promises;
-use crate::charter::{
+use git_quorum_core::charter::{
     Charter, Condition, Holders, Member, MemberKind, Policy, ProposedCharter, Version, Workflow,
 };
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::file::{RulesInput, assemble_in};
-use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
-use crate::client::charter::workflow::parse_paths;
-use crate::client::runtime::events::EventKind;
-use crate::consensus::{Period, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{
+use git_quorum_core::consensus::{Period, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{
     Acknowledge, CharterProposal, CheckReport, Override, RefProposal, Revoke, Statement, Verdict,
 };
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::file::{RulesInput, assemble_in};
+use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
+use git_quorum_team::client::charter::workflow::parse_paths;
+use git_quorum_team::client::runtime::events::EventKind;
+
+use super::panel::Panel;
+use super::promises;
 use crate::service::forge::requests::view::OWN_BRANCH;
 use crate::service::forge::requests::{CI_CHECK, MAINTAINER_REQUIREMENT};
 use crate::service::forge::task::Task;

@@ -1,11 +1,12 @@
 //! Teams whose charter says who must approve.
 
+use git_quorum_core::charter::{Approval, ApprovalRule, Holders, MemberKind, Policy, Version};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::{Statement, Verdict};
+
 use super::faulty::Misbehaviour;
 use super::work::{TIME_LIMIT, Work, is_decided};
 use super::world::World;
-use crate::charter::{Approval, ApprovalRule, Holders, MemberKind, Policy, Version};
-use crate::consensus::Tally;
-use crate::ledger::{Statement, Verdict};
 use crate::simulator::panel::{member, name, schedule_count};
 
 /// Returns a policy under which one holder other than the author must approve a change.

@@ -1,18 +1,21 @@
 //! What the faulty member does. `bench/teams/faulty/` has the same table with real processes.
 
+use git_quorum_core::charter::ProposedCharter;
+use git_quorum_core::charter::Removal;
+use git_quorum_core::consensus::{own_tips, parents_for};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{
+    Ask, CharterProposal, Comment, Prevote, Round, Statement, Verdict, Withdraw,
+};
+use git_quorum_repository::store::NewEntry;
+use git_quorum_team::client::Workspace as _;
+use git_quorum_team::client::changes::checks::giving_way::cause;
+use git_quorum_team::client::changes::checks::no_result::notices_with_cause;
+use git_quorum_team::client::charter::edit::CharterEdit;
+
 use super::member::open_changes;
 use super::work::{Work, open_slot, report};
-use crate::charter::ProposedCharter;
-use crate::charter::Removal;
-use crate::client::Workspace as _;
-use crate::client::changes::checks::giving_way::cause;
-use crate::client::changes::checks::no_result::notices_with_cause;
-use crate::client::charter::edit::CharterEdit;
-use crate::consensus::{own_tips, parents_for};
-use crate::id::EntryId;
-use crate::ledger::{Ask, CharterProposal, Comment, Prevote, Round, Statement, Verdict, Withdraw};
 use crate::simulator::panel::{SimWriter, TESTS, name, review};
-use crate::store::NewEntry;
 
 /// How many proposals make a flood.
 const FLOOD: usize = 30;

@@ -2,24 +2,25 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Slot, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::backoff::time_between;
+use git_quorum_repository::store::holds_first_versions;
+use git_quorum_team::client::changes::proposing::draft::append_proposal;
+use git_quorum_team::client::changes::state::authors_in_turn::AuthorsInTurn;
+use git_quorum_team::client::changes::state::former_members::is_closed_now;
+use git_quorum_team::client::changes::state::status::{can_go_on, is_pending};
+use git_quorum_team::client::runtime::events::Event;
+use git_quorum_team::client::runtime::jobs::schedule::{Attempt, Schedule, Tester};
+use git_quorum_team::client::runtime::jobs::turns::Turns;
+use git_quorum_team::client::runtime::tick::{Merges as _, Node};
+use git_quorum_team::client::session::watch_mark::CheckOf;
+use git_quorum_team::client::{Result, Workspace as _};
+
 use super::work::{self, Work, is_decided, open_slot, report, say};
-use crate::backoff::time_between;
-use crate::charter::MemberName;
-use crate::client::changes::proposing::draft::append_proposal;
-use crate::client::changes::state::authors_in_turn::AuthorsInTurn;
-use crate::client::changes::state::former_members::is_closed_now;
-use crate::client::changes::state::status::{can_go_on, is_pending};
-use crate::client::runtime::events::Event;
-use crate::client::runtime::jobs::schedule::{Attempt, Schedule, Tester};
-use crate::client::runtime::jobs::turns::Turns;
-use crate::client::runtime::tick::{Merges as _, Node};
-use crate::client::session::watch_mark::CheckOf;
-use crate::client::{Result, Workspace as _};
-use crate::consensus::{Slot, Tally};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
 use crate::simulator::panel::{Desk, NoRemote, SimWriter, review};
-use crate::store::holds_first_versions;
 
 /// What a watcher keeps between its ticks.
 #[derive(Default)]

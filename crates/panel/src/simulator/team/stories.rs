@@ -2,15 +2,16 @@
 //!
 //! `PANEL_SCHEDULES` sets the number of seeds, and `--nocapture` shows the table.
 
+use git_quorum_core::charter::Version;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::changes::checks::giving_way::is_called_slow;
+use git_quorum_team::client::changes::state::standing_out::{Habit, standing_out};
+
 use super::faulty::Misbehaviour;
 use super::member::open_changes;
 use super::work::{RUN, TIME_LIMIT, Work, is_decided, say};
 use super::world::{DAVE, World};
-use crate::charter::Version;
-use crate::client::changes::checks::giving_way::is_called_slow;
-use crate::client::changes::state::standing_out::{Habit, standing_out};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
 use crate::simulator::panel::{review, schedule_count};
 
 /// What ten honest changes cost, summed over all seeds.

@@ -1,10 +1,11 @@
 //! Simulated changes. A title says what reviewers and tests make of its change.
 
-use crate::client::Workspace as _;
-use crate::client::changes::proposing::draft::{append_proposal, approval};
-use crate::consensus::{Slot, Subject, Tally};
-use crate::id::{Digest, EntryId};
-use crate::ledger::{CheckReport, RefProposal, Statement};
+use git_quorum_core::consensus::{Slot, Subject, Tally};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{CheckReport, RefProposal, Statement};
+use git_quorum_team::client::Workspace as _;
+use git_quorum_team::client::changes::proposing::draft::{append_proposal, approval};
+
 use crate::simulator::panel::{MAIN, SimWriter, TESTS, commit, name};
 
 /// How long the tests of the first branch take, in milliseconds.

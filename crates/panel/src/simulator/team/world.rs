@@ -3,18 +3,19 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use git_quorum_core::charter::{Member, MemberKind, Policy, Version, Workflow};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::Timers;
+use git_quorum_team::client::changes::landing::renew::vote_and_renew;
+use git_quorum_team::client::charter::file::{RulesInput, assemble_in};
+use git_quorum_team::client::charter::first_check::with_tests;
+use git_quorum_team::client::runtime::tick::Ticker;
+
 use super::faulty::{Misbehaviour, removal};
 use super::member::{Machine, Watcher, review_next};
 use super::work::{TIME_LIMIT, Work, is_decided};
-use crate::charter::{Member, MemberKind, Policy, Version, Workflow};
-use crate::client::Timers;
-use crate::client::changes::landing::renew::vote_and_renew;
-use crate::client::charter::file::{RulesInput, assemble_in};
-use crate::client::charter::first_check::with_tests;
-use crate::client::runtime::tick::Ticker;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::Verdict;
 use crate::simulator::panel::{Dice, EPOCH, Ledger, MAIN, Power, SimWriter, member};
 
 const NAMES: [&str; 4] = ["alice", "bob", "carol", "dave"];

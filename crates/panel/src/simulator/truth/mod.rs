@@ -11,18 +11,19 @@ use std::panic::catch_unwind;
 use serde_json::{Value, json};
 
 pub(super) use self::log::Log;
+use git_quorum_audit::{Location, audit_ref};
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Review, Statement, Verdict};
+use git_quorum_repository::repo::CommitHead;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::evidence::facts::signed_facts;
+use git_quorum_team::client::evidence::records::ChangeRecord;
+use git_quorum_team::client::evidence::records::commits::Commits;
+use git_quorum_team::client::evidence::records::history::{BranchFacts, LedgerFacts, Records};
+use git_quorum_team::client::evidence::records::testimony::Testimony;
+
 use super::panel::{MAIN, commit, variable};
-use crate::audit::{Location, audit_ref};
-use crate::client::Result;
-use crate::client::evidence::facts::signed_facts;
-use crate::client::evidence::records::ChangeRecord;
-use crate::client::evidence::records::commits::Commits;
-use crate::client::evidence::records::history::{BranchFacts, LedgerFacts, Records};
-use crate::client::evidence::records::testimony::Testimony;
-use crate::consensus::{Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Review, Statement, Verdict};
-use crate::repo::CommitHead;
 
 /// The author that every simulated commit names.
 pub(super) const PUSHER: &str = "pusher";

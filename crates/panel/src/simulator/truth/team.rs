@@ -1,12 +1,15 @@
 //! Four members without a panel. Their tools vote, renew and build batches.
 
+use git_quorum_core::charter::{
+    Charter, Holders, MemberKind, Policy, ProposedCharter, Version, Workflow,
+};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CharterProposal, Review, Statement, Verdict};
+use git_quorum_team::client::changes::landing::renew::vote_and_renew;
+use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::client::charter::file::{RulesInput, assemble_in};
+
 use super::{Contents, Log, Trial, audit, bypass, in_turn, judge, ledger_at, slander};
-use crate::charter::{Charter, Holders, MemberKind, Policy, ProposedCharter, Version, Workflow};
-use crate::client::changes::landing::renew::vote_and_renew;
-use crate::client::changes::messages::notice_format::Notice;
-use crate::client::charter::file::{RulesInput, assemble_in};
-use crate::id::EntryId;
-use crate::ledger::{CharterProposal, Review, Statement, Verdict};
 use crate::service::panel::members::Keys as _;
 use crate::simulator::panel::{
     Dice, Ledger, MAIN, Power, Quality, Setup, TESTS, World, condition, member, name, review,

@@ -1,12 +1,12 @@
 //! Tries each read of the forge's API that a panel needs, for `start` and `doctor`.
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::{self as api, Account, Cursor, Forge, Kind, Repository, Rules};
+use git_quorum_repository::quote;
+use git_quorum_team::client::{Code, Error};
+use git_quorum_team::detection::patterns::matches;
 
 use super::advice::Advice;
-use crate::client::{Code, Error};
-use crate::detection::patterns::matches;
-use crate::id::Oid;
-use crate::quote;
 use crate::service::forge::code_of_api_error;
 use crate::service::forge::requests::{LABEL, STATUS};
 

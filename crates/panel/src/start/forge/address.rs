@@ -1,9 +1,10 @@
 //! Finds the address of the forge: where the owner's own `git push` sends the protected branch.
 
-use crate::client::error::path_setting;
-use crate::client::{Note, Result};
-use crate::quote;
-use crate::repo::{Repo, public_address};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Repo, public_address};
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::{Note, Result};
+
 use crate::start::detect::{self, forge_remote};
 use crate::start::names::REMOTE;
 use crate::start::request::usage;

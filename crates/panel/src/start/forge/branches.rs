@@ -3,20 +3,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::{Charter, RefName};
+use git_quorum_core::id::Oid;
 use git_quorum_forge::Forge;
+use git_quorum_repository::quote::shell_word;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::file::parse_pattern;
+use git_quorum_team::client::charter::forge::ForgeEdit;
+use git_quorum_team::client::{Result, Session};
 
 use super::access::Access;
 use super::advice::Advice;
 use super::connection::{Connection, parse_branch};
 use super::mode::{check_landed, check_passes, hold_green_statuses};
 use super::status_source::StatusSource;
-use crate::charter::{Charter, RefName};
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::file::parse_pattern;
-use crate::client::charter::forge::ForgeEdit;
-use crate::client::{Result, Session};
-use crate::id::Oid;
-use crate::quote::shell_word;
 use crate::service::forge::requests::STATUS;
 use crate::service::state::PanelHome;
 use crate::start::request::{BranchOptions, Site, usage};

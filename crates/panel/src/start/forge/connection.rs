@@ -6,7 +6,13 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::rc::Rc;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::{self as api, Address, Forge, GitAddress};
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::repo::{Expect, Login, RefPush, Repo};
+use git_quorum_team::client::charter::file::parse_pattern;
+use git_quorum_team::client::{Code, Error, Note, Result};
 use tempfile::TempDir;
 
 use super::access::{Access, forge_error};
@@ -14,12 +20,6 @@ use super::address::forge_address;
 use super::ci::CiSurvey;
 use super::status_source::StatusSource;
 use super::token::{Credential, TOKEN_FILE};
-use crate::charter::RefName;
-use crate::client::charter::file::parse_pattern;
-use crate::client::{Code, Error, Note, Result};
-use crate::id::{EntryId, Oid};
-use crate::quote::{self, Untrusted};
-use crate::repo::{Expect, Login, RefPush, Repo};
 use crate::service::forge::GitLogin;
 use crate::service::panel::settings::Settings;
 use crate::service::state::{PanelHome, SignedSettings, for_repair};

@@ -1,15 +1,15 @@
 //! Examines the forge of a panel for `doctor`.
 
 use git_quorum_forge::Account;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::session::ref_choice::choose_ref;
+use git_quorum_team::host::Host;
 
 use super::access::Access;
 use super::advice::Advice;
 use super::branches;
 use super::ci::{self, CiChoice, CiOverview, CiSurvey};
-use crate::client::Result;
-use crate::client::session::Session;
-use crate::client::session::ref_choice::choose_ref;
-use crate::host::Host;
 use crate::service::panel::settings::Settings;
 use crate::service::state::{Home, SignedSettings, check_signature, for_repair};
 

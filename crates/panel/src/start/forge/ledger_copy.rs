@@ -3,26 +3,26 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::LedgerRefs;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::session::pinned_ledger;
+use git_quorum_team::client::session::project::{LEDGER_FILE, named_ledger};
+use git_quorum_team::client::session::published::{Geneses, LEDGERS_NAMED, landed_ref};
+use git_quorum_team::client::setup::settings::remember;
+use git_quorum_team::client::{Code, Error, Note, Result, parse_name};
 use toml_edit::value;
 
-use crate::charter::Charter;
-use crate::client::session::pinned_ledger;
-use crate::client::session::project::{LEDGER_FILE, named_ledger};
-use crate::client::session::published::{Geneses, LEDGERS_NAMED, landed_ref};
-use crate::client::setup::settings::remember;
-use crate::client::{Code, Error, Note, Result, parse_name};
-use crate::hint::Hint;
-use crate::id::{EntryId, Oid};
-use crate::ledger::LedgerRefs;
-use crate::quote;
-use crate::repo::Repo;
 use crate::start::detect::forge_remote;
 use crate::start::document::Document;
 use crate::start::locate::Situation;
 use crate::start::names::OWNER;
 use crate::start::owners::further_owners;
 use crate::start::request::{Site, require_yes};
-use crate::wording::with_commas;
 
 /// Asks the person whether a new panel publishes its ledger, or says that it has no other copy.
 pub(crate) fn offer(site: &Site<'_>, document: &mut Document, asked: Option<bool>) -> Result<()> {

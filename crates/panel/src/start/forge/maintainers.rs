@@ -1,17 +1,17 @@
 //! Applies `--maintainer` and `--remove-maintainer` to the settings of a panel.
 
+use git_quorum_core::charter::Charter;
 use git_quorum_forge::{self as api, Account, Answer, Forge};
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::{Error, Note, Result};
 use toml_edit::{Array, InlineTable, value};
 
 use super::access::forge_error;
 use super::connection::Connection;
-use crate::charter::Charter;
-use crate::client::{Error, Note, Result};
-use crate::quote;
 use crate::start::document::{Document, MAINTAINERS, PULL_REQUESTS};
 use crate::start::guarded_paths;
 use crate::start::request::{RequestOptions, names_account, usage};
-use crate::wording::with_and;
 
 /// What an owner agrees to when she names a maintainer.
 pub(crate) const TRUST: &str = "Maintainers sign nothing, so you trust the forge, and every agent \

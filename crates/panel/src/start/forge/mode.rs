@@ -1,18 +1,18 @@
 //! Moves the main branch of an existing panel into or out of pull-request mode
 //! (`ledger-spec/pull-requests.md`, section 13).
 
+use git_quorum_audit::walk::walk;
+use git_quorum_core::charter::{Charter, RefName};
+use git_quorum_core::consensus::Period;
+use git_quorum_core::id::Oid;
 use git_quorum_forge::{self as api, CheckState, Forge, Status};
+use git_quorum_repository::hint::Hint;
+use git_quorum_team::client::charter::forge::ForgeEdit;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Code, Error, NextStep, Note, Result};
 
 use super::access::forge_error;
 use super::connection::Connection;
-use crate::audit::walk::walk;
-use crate::charter::{Charter, RefName};
-use crate::client::charter::forge::ForgeEdit;
-use crate::client::session::Session;
-use crate::client::{Code, Error, NextStep, Note, Result};
-use crate::consensus::Period;
-use crate::hint::Hint;
-use crate::id::Oid;
 use crate::service::forge::requests::STATUS;
 use crate::service::panel::Report;
 use crate::service::state::PanelHome;

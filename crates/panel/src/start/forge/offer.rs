@@ -3,13 +3,13 @@
 use std::sync::mpsc;
 use std::time::Duration;
 
+use git_quorum_core::charter::RefName;
 use git_quorum_forge::{self as api, Address, Answer, Kind};
+use git_quorum_repository::repo::Environment;
+use git_quorum_team::client::{Note, Result};
 
 use super::address::push_addresses;
 use super::token::{Credential, Gh};
-use crate::charter::RefName;
-use crate::client::{Note, Result};
-use crate::repo::Environment;
 use crate::service::forge::MirrorState;
 use crate::start::detect;
 use crate::start::request::{Site, Start, require_yes};

@@ -1,14 +1,14 @@
 //! Opens the pull request that adds the line for agents and the ledger's name. Nobody may push that
 //! commit to the branch.
 
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::NewRequest;
+use git_quorum_team::client::{Note, Result};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::access::forge_error;
 use super::connection::Connection;
-use crate::client::{Note, Result};
-use crate::id::{EntryId, Oid};
 use crate::start::instructions::{self, Guidance};
 use crate::start::request::Site;
 

@@ -1,12 +1,13 @@
 //! `start --protect NAME` after the forge has renamed the protected branch.
 
-use crate::charter::{Charter, RefName, RefPattern};
-use crate::client::Result;
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::file::parse_pattern;
-use crate::client::error::path_setting;
-use crate::client::session::Session;
-use crate::consensus::Subject;
+use git_quorum_core::charter::{Charter, RefName, RefPattern};
+use git_quorum_core::consensus::Subject;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::file::parse_pattern;
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::session::Session;
+
 use crate::service::state::PanelHome;
 use crate::start::detect::forge_remote;
 use crate::start::request::{Site, Start};

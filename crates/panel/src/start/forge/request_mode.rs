@@ -1,5 +1,7 @@
 //! What `start` reports about a panel in pull-request mode.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -7,10 +9,8 @@ use super::access::Access;
 use super::ci::{CiChoice, CiOverview, CiSurvey};
 use super::maintainers::TRUST;
 use super::own_request::OwnRequest;
-use crate::charter::MemberName;
 use crate::service::forge::requests::STATUS;
 use crate::start::document::{Document, PULL_REQUESTS};
-use crate::wording::with_and;
 
 /// How a panel handles pull requests.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,13 +1,13 @@
 //! Applies the options of `start` to `[pull_requests]` and `[mirror]` in a panel's settings.
 
 use git_quorum_forge::{GitAddress, Kind};
+use git_quorum_team::client::Result;
 use toml_edit::{InlineTable, value};
 
 use super::ci::CiChoice;
 use super::connection::Connection;
 use super::maintainers;
 use super::token::TOKEN_FILE;
-use crate::client::Result;
 use crate::start::document::{Document, MAINTAINERS, PULL_REQUESTS};
 use crate::start::request::{RequestOptions, Site, Start, usage};
 

@@ -4,14 +4,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use git_quorum_forge::{self as api, Address, Forge, Kind};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Environment;
+use git_quorum_team::client::file::{create_private_directory, directory_of, replace};
+use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::host::find_program;
 use zeroize::Zeroizing;
 
 use super::access::{forge_error, token_advice};
-use crate::client::file::{create_private_directory, directory_of, replace};
-use crate::client::{Code, Error, Result};
-use crate::host::find_program;
-use crate::quote;
-use crate::repo::Environment;
 use crate::service::forge::Identity;
 use crate::start::request::{AppOptions, Site, require_yes, usage};
 

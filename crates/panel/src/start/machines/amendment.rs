@@ -3,28 +3,30 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::wording::charter_changes;
+use git_quorum_team::client::changes::forge::ending_approvals::{
+    ended_by_charter, ended_by_settings,
+};
+use git_quorum_team::client::changes::messages::notice_format::{Notice, TeamSettings};
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
+use git_quorum_team::client::charter::propose::FurtherEdits;
+use git_quorum_team::client::charter::propose::{ProposeCharter, propose_charter_with};
+use git_quorum_team::client::session::machines::{Machine, witnesses};
+use git_quorum_team::client::{
+    Answer, Code, Error, Participant, Result, Retry, Session, WriteOptions, Writer,
+};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{models, rules};
-use crate::charter::{Charter, MemberName};
-use crate::client::changes::forge::ending_approvals::{ended_by_charter, ended_by_settings};
-use crate::client::changes::messages::notice_format::{Notice, TeamSettings};
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
-use crate::client::charter::propose::FurtherEdits;
-use crate::client::charter::propose::{ProposeCharter, propose_charter_with};
-use crate::client::session::machines::{Machine, witnesses};
-use crate::client::{
-    Answer, Code, Error, Participant, Result, Retry, Session, WriteOptions, Writer,
-};
-use crate::consensus::Tally;
-use crate::id::EntryId;
 use crate::start::amend::{edited, override_charter};
 use crate::start::document::{Document, difference};
 use crate::start::owner::Owner;
 use crate::start::request::{Site, usage};
-use crate::wording::charter_changes;
 
 /// The pause between two fetches while the machines vote.
 const POLL: Duration = Duration::from_secs(2);

@@ -2,20 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::{AccountId, Charter, Member, MemberKind, MemberName};
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::forge::ForgeEdit;
+use git_quorum_team::client::session::machines::{MACHINE_ROLE, witnesses};
+use git_quorum_team::client::session::service::{CI_CHECK, FORGE_MEMBER};
+use git_quorum_team::client::{Code, Error, NextStep, Result, parse_name};
 use toml_edit::value;
 
 use super::amendment::Amendment;
 use super::models::MODELS;
 use super::rules;
 use super::ticket::Ticket;
-use crate::charter::{AccountId, Charter, Member, MemberKind, MemberName};
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::forge::ForgeEdit;
-use crate::client::session::machines::{MACHINE_ROLE, witnesses};
-use crate::client::session::service::{CI_CHECK, FORGE_MEMBER};
-use crate::client::{Code, Error, NextStep, Result, parse_name};
 use crate::start::document::Document;
-use crate::wording::with_and;
 
 /// The single panel that becomes the first machine.
 pub(super) struct FirstMachine {

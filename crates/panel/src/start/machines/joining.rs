@@ -2,16 +2,17 @@
 
 use std::fs;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{PANEL_KEY, remove_all};
+use git_quorum_team::background::lock;
+use git_quorum_team::client::file::{create_private_directory, directory_of};
+use git_quorum_team::client::session::published::{Geneses, not_published};
+use git_quorum_team::client::session::{Session, configured_member, pinned_ledger};
+use git_quorum_team::client::setup::settings::remember;
+use git_quorum_team::client::{Code, Error, Result};
+
 use super::{local, operator, rules};
-use crate::background::lock;
-use crate::charter::RefName;
-use crate::client::file::{create_private_directory, directory_of};
-use crate::client::session::published::{Geneses, not_published};
-use crate::client::session::{Session, configured_member, pinned_ledger};
-use crate::client::setup::settings::remember;
-use crate::client::{Code, Error, Result};
-use crate::id::EntryId;
-use crate::repo::{PANEL_KEY, remove_all};
 use crate::service::state::MachineState;
 use crate::start::attach::check_remote_is_free;
 use crate::start::create::ledger_refspecs;

@@ -2,6 +2,11 @@
 
 use std::rc::Rc;
 
+use git_quorum_core::charter::{AccountId, Charter, MemberName};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_team::client::session::machines::witnesses;
+use git_quorum_team::client::{Error, Note, Result, Session, parse_name};
 use schemars::JsonSchema;
 use serde::Serialize;
 use toml_edit::value;
@@ -9,11 +14,6 @@ use toml_edit::value;
 use super::amendment::team_document;
 use super::ticket::Ticket;
 use super::{models, operator, rules};
-use crate::charter::{AccountId, Charter, MemberName};
-use crate::client::session::machines::witnesses;
-use crate::client::{Error, Note, Result, Session, parse_name};
-use crate::id::EntryId;
-use crate::quote::{self, Untrusted};
 use crate::service::panel::team_settings::{replace_shared, settings_in_effect, shared_part};
 use crate::service::restore::Gap;
 use crate::service::state::{

@@ -3,23 +3,24 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::forge::attendance::Attendance;
+use git_quorum_team::client::session::machines::witnesses;
+use git_quorum_team::client::{Answer, Note, Result, Session};
+
 use super::amendment::{Team, open_ledger, require_machines, team_document};
 use super::edits::{FirstMachine, MachineEdits};
 use super::settings::set_number;
 use super::ticket::Ticket;
 use super::{joining, local, models, rules};
-use crate::charter::{Charter, MemberName};
-use crate::client::changes::forge::attendance::Attendance;
-use crate::client::session::machines::witnesses;
-use crate::client::{Answer, Note, Result, Session};
-use crate::quote;
 use crate::service::panel::team_settings::shared_part;
 use crate::service::restore::own_members;
 use crate::service::state::{SignedSettings, check_signature};
 use crate::start::document::Document;
 use crate::start::owner;
 use crate::start::request::{Site, Start, usage};
-use crate::wording::with_and;
 
 /// The machines that come and go with one charter.
 #[derive(Debug, Default)]

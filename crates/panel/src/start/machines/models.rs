@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::Note;
 use toml_edit::Item;
 
-use crate::client::Note;
-use crate::quote;
 use crate::start::document::Document;
-use crate::wording::with_and;
 
 /// The table of the team's settings that has the model of each machine.
 pub(super) const MODELS: &str = "models";

@@ -1,10 +1,11 @@
 //! Whoever runs a machine. Her key signs its local settings, and has no place in the charter.
 
-use crate::charter::Charter;
-use crate::client::{Code, Error, Result};
-use crate::quote::Untrusted;
+use git_quorum_core::charter::Charter;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::signer::{PassphraseSource, Signer};
+use git_quorum_team::client::{Code, Error, Result};
+
 use crate::service::state::PanelHome;
-use crate::signer::{PassphraseSource, Signer};
 use crate::start::charter::key_in;
 use crate::start::owner::Owner;
 use crate::start::request::Site;

@@ -1,14 +1,14 @@
 //! What a charter with machines must have (`ledger-spec/machines.md`, section 1).
 
+use git_quorum_core::charter::{AccountId, Charter, Condition, MemberName};
 use git_quorum_forge::Account;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::session::machines::{Machine, witnesses};
+use git_quorum_team::client::session::service::{CI_CHECK, FORGE_MEMBER, MAINTAINER_REQUIREMENT};
+use git_quorum_team::client::{Error, Result};
 
-use crate::charter::{AccountId, Charter, Condition, MemberName};
-use crate::client::session::machines::{Machine, witnesses};
-use crate::client::session::service::{CI_CHECK, FORGE_MEMBER, MAINTAINER_REQUIREMENT};
-use crate::client::{Error, Result};
-use crate::quote;
 use crate::start::request::usage;
-use crate::wording::with_and;
 
 /// With fewer machines, none may be faulty.
 const LEAST_MACHINES: usize = 4;

@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use git_quorum_core::charter::PathPattern;
+use git_quorum_team::client::charter::forge::ForgeEdit;
+use git_quorum_team::client::{Answer, Note, Result, Session};
+use git_quorum_team::detection::links::cover_targets;
 use toml_edit::{Table, value};
 
 use super::amendment::{Amendment, Team, open_ledger, require_machines, team_document};
 use super::joining;
-use crate::charter::PathPattern;
-use crate::client::charter::forge::ForgeEdit;
-use crate::client::{Answer, Note, Result, Session};
-use crate::detection::links::cover_targets;
 use crate::start::document::{Document, PULL_REQUESTS};
 use crate::start::forge::branches::BranchChange;
 use crate::start::forge::connection::Connection;

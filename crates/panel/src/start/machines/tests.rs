@@ -1,14 +1,14 @@
+use git_quorum_core::charter::{Charter, Condition, MemberName};
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
+use git_quorum_team::client::session::machines::Machine;
+use git_quorum_team::client::{Note, Result};
 use tempfile::TempDir;
 
 use super::edits::{FirstMachine, MachineEdits};
 use super::ticket::Ticket;
 use super::{models, rules};
-use crate::charter::{Charter, Condition, MemberName};
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
-use crate::client::session::machines::Machine;
-use crate::client::{Note, Result};
-use crate::id::EntryId;
 use crate::service::state::PanelHome;
 use crate::start::charter::{Wishes, key_in};
 use crate::start::document::Document;

@@ -2,11 +2,11 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use git_quorum_core::charter::{AccountId, MemberName, PublicKey};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::quote;
+use git_quorum_team::client::Result;
 
-use crate::charter::{AccountId, MemberName, PublicKey};
-use crate::client::Result;
-use crate::id::{Digest, EntryId};
-use crate::quote;
 use crate::start::request::usage;
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -3,24 +3,26 @@
 
 use std::time::{Duration, Instant};
 
+use git_quorum_audit::dsse::{Envelope, EnvelopeSignature};
+use git_quorum_core::consensus::dsse_encoding;
+use git_quorum_core::id::{LedgerNonce, Oid};
+use git_quorum_repository::failpoint;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::repo::{
+    Environment, Expect, ObjectKind, PushReport, RefPush, Repo, TransportError,
+};
+use git_quorum_repository::signer::{PassphraseSource, Signer, new_nonce};
+use git_quorum_team::client::file::json_line;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::session::service::FORGE_MEMBER;
+use git_quorum_team::client::{Code, Error, Result, parse_name, public_key};
+use git_quorum_team::host::Host;
 use serde::{Deserialize, Serialize};
 
-use crate::audit::dsse::{Envelope, EnvelopeSignature};
-use crate::client::file::json_line;
-use crate::client::session::Session;
-use crate::client::session::service::FORGE_MEMBER;
-use crate::client::{Code, Error, Result, parse_name, public_key};
-use crate::consensus::dsse_encoding;
-use crate::failpoint;
-use crate::host::Host;
-use crate::id::{LedgerNonce, Oid};
-use crate::quote::Untrusted;
-use crate::repo::{Environment, Expect, ObjectKind, PushReport, RefPush, Repo, TransportError};
 use crate::service::forge::{GitLogin, find_rival, unknown_lanes};
 use crate::service::panel::settings::Settings;
 use crate::service::restore::own_members;
 use crate::service::state::{Move, PanelHome, Rival, SignedSettings};
-use crate::signer::{PassphraseSource, Signer, new_nonce};
 use crate::start::request::usage;
 
 const PREFIX: &str = "refs/quorum-moves/";

@@ -4,14 +4,15 @@
 use std::fs;
 use std::time::Duration;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::failpoint;
+use git_quorum_repository::repo::{Keeper, PANEL_KEY, remove_all};
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::session::{Session, pinned_ledger};
+use git_quorum_team::client::{Error, Result};
+use git_quorum_team::host::Host;
+
 use super::claim::Claims;
-use crate::client::error::path_setting;
-use crate::client::session::{Session, pinned_ledger};
-use crate::client::{Error, Result};
-use crate::failpoint;
-use crate::host::Host;
-use crate::id::EntryId;
-use crate::repo::{Keeper, PANEL_KEY, remove_all};
 use crate::service::panel::Report;
 use crate::service::state::{Home, Move, MoveStage, PanelHome, StateFile};
 use crate::service::takeover::latest;

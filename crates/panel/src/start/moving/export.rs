@@ -6,21 +6,23 @@
 use std::path::Path;
 use std::str::FromStr as _;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::signer::new_nonce;
+use git_quorum_repository::{failpoint, quote};
+use git_quorum_team::background::Stopped;
+use git_quorum_team::client::file::remove_if_present;
+use git_quorum_team::client::runtime::events::EventKind;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Answer, Code, Error, Note, Result};
+
 use super::claim::Claims;
 use super::departure::{finish_moves, leave_for_forge, move_of_clone};
 use super::export_file::{BUNDLE, Export, Header, MOVED, NewExport, path_of_copy};
 use super::lfs;
-use crate::background::Stopped;
-use crate::charter::RefName;
-use crate::client::file::remove_if_present;
-use crate::client::runtime::events::EventKind;
-use crate::client::session::Session;
-use crate::client::{Answer, Code, Error, Note, Result};
-use crate::id::EntryId;
 use crate::service::restore::Gap;
 use crate::service::state::signed::unsigned;
 use crate::service::state::{Move, MoveStage, PanelHome, SignedSettings, checks_directory};
-use crate::signer::new_nonce;
 use crate::start::announce::announce;
 use crate::start::command::lock;
 use crate::start::document::Document;
@@ -32,7 +34,6 @@ use crate::start::owner::{Owner, require_key_or_word};
 use crate::start::request::{Site, usage};
 use crate::start::running::save_settings;
 use crate::start::stop::names;
-use crate::{failpoint, quote};
 
 /// Exports the panel of a clone. The clone then works through the forge.
 pub fn export(site: &Site<'_>, file: &Path) -> Result<Answer<Stopped>> {

@@ -8,19 +8,19 @@ use std::io::{self, BufRead, BufReader, BufWriter, Read as _, Seek as _, Write a
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Component, Path, PathBuf};
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{Digest, EntryId, LedgerNonce};
+use git_quorum_repository::{failpoint, quote};
+use git_quorum_team::client::file::{
+    create_private_directory, digest_and_size, directory_of, json_line, remove_if_present,
+};
+use git_quorum_team::client::{Error, Result};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use crate::charter::RefName;
-use crate::client::file::{
-    create_private_directory, digest_and_size, directory_of, json_line, remove_if_present,
-};
-use crate::client::{Error, Result};
-use crate::id::{Digest, EntryId, LedgerNonce};
 use crate::service::state::StateFile;
 use crate::start::request::usage;
-use crate::{failpoint, quote};
 
 /// How the first line begins, and how it ends in this version of the format.
 const FORMAT: &str = "git-quorum panel ";

@@ -7,28 +7,29 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use git_quorum_core::id::LedgerNonce;
+use git_quorum_repository::repo::{PANEL_KEY, Repo, remove_all};
+use git_quorum_repository::signer::new_nonce;
+use git_quorum_repository::{failpoint, quote};
+use git_quorum_team::background::lock;
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::file::create_private_directory;
+use git_quorum_team::client::session::{Session, pinned_ledger};
+use git_quorum_team::client::setup::settings::remember;
+use git_quorum_team::client::{Code, Error, Result};
+
 use super::claim::Claims;
 use super::departure::{cancel, finish_moves, leave_for_forge, move_of_clone};
 use super::export_file::{BUNDLE, Export, Header, MOVED, damaged, path_of_copy};
 use super::lfs;
 use super::settings::{self, lacks_owner_key};
-use crate::background::lock;
-use crate::client::error::path_setting;
-use crate::client::file::create_private_directory;
-use crate::client::session::{Session, pinned_ledger};
-use crate::client::setup::settings::remember;
-use crate::client::{Code, Error, Result};
-use crate::id::LedgerNonce;
-use crate::repo::{PANEL_KEY, Repo, remove_all};
 use crate::service::panel::Report;
 use crate::service::state::{Move, MoveStage, PanelHome, SignedSettings, for_repair};
-use crate::signer::new_nonce;
 use crate::start::attach::check_remote_is_free;
 use crate::start::document::difference;
 use crate::start::request::{Site, Start, usage};
 use crate::start::running::has_failure;
 use crate::start::{copies, own_clone};
-use crate::{failpoint, quote};
 
 /// Does what a move asks of `start`. Returns whether this run has brought the panel here. Fails if
 /// the clone's panel has left.

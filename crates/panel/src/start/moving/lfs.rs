@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::Path;
 
+use git_quorum_team::client::{Error, Result};
+
 use super::export_file::{LFS, NewExport};
-use crate::client::{Error, Result};
 use crate::service::forge::MirrorState;
 use crate::service::state::PanelHome;
 use crate::start::request::Site;

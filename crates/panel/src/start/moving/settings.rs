@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use git_quorum_team::client::Result;
+use git_quorum_team::client::file::replace;
 use toml_edit::visit_mut::{self, VisitMut};
 use toml_edit::{Formatted, Item, KeyMut};
 
 use super::claim::signer_of;
-use crate::client::Result;
-use crate::client::file::replace;
 use crate::service::state::portable::{COMMANDS, OF_MACHINE, OF_TESTER};
 use crate::service::state::{Move, PanelHome, SignedSettings};
 use crate::start::copies::named_in;

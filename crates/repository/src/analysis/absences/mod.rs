@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::charter::ApprovalThreshold;
-use crate::charter::{Charter, Condition, Member, MemberName, RefPattern, Threshold};
+use git_quorum_core::charter::ApprovalThreshold;
+use git_quorum_core::charter::{Charter, Condition, Member, MemberName, RefPattern, Threshold};
+
 use crate::wording::{and_more, counted, describe_scope};
 
 /// How many narrower conditions are named.

@@ -1,11 +1,11 @@
 //! Steps that can never come, and orders that have no effect.
 
+use git_quorum_core::charter::{Condition, RefName};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::routes::example_refs;
 use super::{Flow, FlowStep, StepKind};
-use crate::charter::{Condition, RefName};
 
 /// What is wrong with a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]

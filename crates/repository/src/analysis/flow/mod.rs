@@ -7,10 +7,10 @@ mod silence;
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::{Charter, Condition, Member, MemberName};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::{Charter, Condition, Member, MemberName};
 use crate::wording::describe_scope;
 pub use findings::{Finding, FindingKind};
 pub use part::{Neighbour, Part, Turn};

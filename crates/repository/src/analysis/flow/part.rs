@@ -1,10 +1,10 @@
 //! One member's part of the choreography: its projection.
 
+use git_quorum_core::charter::MemberName;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Flow, FlowStep};
-use crate::charter::MemberName;
 
 /// What one member does, and nothing else.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{Charter, Condition, PathPattern, RefName};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Flow, FlowStep, StepKind, VOTES};
-use crate::charter::{Charter, Condition, PathPattern, RefName};
 
 /// The kinds of change, each with its orders.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

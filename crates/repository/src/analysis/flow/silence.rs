@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Flow, FlowStep};
-use crate::charter::MemberName;
 
 /// How a step bears silent members.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

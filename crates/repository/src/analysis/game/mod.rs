@@ -12,10 +12,9 @@ mod solution;
 #[cfg(test)]
 mod tests;
 
+use git_quorum_core::charter::MemberName;
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use crate::charter::MemberName;
 pub use solution::{Equilibria, Solution};
 
 /// The most members of a game. Each further one doubles the number of profiles.

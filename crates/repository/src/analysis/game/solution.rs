@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::{MemberName, Threshold};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::payoffs::{Payoffs, Profile};
 use super::{Game, MOST_PLAYERS};
-use crate::charter::{MemberName, Threshold};
 
 /// The chance of a bad change is given with up to this many careless members.
 const MOST_CARELESS: usize = 2;

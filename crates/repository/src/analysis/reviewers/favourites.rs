@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::ledger::Verdict;
+
 use super::{ChangeRecord, Favourite};
-use crate::charter::MemberName;
-use crate::ledger::Verdict;
 
 /// The chance that a team without favourites gets one listed, at most.
 const FALSE_ALARM: f64 = 0.05;

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::ledger::Verdict;
+
 use super::favourites::favourites;
 use super::signs::add_signs;
 use super::{ChangeRecord, Counts, Fate, Reviewer, median};
-use crate::charter::MemberName;
-use crate::ledger::Verdict;
 
 /// Measures every member that proposed or reviewed one of the changes, by name.
 pub fn reviewers(changes: &[ChangeRecord<'_>]) -> Vec<Reviewer> {

@@ -12,12 +12,11 @@ mod signs;
 #[cfg(test)]
 mod tests;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::ledger::Verdict;
+pub use measure::{counts, reviewers};
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use crate::charter::MemberName;
-use crate::ledger::Verdict;
-pub use measure::{counts, reviewers};
 
 /// A change of a ref in all its renewals, and what members said about it.
 #[derive(Debug, Clone)]

@@ -5,9 +5,10 @@
 use std::collections::{BTreeSet, BinaryHeap, HashMap, HashSet};
 use std::ops::ControlFlow;
 
+use git_quorum_core::id::Oid;
+
 use super::database::Objects;
 use super::tree::Links;
-use crate::id::Oid;
 use crate::repo::RepoError;
 
 /// Caches the parents and times of commits, so that several queries read each commit only once.
@@ -176,11 +177,7 @@ impl<'a> Ancestry<'a> {
 
     /// Returns the commits of a value, the latest first. Does not go on to the parents of a commit
     /// that `is_last`, or that cannot be read. A tag of a blob or a tree has no commits.
-    pub(crate) fn history(
-        &mut self,
-        value: Option<Oid>,
-        is_last: impl Fn(Oid) -> bool,
-    ) -> Vec<Oid> {
+    pub fn history(&mut self, value: Option<Oid>, is_last: impl Fn(Oid) -> bool) -> Vec<Oid> {
         let mut frontier = Frontier::default();
         if let Some(value) = value {
             match self.peel(value) {
@@ -267,13 +264,13 @@ impl<'a> Ancestry<'a> {
 
     /// The time that a commit claims. A commit that cannot be read comes last in a walk: perhaps
     /// the base leads to it too, and then it does not matter.
-    pub(crate) fn time(&mut self, commit: Oid) -> u64 {
+    pub fn time(&mut self, commit: Oid) -> u64 {
         self.links(commit)
             .map_or(0, |links| links.time.unwrap_or_default())
     }
 
     /// Returns the commit that a value is or that a tag names.
-    pub(crate) fn peel(&mut self, value: Oid) -> Result<Oid, RepoError> {
+    pub fn peel(&mut self, value: Oid) -> Result<Oid, RepoError> {
         match self.links(value) {
             Ok(_) => Ok(value),
             Err(_) => self.objects.peel(value),

@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
+
 use crate::repo::{ObjectKind, Objects, RepoError, TreeFile};
 
 /// The attributes that convert a file on checkout, each with a value that needs no warning.

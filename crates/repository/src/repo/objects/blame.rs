@@ -7,8 +7,9 @@ use std::collections::HashMap;
 use std::fs;
 use std::path::Path;
 
+use git_quorum_core::id::Oid;
+
 use super::database::{ObjectKind, Objects};
-use crate::id::Oid;
 use crate::quote::unquoted_path;
 use crate::repo::process::git::{GitCommand, parse_oid, parse_oids, unreadable};
 use crate::repo::{Repo, RepoError};

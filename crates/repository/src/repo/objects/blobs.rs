@@ -2,10 +2,10 @@
 
 use std::io::Read as _;
 
+use git_quorum_core::id::{Digest, ObjectFormat, Oid};
 use sha2::{Digest as _, Sha256};
 
 use super::database::{ObjectKind, Objects};
-use crate::id::{Digest, ObjectFormat, Oid};
 use crate::repo::RepoError;
 
 /// The size from which a blob is read in pieces, in bytes.

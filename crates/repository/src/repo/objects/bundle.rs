@@ -6,7 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::id::{ObjectFormat, Oid};
+use git_quorum_core::id::{ObjectFormat, Oid};
+
 use crate::repo::{ObjectKind, Repo, RepoError};
 
 /// Returns the first lines of a bundle. Version 2 knows SHA-1 only; version 3 names the format.

@@ -5,10 +5,11 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::Oid;
+
 use super::change::TreeFile;
 use super::database::{ObjectKind, Objects, tree_id};
 use super::tree::{self, TreeEntry};
-use crate::id::Oid;
 use crate::repo::RepoError;
 
 /// A change of the files of a repository: from one commit to another.

@@ -6,11 +6,11 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::{Digest, Oid};
 use sha2::{Digest as _, Sha256};
 
 use super::database::{Objects, check_limit};
 use super::tree::{self, TreeEntry};
-use crate::id::{Digest, Oid};
 use crate::repo::RepoError;
 
 /// The largest number of components of a path.
@@ -407,8 +407,9 @@ mod tests {
     use std::collections::BTreeSet;
     use std::path::Path;
 
+    use git_quorum_core::id::ObjectFormat;
+
     use super::*;
-    use crate::id::ObjectFormat;
     use crate::repo::Repo;
     use crate::repo::testing::{Dice, Sandbox};
 

@@ -2,9 +2,10 @@
 
 use std::collections::HashMap;
 
+use git_quorum_core::id::Oid;
+
 use super::change::TreeFile;
 use super::database::{MAX_BYTES, ObjectKind, Objects};
-use crate::id::Oid;
 use crate::repo::RepoError;
 
 impl Objects {

@@ -2,8 +2,9 @@
 
 use std::collections::{HashMap, HashSet};
 
+use git_quorum_core::id::Oid;
+
 use super::tree::Links;
-use crate::id::Oid;
 
 /// How many parsed commits are kept before all are forgotten.
 const COMMITS_KEPT: usize = 8192;

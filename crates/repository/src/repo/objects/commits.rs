@@ -4,11 +4,12 @@
 
 use std::sync::{MutexGuard, PoisonError};
 
+use git_quorum_core::id::Oid;
+
 use super::ancestry::Ancestry;
 use super::commit_cache::CommitCache;
 use super::database::{ObjectKind, Objects};
 use super::tree::{self, Links};
-use crate::id::Oid;
 use crate::repo::RepoError;
 
 /// The largest number of annotated tags between a ref and its commit.

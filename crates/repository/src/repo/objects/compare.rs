@@ -6,8 +6,9 @@
 use std::io::Read as _;
 use std::ops::Range;
 
+use git_quorum_core::id::Oid;
+
 use super::patch::{PatchText, Pathspecs, TextOptions};
-use crate::id::Oid;
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::{Repo, RepoError};
 

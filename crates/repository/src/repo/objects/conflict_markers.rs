@@ -2,8 +2,9 @@
 
 use std::collections::hash_map::{Entry, HashMap};
 
+use git_quorum_core::id::Oid;
+
 use super::changed_lines::LineCounts;
-use crate::id::Oid;
 use crate::repo::text::clean_bytes;
 use crate::repo::{Objects, RepoError, TreeFile};
 

@@ -6,12 +6,12 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, Once, OnceLock, PoisonError};
 
+use git_quorum_core::id::{ObjectFormat, Oid};
 use git2::{ErrorCode, ObjectType, Odb, Repository};
 
 use super::commit_cache::CommitCache;
 use super::hashed_blobs::HashedBlobs;
 use crate::failpoint;
-use crate::id::{ObjectFormat, Oid};
 use crate::repo::process::git::parse_oid;
 use crate::repo::{Damage, Repo, RepoError};
 
@@ -111,7 +111,7 @@ impl Objects {
 
     /// Returns another handle on this database, which hashes each blob only once. It does not notice
     /// if such a blob is damaged later, so drop it after one run.
-    pub(crate) fn hashing_once(&self) -> Objects {
+    pub fn hashing_once(&self) -> Objects {
         Objects {
             repo: self.repo.clone(),
             commits: Mutex::default(),

@@ -3,9 +3,10 @@
 
 use std::collections::{HashMap, HashSet};
 
+use git_quorum_core::id::{Digest, Oid};
+
 use super::change::{ChangedFile, TreeFile};
 use super::database::{ObjectKind, Objects};
-use crate::id::{Digest, Oid};
 use crate::repo::RepoError;
 
 /// The largest file that is read, in bytes. The id of a larger one stands for its content.

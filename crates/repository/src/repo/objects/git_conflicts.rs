@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
+
 use crate::repo::text::clean_bytes;
 use crate::repo::{Carried, ChangedFile, Objects, RepoError, TreeFile};
 

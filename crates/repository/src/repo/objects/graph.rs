@@ -4,8 +4,9 @@
 
 use std::collections::HashMap;
 
+use git_quorum_core::id::Oid;
+
 use super::database::Objects;
-use crate::id::Oid;
 
 /// The commits that walks have reached so far. Each has a number, which is its place in `commits`.
 #[derive(Default)]

@@ -4,7 +4,8 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::id::{Digest, Oid};
+use git_quorum_core::id::{Digest, Oid};
+
 use crate::repo::RepoError;
 
 /// Each blob has a lock of its own, so a thread waits only for a blob that another one is hashing.

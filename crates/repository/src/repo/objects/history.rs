@@ -4,8 +4,9 @@
 
 use std::collections::HashSet;
 
+use git_quorum_core::id::Oid;
+
 use super::database::{ObjectKind, Objects};
-use crate::id::Oid;
 use crate::repo::RepoError;
 
 /// The author and the title that a commit claims. Neither is verified.

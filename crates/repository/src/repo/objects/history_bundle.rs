@@ -6,8 +6,9 @@ use std::fs::File;
 use std::io::{self, Write as _};
 use std::path::Path;
 
+use git_quorum_core::id::Oid;
+
 use super::bundle::head;
-use crate::id::Oid;
 use crate::repo::process::git::{self, Output};
 use crate::repo::repository::quoted;
 use crate::repo::{Repo, RepoError};

@@ -6,7 +6,8 @@
 use std::fs;
 use std::path::PathBuf;
 
-use crate::id::{Digest, Oid};
+use git_quorum_core::id::{Digest, Oid};
+
 use crate::repo::{Objects, Repo, RepoError};
 
 impl Objects {

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 
+use git_quorum_core::id::Oid;
+
 use super::{ObjectKind, Objects};
-use crate::id::Oid;
 use crate::repo::{ChangedFile, RepoError, TreeFile, fold};
 
 /// How many links one path may pass. Linux allows as many.

@@ -1,10 +1,11 @@
 //! The lock files of package managers. Two valid ones can merge by lines into one that their tool
 //! rejects, so git-quorum leaves that merge to an author (`ledger-spec/duties.md`, "Guards").
 
+use git_quorum_core::id::Oid;
+
 use super::Objects;
 use super::git_conflicts::have_diverged;
 use super::merge::{Ident, MergeOutcome};
-use crate::id::Oid;
 use crate::repo::text::clean_bytes;
 use crate::repo::{Repo, RepoError};
 

@@ -3,10 +3,10 @@
 //!
 //! Knows nothing of what is merged.
 
+use git_quorum_core::id::Oid;
 use tempfile::TempDir;
 
 use super::attributes::unmergeable_line;
-use crate::id::Oid;
 use crate::repo::process::git::{self, GitCommand, Output, parse_oid};
 use crate::repo::text::clean_bytes;
 use crate::repo::{Repo, RepoError};

@@ -1,14 +1,15 @@
 //! Reads a commit that anybody may have pushed to a forge branch (`ledger-spec/pull-requests.md`,
 //! sections 3 and 7). Asks less of its form than a change digest does.
 
+use git_quorum_core::id::{Digest, Oid};
+
 use super::database::{MAX_BYTES, ObjectKind, Objects};
 use super::tree::id_line;
-use crate::id::{Digest, Oid};
 use crate::repo::RepoError;
 
 /// The tree, the parents and the author digest of a commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct CommitOutline {
+pub struct CommitOutline {
     pub tree: Oid,
     pub parents: Vec<Oid>,
     /// The SHA-256 of the author line. `None` unless the commit has one parent, has one such line,
@@ -18,7 +19,7 @@ pub(crate) struct CommitOutline {
 
 impl Objects {
     /// Reads a commit of any size.
-    pub(crate) fn outline(&self, commit: Oid) -> Result<CommitOutline, RepoError> {
+    pub fn outline(&self, commit: Oid) -> Result<CommitOutline, RepoError> {
         let malformed = |why| RepoError::Malformed { oid: commit, why };
         match self.read(commit)? {
             Some(object) if object.kind == ObjectKind::Commit => {

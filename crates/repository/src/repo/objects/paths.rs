@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 
+use git_quorum_core::id::Oid;
+
 use super::tree::{TreeEntry, encode_tree, entries};
 use super::{ObjectKind, Objects};
-use crate::id::Oid;
 use crate::repo::{RepoError, TreeFile};
 
 /// The largest file from which a line is read, in bytes. Any member can ask for many lines.

@@ -4,13 +4,14 @@
 
 use std::collections::HashSet;
 
+use git_quorum_core::id::Oid;
+
 use super::database::Objects;
 use super::tree;
-use crate::id::Oid;
 
 impl Objects {
     /// Returns a commit and its ancestors.
-    pub(crate) fn reached_commits(&self, commit: Oid) -> HashSet<Oid> {
+    pub fn reached_commits(&self, commit: Oid) -> HashSet<Oid> {
         let mut reached = HashSet::new();
         let mut open = vec![commit];
         while let Some(commit) = open.pop() {
@@ -24,7 +25,7 @@ impl Objects {
     }
 
     /// Returns the trees and blobs of these commits. Reads no blob.
-    pub(crate) fn reached_contents(&self, commits: &HashSet<Oid>) -> HashSet<Oid> {
+    pub fn reached_contents(&self, commits: &HashSet<Oid>) -> HashSet<Oid> {
         let outlines = commits.iter().filter_map(|it| self.outline(*it).ok());
         let mut open: Vec<_> = outlines.map(|outline| outline.tree).collect();
         let mut trees = HashSet::new();

@@ -1,6 +1,7 @@
 //! Lists commits with `git rev-list`, which takes far less time than reading them.
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
+
 use crate::repo::process::git::{parse_oid, parse_oids};
 use crate::repo::{Repo, RepoError};
 

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::id::Oid;
+
 use super::ancestry::Ancestry;
 use super::database::Objects;
-use crate::id::Oid;
 
 /// For each of some changes, its commit and the commits of the others that it brings along.
 pub struct Stacks<K>(BTreeMap<K, (Oid, BTreeSet<Oid>)>);

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::id::Oid;
+
 use super::Objects;
-use crate::id::Oid;
 use crate::repo::{RepoError, TreeFile};
 
 const GITMODULES: &[u8] = b".gitmodules";

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::id::{ObjectFormat, Oid};
+use git_quorum_core::id::{ObjectFormat, Oid};
+
 use crate::repo::RepoError;
 
 /// The mode of a directory.

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{self, Child, Command, ExitStatus, Stdio};
 use std::time::Instant;
 
+use git_quorum_core::id::{ObjectFormat, Oid};
 use tracing::{debug, info};
 
 use super::cause::{BadSetting, Cause, lock_file, reports_failed_write};
@@ -14,7 +15,6 @@ use super::environment::Environment;
 use super::time_limit::{TimeLimit, Timeout};
 use super::watch::Watcher;
 use crate::hint::Hint;
-use crate::id::{ObjectFormat, Oid};
 use crate::interrupt::{self, PromptDetector};
 use crate::quote::{shell_path, shell_word};
 use crate::repo::text::{clean_text, quoted_lines};

@@ -8,10 +8,11 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use git_quorum_core::id::Oid;
+
 use super::launch::{IsolatedCommand, Launch, Ran, Site};
 use super::removal::Scratch;
 use super::runner;
-use crate::id::Oid;
 use crate::repo::objects::export::whole::Lacking;
 use crate::repo::{Objects, Repo, RepoError, StartError};
 

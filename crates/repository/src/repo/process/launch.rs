@@ -10,12 +10,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
 use std::time::{Duration, Instant};
 
+use git_quorum_core::id::Digest;
 use sha2::{Digest as _, Sha256};
 
 use super::runner;
 use super::start_error::StartError;
 use super::tether::Tether;
-use crate::id::Digest;
 use crate::{confine, interrupt, quote};
 
 /// How often a silent command is looked at.

@@ -10,6 +10,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use git_quorum_core::id::{Digest, Oid};
 use sha2::{Digest as _, Sha256};
 
 use super::git::GitCommand;
@@ -17,7 +18,6 @@ use super::ignored::ignored;
 use super::launch::{IsolatedCommand, Launch, Ran, Site};
 use super::removal::{remove, unlock};
 use super::runner;
-use crate::id::{Digest, Oid};
 use crate::repo::{Lacking, Repo, RepoError, StartError};
 
 /// The file that names the objects which the directory's repository borrows.

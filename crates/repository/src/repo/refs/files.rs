@@ -10,9 +10,10 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use git_quorum_core::id::{ObjectFormat, Oid};
+
 use super::list::{RefValue, matches_prefix, valid_ref_name};
 use super::symbolic::is_of_worktree;
-use crate::id::{ObjectFormat, Oid};
 use crate::repo::Repo;
 
 /// The largest `packed-refs` to read, in bytes. Git finds a name in a larger file without reading

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
+
 use crate::repo::process::git::{self, parse_oid};
 use crate::repo::{Damage, Repo, RepoError};
 
@@ -79,7 +80,8 @@ impl Repo {
     }
 
     /// Returns the same repository, which lists these values of an open transaction.
-    pub(crate) fn with_pending_refs(&self, values: BTreeMap<String, Oid>) -> Repo {
+    #[doc(hidden)]
+    pub fn with_pending_refs(&self, values: BTreeMap<String, Oid>) -> Repo {
         Repo {
             pending_refs: values.into(),
             ..self.clone()

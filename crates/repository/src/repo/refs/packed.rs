@@ -8,7 +8,8 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
+
 use crate::repo::{Repo, RepoError};
 
 const PRESENT_LIST: &str = "packed-refs";
@@ -35,7 +36,8 @@ impl Repo {
 
     /// Returns whether Git only writes `oid` to `packed-refs`, where the ref's own file hides it. That
     /// happens if the ref has moved since Git began to pack it. A real move would have locked the ref.
-    pub(crate) fn packs_former_value(&self, name: &str, oid: Oid) -> Result<bool, RepoError> {
+    #[doc(hidden)]
+    pub fn packs_former_value(&self, name: &str, oid: Oid) -> Result<bool, RepoError> {
         let git_dir = self.git_dir();
         Ok(git_dir.join(name).is_file()
             && !git_dir.join(format!("{name}.lock")).exists()

@@ -30,7 +30,8 @@ struct Mark {
 
 impl Repo {
     /// Returns the file that marks the list of protected patterns as out of date.
-    pub(crate) fn stale_mark(&self) -> PathBuf {
+    #[doc(hidden)]
+    pub fn stale_mark(&self) -> PathBuf {
         self.quorum_dir().join("protected.stale")
     }
 

@@ -6,8 +6,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Oid;
+
 use super::list::valid_ref_name;
-use crate::id::Oid;
 use crate::repo::Repo;
 
 /// The most files that are listed.

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use git_quorum_core::id::{ObjectFormat, Oid};
 use serde::{Deserialize, Serialize};
 
 use super::list::check_ref_name;
 use super::stand_in::StandIn;
 use crate::failpoint;
 use crate::hint::Hint;
-use crate::id::{ObjectFormat, Oid};
 use crate::quote::shell_word;
 use crate::repo::left_locks::is_overdue;
 use crate::repo::process::cause::{blocked_name, contains_any};

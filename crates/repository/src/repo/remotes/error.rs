@@ -1,7 +1,8 @@
 //! Errors of fetches and pushes. Each error says what happened and why, and what to do next.
 
+use git_quorum_core::id::ObjectFormat;
+
 use crate::hint::Hint;
-use crate::id::ObjectFormat;
 use crate::repo::process::cause::{RemoteFeature, reports_failed_write};
 use crate::repo::{GitError, RefError, RepoError};
 

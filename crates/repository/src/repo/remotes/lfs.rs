@@ -1,10 +1,10 @@
 //! Uploads the files of Git LFS to a remote. Starts `git lfs` only for commits that have some.
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge_types::GitAddress;
 
 use super::pre_push::PRE_PUSH;
 use super::transport::checked;
-use crate::id::Oid;
 use crate::repo::process::git::GitCommand;
 use crate::repo::settings::present_hooks::Hooks;
 use crate::repo::{Repo, RepoError, TransportError};
@@ -128,7 +128,8 @@ impl Repo {
 mod tests {
     use std::fs::{self, File};
 
-    use crate::id::Digest;
+    use git_quorum_core::id::Digest;
+
     use crate::repo::testing::Sandbox;
 
     #[test]

@@ -10,9 +10,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use git_quorum_core::id::Oid;
+
 use super::poll_memory::{PollMemory, Polls};
 use super::transport::{checked, fetch_options, is_rate_limited};
-use crate::id::Oid;
 use crate::repo::refs::lookup::names_taken_for;
 use crate::repo::{Repo, RepoError, TransportError};
 

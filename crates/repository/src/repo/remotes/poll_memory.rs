@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
 
 type Listing = BTreeMap<String, Oid>;
 

@@ -2,8 +2,9 @@
 
 use std::io::Write as _;
 
+use git_quorum_core::id::Oid;
+
 use super::transport::{checked, hook_message};
-use crate::id::Oid;
 use crate::repo::process::git::GitCommand;
 use crate::repo::settings::present_hooks::Hooks;
 use crate::repo::{Repo, RepoError, is_executable};

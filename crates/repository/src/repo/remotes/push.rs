@@ -5,7 +5,8 @@
 //! `refs/heads/refs/heads/main` and report success. This module notices that. Knows nothing of what
 //! the refs are for.
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
+
 use crate::repo::process::cause::reports_large_push;
 use crate::repo::refs::check_ref_name;
 use crate::repo::refs::lookup::full_names_that_find;

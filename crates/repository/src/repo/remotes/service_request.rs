@@ -7,8 +7,9 @@ use std::io::Read as _;
 use std::process::Child;
 use std::task::Poll;
 
+use git_quorum_core::id::Oid;
+
 use super::transport::{checked, parse_listing};
-use crate::id::Oid;
 use crate::interrupt::end_tree;
 use crate::repo::process::git::GitCommand;
 use crate::repo::{Repo, TransportError};

@@ -1,9 +1,9 @@
 //! Finds out whether the commit of a submodule was pushed.
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge_types::GitAddress;
 
 use super::transport::{checked, fetch_options};
-use crate::id::Oid;
 use crate::repo::process::git;
 use crate::repo::{Repo, RepoError};
 

@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge_types::GitAddress;
 
 use crate::failpoint;
-use crate::id::Oid;
 use crate::repo::process::cause::{
     Cause, RemoteCause, is_stopped_by_hook, reports_bad_ref, reports_forbidden,
 };

@@ -11,7 +11,7 @@ use super::hooks::HOOKS_PATH;
 use crate::repo::{Repo, RepoError};
 
 /// The hooks that Git runs, except those whose mere presence changes what Git does.
-pub(crate) const HOOK_EVENTS: [&str; 25] = [
+pub const HOOK_EVENTS: [&str; 25] = [
     "applypatch-msg",
     "commit-msg",
     "p4-changelist",
@@ -46,7 +46,8 @@ impl Repo {
     }
 
     /// Returns the settings with which Git runs no hook but the file for `event` in a directory.
-    pub(crate) fn only_hook(
+    #[doc(hidden)]
+    pub fn only_hook(
         &self,
         directory: &Path,
         event: Option<&str>,

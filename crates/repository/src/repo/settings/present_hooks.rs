@@ -7,7 +7,7 @@ use crate::repo::text::{means_on, os_string};
 use crate::repo::{Repo, RepoError, is_executable};
 
 /// Our hooks of a clone, with the templates of their scripts.
-pub(crate) const CLONE_HOOKS: [(&str, &str); 3] = [
+pub const CLONE_HOOKS: [(&str, &str); 3] = [
     (
         "reference-transaction",
         include_str!("../../../hooks/reference-transaction"),
@@ -20,13 +20,13 @@ pub(crate) const CLONE_HOOKS: [(&str, &str); 3] = [
 ];
 
 /// The suffix of a hook that was there before ours and is kept beside it.
-pub(crate) const ORIGINAL_SUFFIX: &str = "before-git-quorum";
+pub const ORIGINAL_SUFFIX: &str = "before-git-quorum";
 
 /// The directory of our scripts, below the git directory.
-pub(crate) const OUR_HOOKS: &str = "quorum/hooks";
+pub const OUR_HOOKS: &str = "quorum/hooks";
 
 /// Returns the name under which the settings hold our hook for this event.
-pub(crate) fn hook_name(event: &str) -> String {
+pub fn hook_name(event: &str) -> String {
     format!("git-quorum-{event}")
 }
 

@@ -7,11 +7,10 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
-use crate::id::{Digest, Oid};
 pub(super) use crate::repo::objects::export::listing::key_below;
 use crate::repo::remove_all;
+use git_quorum_core::id::{Digest, Oid};
+use serde::{Deserialize, Serialize};
 
 /// The file with the contents of the warm state. Its name has the version of its format.
 const FILE: &str = "contents.1";

@@ -3,10 +3,10 @@
 //! With the dates and sizes in it, Git takes the files for unchanged and hashes none. `git
 //! update-index` would hash all of them, and would have to run in the job's directory.
 
+use git_quorum_core::id::ObjectFormat;
 use sha2::{Digest as _, Sha256};
 
 use super::contents::{Contents, key_below};
-use crate::id::ObjectFormat;
 use crate::repo::objects::export::listing::Part;
 
 /// The longest name whose length an entry states.

@@ -28,8 +28,9 @@ mod tests;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Oid;
+
 use super::{Prepared, Repo, RepoError, Scratch, remove_all};
-use crate::id::Oid;
 use contents::{Contents, Key};
 pub use kept::{Keeping, prune_cache};
 

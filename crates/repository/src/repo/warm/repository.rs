@@ -9,9 +9,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use git_quorum_core::id::{Digest, ObjectFormat, Oid};
+
 use super::contents::{FILES, key_below};
 use super::{Checkout, WarmDirectory, index};
-use crate::id::{Digest, ObjectFormat, Oid};
 use crate::repo::objects::export::files::path_below;
 use crate::repo::objects::export::listing::{Listing, Part};
 use crate::repo::process::git::GitCommand;

@@ -2,10 +2,10 @@ use std::collections::BTreeMap;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, symlink};
 use std::time::{Duration, SystemTime};
 
+use git_quorum_core::id::Digest;
 use tempfile::TempDir;
 
 use super::*;
-use crate::id::Digest;
 use crate::repo::testing::Sandbox;
 
 /// The files of a commit, by path.

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use git_quorum_core::id::{EntryId, Oid};
 use serde::{Deserialize, Serialize};
 
 use super::super::private_fs;
 use super::error::StateError;
 use super::record::{MAX_RAW, Repair, SignedRecord};
 use crate::failpoint;
-use crate::id::{EntryId, Oid};
 
 /// The version of a line's format.
 const VERSION: u32 = 1;

@@ -17,10 +17,11 @@ mod record;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use git_quorum_core::id::{Digest, EntryId};
+
 use super::private_fs;
 use crate::failpoint;
 use crate::file_lock::{self, Lock, LockError};
-use crate::id::{Digest, EntryId};
 
 pub use error::StateError;
 use log::Log;

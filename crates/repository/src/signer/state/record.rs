@@ -1,6 +1,6 @@
 //! What the log of the sign state holds.
 
-use crate::id::{EntryId, Oid};
+use git_quorum_core::id::{EntryId, Oid};
 
 /// The largest raw entry that can be recorded, in bytes.
 pub const MAX_RAW: usize = 512 * 1024;

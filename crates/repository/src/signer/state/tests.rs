@@ -5,10 +5,10 @@ use std::time::SystemTime;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use git_quorum_core::id::{ObjectFormat, Oid};
 
 use super::log::{Sink, append_whole};
 use super::*;
-use crate::id::{ObjectFormat, Oid};
 
 const LEDGER: EntryId = EntryId::new([0xab; 32]);
 const PUBLIC: [u8; 32] = [1; 32];

@@ -12,8 +12,9 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Digest;
+
 use crate::failpoint;
-use crate::id::Digest;
 use crate::repo::{FileKind, QUORUM_DIR, Repo, Sharing};
 
 /// The first line of the file. A program of another version ignores the file, because its checks
@@ -39,11 +40,11 @@ pub enum Trust {
 }
 
 impl Trust {
-    pub(crate) fn reads(self) -> bool {
+    pub fn reads(self) -> bool {
         self != Self::Nothing
     }
 
-    pub(crate) fn writes(self) -> bool {
+    pub fn writes(self) -> bool {
         self == Self::Cache
     }
 }

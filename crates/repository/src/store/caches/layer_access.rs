@@ -12,9 +12,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use git_quorum_core::lazy_table::Source;
 
 use super::layer_file::{LayerFile, LayerVersion, SnapshotDamaged};
-use crate::lazy_table::Source;
 
 /// How often [`despite_damage`] lets work read lazily. The next attempt reads whole layers.
 const LAZY_ATTEMPTS: usize = 2;

@@ -12,9 +12,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::SystemTime;
 
 use bytes::Bytes;
+use git_quorum_core::lazy_table::{Sink, Source};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
-
-use crate::lazy_table::{Sink, Source};
 
 /// The size of a block in the file, in bytes. Only the last block can be shorter.
 const BLOCK: usize = 4096;

@@ -10,7 +10,8 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
-use crate::id::{Digest, EntryId, Oid};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+
 use crate::repo::Repo;
 
 /// A file of this size starts anew. It holds over 2,000 findings, and a landing outdates most.

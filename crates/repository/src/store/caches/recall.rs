@@ -1,7 +1,8 @@
 //! Answers questions about a loaded ledger from the clone's cache of merges.
 
+use git_quorum_core::id::EntryId;
+
 use super::merge_cache::Claim;
-use crate::id::EntryId;
 use crate::repo::RepoError;
 use crate::store::changes::soundness::{Soundness, examine};
 use crate::store::read::loaded::Loaded;
@@ -25,8 +26,8 @@ impl Loaded {
         found
     }
 
-    /// Returns what [`Tally::current_version`](crate::consensus::Tally::current_version) does, or
-    /// the renewal that another member has made since, if it matches its objects.
+    /// Returns what [`Tally::current_version`](git_quorum_core::consensus::Tally::current_version)
+    /// does, or the renewal that another member has made since, if it matches its objects.
     pub fn current_version(&self, id: EntryId) -> EntryId {
         let tally = &self.tally;
         let mut others = tally.renewals_by_others(id);

@@ -17,16 +17,16 @@ use std::io::{self, Write as _};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::lazy_table::{Extent, Layer, TableReader, TableWriter, Tables};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::layer_access::sources;
 use super::layer_file::{BlockWriter, LayerFile, SnapshotDamaged, is_known_as_damaged};
-use crate::consensus::Tally;
 use crate::failpoint;
 use crate::file_lock::Lock;
-use crate::id::{EntryId, Oid};
-use crate::lazy_table::{Extent, Layer, TableReader, TableWriter, Tables};
 use crate::repo::{FileKind, QUORUM_DIR, Repo, Sharing};
 
 /// The first line of the head. A program of another version ignores the snapshot, because its rules

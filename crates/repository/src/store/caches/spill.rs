@@ -9,10 +9,11 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::io;
 use std::sync::Arc;
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::lazy_table::{Layer, TableReader};
+
 use super::layer_file::LayerFile;
 use super::snapshot::{layers_to_keep, write_tables};
-use crate::consensus::Tally;
-use crate::lazy_table::{Layer, TableReader};
 
 /// The largest number of judged entries that stay in memory.
 const ENTRIES_IN_MEMORY: usize = if cfg!(test) { 5 } else { 1 << 15 };
@@ -78,8 +79,9 @@ impl Spilled {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::ledger::parse;
+
     use super::*;
-    use crate::ledger::parse;
     use crate::store::testing::line;
     use crate::store::{Trust, load};
 

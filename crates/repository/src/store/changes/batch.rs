@@ -1,11 +1,12 @@
 //! The commits of a batch: one merge for each part, each on top of the one before
 //! (`ledger-spec/change.md`, "Batches"). The rules determine every byte of them.
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, limits};
+
 use super::carrier::Carrier;
 use super::changed_paths::ChangedPaths;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{RefProposal, limits};
 use crate::repo::{Objects, RepoError};
 
 /// The parts of a batch, and the commit that brings all of them.

@@ -3,12 +3,13 @@
 
 use std::fmt;
 
+use git_quorum_core::charter::{Charter, MemberName, RefName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+
 use super::batch::is_true_batch;
 use super::carrier::Carrier;
-use crate::charter::{Charter, MemberName, RefName};
-use crate::consensus::Tally;
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::RefProposal;
 use crate::repo::{Objects, RepoError};
 use crate::store::read::budget::Budget;
 use crate::store::requests::synthetic_commit::has_permitted_commit;

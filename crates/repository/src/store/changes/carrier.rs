@@ -6,16 +6,17 @@
 
 use std::ptr;
 
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::{Proposal, Tally};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+
 use super::changed_paths::{ChangedPaths, ChangedSince};
 use super::edits_of_others;
 use super::file_merge::FileMerger;
 use super::file_plan::{FileConflict, FilePlan, Rules};
 use super::passed::decision_of_lower;
 use super::renewal::RenewalCommit;
-use crate::charter::Charter;
-use crate::consensus::{Proposal, Tally};
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::RefProposal;
 use crate::repo::{Carried, ChangedFile, Links, Objects, RepoError, lock_command};
 use crate::store::read::budget::Budget;
 

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
+use git_quorum_core::charter::{Charter, Workflow};
+use git_quorum_core::consensus::{Proposal, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+
 use super::passed::{Move, Passed};
-use crate::charter::{Charter, Workflow};
-use crate::consensus::{Proposal, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
 use crate::repo::{ChangedFile, Objects, RepoError, fold, lock_command};
 
 /// The paths of the files that a change touches.

@@ -3,7 +3,8 @@
 //! A renewal is dated one second after the value that it builds on. So the date of one approved commit
 //! can make every later renewal a commit that Git refuses.
 
-use crate::id::{EntryId, Oid};
+use git_quorum_core::id::{EntryId, Oid};
+
 use crate::repo::Objects;
 use crate::store::read::loaded::Loaded;
 

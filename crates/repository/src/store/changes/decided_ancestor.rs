@@ -1,12 +1,12 @@
 //! Finds the commit at which the patch of a new ref starts (`ledger-spec/view.md`, "A new branch or
 //! tag").
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::Oid;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::RefName;
-use crate::consensus::Subject;
-use crate::id::Oid;
 use crate::repo::Ancestry;
 use crate::store::read::loaded::Loaded;
 

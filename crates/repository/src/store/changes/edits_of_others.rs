@@ -3,11 +3,12 @@
 //!
 //! The merge starts at the lower change, and cannot see an edit that was made and taken back earlier.
 
+use git_quorum_core::charter::Charter;
+use git_quorum_core::lines;
+
 use super::changed_paths::ChangedPaths;
 use super::file_merge::FileMerger;
 use super::file_plan::FilePlan;
-use crate::charter::Charter;
-use crate::lines;
 use crate::repo::{ChangedFile, RepoError, TreeFile};
 
 /// Adds a conflict for each file that a plan alters, and whose pieces one of the `moves` has edited

@@ -1,8 +1,9 @@
 //! Whether a commit has the edits of a change, whichever commits have brought them. Stores nothing.
 
+use git_quorum_core::id::Oid;
+use git_quorum_core::lines::{self, Merging};
+
 use super::overlap::text_of;
-use crate::id::Oid;
-use crate::lines::{self, Merging};
 use crate::repo::{Carried, ChangedFile, Objects, RepoError, TreeFile};
 
 /// Returns whether merging a change into `value` would alter no file. Edits of other lines do not

@@ -4,8 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::id::Oid;
-use crate::lines::{self, Merging};
+use git_quorum_core::id::Oid;
+use git_quorum_core::lines::{self, Merging};
+
 use crate::repo::{ObjectKind, Objects, RepoError, TreeFile, blob_id};
 use crate::store::read::budget::Budget;
 

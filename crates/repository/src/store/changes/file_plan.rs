@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::Charter;
+use git_quorum_core::lines::{self, Merging};
+
 use super::changed_paths::{ChangedPaths, folded};
 use super::file_merge::{FileMerge, FileMerger, MergedFile, Versions};
 use super::returning::SortedFiles;
-use crate::charter::Charter;
-use crate::lines::{self, Merging};
 use crate::repo::{ChangedFile, RepoError, TreeFile};
 
 /// Says which files are merged line by line, and how.

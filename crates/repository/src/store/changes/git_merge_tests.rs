@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::Oid;
+
 use super::changed_paths::ChangedPaths;
 use super::file_merge::FileMerger;
 use super::file_plan::{FilePlan, Rules};
-use crate::id::Oid;
 use crate::repo::testing::{Dice, Sandbox};
 use crate::repo::{Carried, Repo};
 

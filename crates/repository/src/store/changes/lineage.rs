@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::{History, RefName};
+use git_quorum_core::consensus::{Proposal, Subject};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::{History, RefName};
-use crate::consensus::{Proposal, Subject};
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
 use crate::repo::objects::stacks::Stacks;
 use crate::repo::{Ancestry, RepoError};
 use crate::store::read::loaded::Loaded;

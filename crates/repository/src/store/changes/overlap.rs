@@ -1,9 +1,10 @@
 //! Whether two changes edit the same lines of a branch, even if they conflict with that branch
 //! (`ledger-spec/steps.md`, "The conflict queue"). Stores nothing.
 
+use git_quorum_core::id::Oid;
+use git_quorum_core::lines::{self, Merging};
+
 use super::changed_paths::{ChangedPaths, folded};
-use crate::id::Oid;
-use crate::lines::{self, Merging};
 use crate::repo::objects::text_merge::merge_preferring_ours;
 use crate::repo::{ChangedFile, ObjectKind, Objects, RepoError, TreeFile, lock_command};
 

@@ -1,9 +1,10 @@
 //! The decisions that a first version has passed on its way to a renewal or batch, as moves from one
 //! commit to another (`ledger-spec/merging.md`, and `ledger-spec/stacks.md`, sections 3 and 4).
 
-use crate::consensus::{Proposal, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
+use git_quorum_core::consensus::{Proposal, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+
 use crate::repo::{Objects, RepoError};
 
 /// The values of a ref before and after a decision, or one commit of a batch.

@@ -4,10 +4,11 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::{Charter, History};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, limits};
+
 use super::dates::GITS_LAST_SECOND;
-use crate::charter::{Charter, History};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{RefProposal, limits};
 use crate::repo::{Carried, ObjectKind, Objects, RepoError, TreeFile};
 
 /// The name of the committer, and of the author of a merge.
@@ -230,8 +231,9 @@ fn time_of(author: &str) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::id::Digest;
+
     use super::*;
-    use crate::id::Digest;
     use crate::repo::testing::Sandbox;
 
     fn proposal(from: Oid, to: Oid) -> RefProposal {

@@ -6,8 +6,9 @@
 
 use std::collections::HashSet;
 
+use git_quorum_core::lines::{added, deleted_twice};
+
 use super::file_merge::{FileMerger, MergedFile};
-use crate::lines::{added, deleted_twice};
 use crate::repo::{ChangedFile, RepoError, TreeFile};
 
 /// The files of a change, by what the ref has done to them since.

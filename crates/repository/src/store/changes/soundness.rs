@@ -1,10 +1,11 @@
 //! What a tool finds when it looks at a renewal or batch (`ledger-spec/duties.md`,
 //! "Looking before voting").
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+
 use super::binding::{BindingError, check_binding};
 use super::carrier::Carrier;
-use crate::consensus::Tally;
-use crate::id::EntryId;
 use crate::repo::{Objects, RepoError};
 
 /// How a renewal or batch compares with its objects.

@@ -1,6 +1,6 @@
 //! Limits how much the entries of others can make a server read.
 
-use crate::ledger::Dag;
+use git_quorum_core::ledger::Dag;
 
 /// The budget for new entries and merges, in bytes. A budget that reaches zero counts as exceeded.
 #[derive(Debug, Clone, Copy, Default)]

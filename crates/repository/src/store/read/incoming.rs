@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::consensus::Admission;
+use git_quorum_core::id::EntryId;
+
 use super::load::{LoadError, load};
 use super::loaded::Loaded;
-use crate::consensus::Admission;
-use crate::id::EntryId;
 use crate::repo::{Repo, RepoError};
 use crate::store::caches::cache::Trust;
 

@@ -1,9 +1,10 @@
 //! Reads the entries that a successor inherits from its old ledger
 //! (`ledger-spec/pull-requests.md`, section 9).
 
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{ParsedEntry, parse};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{ParsedEntry, parse};
+
 use crate::repo::{ObjectKind, Objects, RepoError};
 
 /// Judges one entry of a ledger and its ancestors as a ledger of their own. Returns `None` if the

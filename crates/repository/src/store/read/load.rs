@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::consensus::{Tally, leads_to};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, LedgerRefs, parse};
+
 use super::budget::{Budget, Measure};
 use super::loaded::{LaneProblem, Loaded};
 use super::reading::read_entry;
-use crate::consensus::{Tally, leads_to};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, LedgerRefs, parse};
 use crate::repo::{Repo, RepoError};
 use crate::store::caches::cache::Trust;
 use crate::store::caches::snapshot::Snapshot;

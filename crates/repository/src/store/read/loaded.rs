@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use git_quorum_core::charter::{Charter, Member};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, LedgerRefs, Reject};
+
 use super::budget::{Budget, Measure};
-use crate::charter::{Charter, Member};
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, LedgerRefs, Reject};
 use crate::repo::{Objects, RefEdit, RefError, Repo};
 use crate::store::caches::cache::{Trust, VerifiedCache};
 use crate::store::caches::merge_cache::MergeCache;

@@ -1,8 +1,9 @@
 //! Reads the entries of another copy of a ledger: of a remote, or of any other repository. Checks
 //! them like those of this repository, and moves no ref. Compares nothing.
 
+use git_quorum_core::ledger::EntryIndex;
+
 use super::loaded::{LaneProblem, Loaded};
-use crate::ledger::EntryIndex;
 use crate::repo::Repo;
 use crate::store::sync::exchange::ExchangeError;
 

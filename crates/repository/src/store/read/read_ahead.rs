@@ -8,8 +8,9 @@ use std::collections::{HashSet, VecDeque};
 use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::sync::{Mutex, PoisonError};
 
+use git_quorum_core::id::{Digest, Oid};
+
 use super::reading::{ReadEntry, read_and_parse};
-use crate::id::{Digest, Oid};
 use crate::parallel::processors;
 use crate::repo::{Objects, Repo};
 

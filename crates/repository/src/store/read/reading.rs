@@ -2,8 +2,9 @@
 
 use std::collections::HashSet;
 
-use crate::id::{Digest, Oid};
-use crate::ledger::{ParsedEntry, Reject, RejectReason, limits, parse, parse_again};
+use git_quorum_core::id::{Digest, Oid};
+use git_quorum_core::ledger::{ParsedEntry, Reject, RejectReason, limits, parse, parse_again};
+
 use crate::repo::{ObjectKind, Objects, RepoError};
 
 /// An entry that was read and is not in the ledger yet.

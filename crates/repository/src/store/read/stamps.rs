@@ -7,7 +7,8 @@
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use crate::ledger::{LedgerRefs, remote_part};
+use git_quorum_core::ledger::{LedgerRefs, remote_part};
+
 use crate::repo::Repo;
 
 /// The times of the files that change when a lane moves.

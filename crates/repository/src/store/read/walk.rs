@@ -4,12 +4,13 @@
 
 use std::collections::HashSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, ParsedEntry, Reject, RejectReason};
+
 use super::loaded::{BadEntry, LaneProblem, Loaded};
 use super::read_ahead::read_in_order;
 use super::reading::{ReadEntry, read_and_parse};
-use crate::charter::MemberName;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, ParsedEntry, Reject, RejectReason};
 use crate::parallel::processors;
 use crate::repo::{ObjectKind, RepoError, keep_no_copies};
 use crate::store::caches::cache::Trust;

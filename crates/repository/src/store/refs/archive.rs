@@ -6,7 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::id::{EntryId, Oid};
+use git_quorum_core::id::{EntryId, Oid};
+
 use crate::repo::{ObjectKind, RefEdit, RefError, RepoError};
 use crate::store::read::loaded::Loaded;
 

@@ -3,9 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+
 use super::proposal_refs::kept_versions;
-use crate::charter::MemberName;
-use crate::id::{EntryId, Oid};
 use crate::repo::{ObjectKind, RepoError, commit_id};
 use crate::store::changes::renewal::first_version_time;
 use crate::store::read::budget::Budget;

@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::LaneRef;
 use tracing::info;
 
 use super::kept_chain::{KeptChain, KeptError};
 use super::proposal_refs::{Purpose, holds_first_versions, kept_versions, purpose_of_ref};
-use crate::charter::MemberName;
-use crate::id::{EntryId, Oid};
-use crate::ledger::LaneRef;
 use crate::repo::Repo;
 use crate::store::read::budget::Budget;
 use crate::store::read::loaded::Loaded;

@@ -4,9 +4,10 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::LaneRef;
+
 use super::upgrade::lane_refs;
-use crate::id::{EntryId, Oid};
-use crate::ledger::LaneRef;
 use crate::store::read::loaded::Loaded;
 
 /// Returns refs that lead to every entry of the ledger, and to the proposed commits that refs of

@@ -1,10 +1,10 @@
 //! What the ref of a proposal is still needed for (`ledger-spec/gate.md`, section 2). Gates and
 //! tools share these rules. Reads entries only.
 
-use crate::charter::History;
-use crate::consensus::{Proposal, State, Tally};
-use crate::id::EntryId;
-use crate::ledger::limits;
+use git_quorum_core::charter::History;
+use git_quorum_core::consensus::{Proposal, State, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::limits;
 
 /// Why a server holds the ref of a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -4,10 +4,11 @@
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::charter::{Charter, MemberName, Version};
-use crate::consensus::{Tally, leads_to};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Dag, EntryIndex, LedgerRefs};
+use git_quorum_core::charter::{Charter, MemberName, Version};
+use git_quorum_core::consensus::{Tally, leads_to};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Dag, EntryIndex, LedgerRefs};
+
 use crate::store::read::loaded::Loaded;
 
 /// The decision that raised the format version of a ledger by one.

@@ -1,8 +1,9 @@
 //! Merges a forge proposal onto a commit (`ledger-spec/pull-requests.md`, section 6).
 //! Stores nothing.
 
-use crate::id::Oid;
-use crate::ledger::RefProposal;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::RefProposal;
+
 use crate::repo::{Carried, Objects, RepoError};
 use crate::store::changes::changed_paths::ChangedPaths;
 use crate::store::changes::file_merge::FileMerger;

@@ -3,9 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::{Digest, Oid};
+use git_quorum_core::lines;
+
 use super::clearance::{MergedOnto, merge};
-use crate::id::{Digest, Oid};
-use crate::lines;
 use crate::repo::{Carried, Objects, RepoError};
 use crate::store::changes::file_merge::FileMerger;
 

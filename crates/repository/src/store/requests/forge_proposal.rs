@@ -1,10 +1,11 @@
 //! Makes the proposals for a forge branch (`ledger-spec/pull-requests.md`, sections 4 and 6).
 
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::{Period, Tally};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::RefProposal;
+
 use super::synthetic_commit::synthetic_commit;
-use crate::charter::Charter;
-use crate::consensus::{Period, Tally};
-use crate::id::Oid;
-use crate::ledger::RefProposal;
 use crate::repo::{Objects, RepoError};
 use crate::store::changes::binding::{ProposedMove, compute_binding};
 

@@ -1,12 +1,13 @@
 //! Finds the range of a branch that a merge has added
 //! (`ledger-spec/pull-requests.md`, "After a merge").
 
+use git_quorum_core::consensus::{Period, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Receipt;
+
 use super::clearance::{MergedOnto, merged_onto};
 use super::copies::Originals;
 use super::request_head::{lists_authors, supported_heads};
-use crate::consensus::{Period, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::Receipt;
 use crate::repo::{Objects, RepoError};
 
 /// Returns the receipt for a proposal whose request the forge has merged. `after` is the commit

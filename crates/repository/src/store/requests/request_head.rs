@@ -3,9 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::consensus::Tally;
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::{Head, Tip, limits};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{Head, Tip, limits};
+
 use crate::repo::{Objects, RepoError};
 
 /// Returns the values that a tip signs for a head. `merge_base` is the head's merge base with the

@@ -3,8 +3,9 @@
 //! The rules determine every byte of the commit for a request. So it holds nothing that reviewers
 //! did not read.
 
-use crate::id::Oid;
-use crate::ledger::RefProposal;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::RefProposal;
+
 use crate::repo::{ObjectKind, Objects, RepoError};
 
 const PERSON: &str = "git-quorum <request@git-quorum.invalid>";

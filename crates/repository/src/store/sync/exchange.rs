@@ -5,6 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
+use git_quorum_core::charter::{Charter, RefPattern};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{LaneRef, LedgerRefs};
 use tracing::info;
 
 use super::fetch::PatientFetch;
@@ -12,9 +15,6 @@ use super::kept::{Resettled, resettle};
 use super::lane_events::{FetchedLane, LaneEvent, adopt_lane, lost_lanes};
 use super::set_back::keep_set_back;
 use super::tracking::{Untracked, track};
-use crate::charter::{Charter, RefPattern};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{
     RefEdit, RefError, Repo, RepoError, TransportError, full_names_that_find, remote_label,
 };

@@ -7,9 +7,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::consensus::leads_to;
-use crate::id::Oid;
-use crate::ledger::{LaneRef, LedgerRefs, remote_part};
+use git_quorum_core::consensus::leads_to;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{LaneRef, LedgerRefs, remote_part};
+
 use crate::repo::{ObjectKind, Objects, RefEdit, RefError, Repo, RepoError, public_address};
 use crate::store::read::loaded::{Loaded, note_moves};
 

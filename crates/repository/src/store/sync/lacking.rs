@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::charter::MemberName;
-use crate::consensus::{
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{
     Admission, Proposal, ShownLanes, Tally, lanes_to_relay, leads_to, own_tips,
 };
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, LaneRef};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, LaneRef};
+
 use crate::repo::RepoError;
 use crate::store::read::loaded::Loaded;
 use crate::store::refs::proposal_refs::{

@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Admission;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Dag, EntryIndex, LaneRef, Reject, RejectReason};
+
 use super::kept::KeptRemotes;
-use crate::charter::MemberName;
-use crate::consensus::Admission;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Dag, EntryIndex, LaneRef, Reject, RejectReason};
 use crate::repo::{RefEdit, RepoError};
 use crate::store::read::loaded::{LaneProblem, Loaded};
 

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::LaneRef;
+
 use super::push_outcome::PushOutcome;
 use super::refused::{MemberPush, RefusedProposal};
-use crate::id::{EntryId, Oid};
-use crate::ledger::LaneRef;
 use crate::repo::TransportError;
 
 impl MemberPush<'_> {

@@ -1,8 +1,9 @@
 //! Finds out whether a remote accepts pushes, and whether its gate knows a format version. Each
 //! probe deletes a ref that does not exist, so it leaves nothing behind on any server.
 
-use crate::charter::Version;
-use crate::ledger::LedgerRefs;
+use git_quorum_core::charter::Version;
+use git_quorum_core::ledger::LedgerRefs;
+
 use crate::repo::{Expect, PushReport, PushStatus, RefPush, Repo, TransportError};
 
 /// What the probes found.

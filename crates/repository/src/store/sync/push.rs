@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{LaneRef, LedgerRefs};
 use tracing::info;
 
 use super::exchange::ExchangeError;
@@ -11,9 +14,6 @@ use super::lacking::{fit_to_upgrades, others_refs_to_push, own_refs_to_push};
 use super::push_outcome::{Detour, PushOutcome};
 use super::ref_update::RefUpdate;
 use super::refill::first_half;
-use crate::charter::MemberName;
-use crate::id::Oid;
-use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{
     Expect, PushReport, RefEdit, RefPush, Repo, RepoError, TransportError, public_address,
     remote_label,

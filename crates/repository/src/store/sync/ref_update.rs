@@ -1,6 +1,6 @@
 //! What a push does to a protected ref.
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
 
 /// A protected ref to move along with a push.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -3,12 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::consensus::landing::path;
+use git_quorum_core::consensus::{Admission, leads_to, own_tips};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{EntryIndex, LaneRef};
+
 use super::lacking::{first_versions_to_push, is_pending};
 use super::ref_update::RefUpdate;
-use crate::consensus::landing::path;
-use crate::consensus::{Admission, leads_to, own_tips};
-use crate::id::Oid;
-use crate::ledger::{EntryIndex, LaneRef};
 use crate::repo::RepoError;
 use crate::store::read::budget::Budget;
 use crate::store::read::loaded::Loaded;

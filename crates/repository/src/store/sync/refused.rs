@@ -5,6 +5,11 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::LaneRef;
+
 use super::exchange::ExchangeError;
 use super::host_refusal::confirming_refusal;
 use super::lacking::{first_versions_to_push, others_refs_to_push};
@@ -12,10 +17,6 @@ use super::probe::accepts_pushes;
 use super::push::{own_refs, push_together};
 use super::push_outcome::PushOutcome;
 use super::ref_update::RefUpdate;
-use crate::charter::MemberName;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::LaneRef;
 use crate::repo::Repo;
 use crate::store::read::loaded::Loaded;
 use crate::store::refs::upgrade::lane_refs;

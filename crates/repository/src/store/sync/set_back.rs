@@ -5,8 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::{EntryId, Oid};
+
 use super::lane_events::LaneEvent;
-use crate::id::{EntryId, Oid};
 use crate::repo::{RefEdit, RefError, Repo};
 use crate::store::read::loaded::Loaded;
 

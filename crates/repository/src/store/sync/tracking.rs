@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
+
 use crate::repo::{Objects, RefEdit, RefError, RefValue, Repo, RepoError};
 
 /// A remote-tracking ref that could not be moved.

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{Charter, Condition, Holders, Member};
+use git_quorum_repository::analysis::absences::*;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use crate::analysis::absences::*;
-use crate::charter::{Charter, Condition, Holders, Member};
 use crate::client::charter::file::tests::member;
 use crate::client::charter::file::{RulesInput, assemble};
 

@@ -4,9 +4,10 @@
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use crate::charter::{Approval, ApprovalRule, Charter, Holders, Member, limits};
+use git_quorum_core::charter::{Approval, ApprovalRule, Charter, Holders, Member, limits};
+use git_quorum_repository::wording::{counted, with_and};
+
 use crate::client::approver::APPROVER;
-use crate::wording::{counted, with_and};
 
 /// How many approvals a change needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

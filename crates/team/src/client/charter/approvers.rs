@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{Charter, Condition, Holders, Member, MemberKind};
+use git_quorum_repository::wording::counted;
+
 use super::approvals::{Approvals, is_by_approvers};
 use super::edit::CharterEdit;
-use crate::charter::{Charter, Condition, Holders, Member, MemberKind};
 use crate::client::approver::{APPROVER, approvers};
 use crate::client::error::Result;
 use crate::client::input::parse_name;
-use crate::wording::counted;
 
 /// The name of the requirement that asks for an approver on changes of the charter.
 const GUARD: &str = "approver-for-charter";

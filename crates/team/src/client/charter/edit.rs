@@ -1,21 +1,22 @@
 //! Changes of the charter, one at a time: a member more or less, another key, a protected ref, a
 //! rule. Turns the charter in force into the next one. Knows no files and no command line.
 
+use git_quorum_core::charter::ApprovalError;
+use git_quorum_core::charter::{
+    Charter, CharterError, Condition, Forge, History, Holders, Member, MemberName, PathPattern,
+    Policy, PolicyError, PublicKey, RefPattern, Removal, Threshold, Workflow, WorkflowError,
+};
+use git_quorum_repository::hint::Hint;
+
 use super::approvals::{Approvals, is_by_approvers};
 use super::file::{RulesInput, assemble_in, broken_rule};
 use super::forge::with_forge;
 use super::policy::covers_example;
 use super::workflow::{drop_step, edit_step};
-use crate::charter::ApprovalError;
-use crate::charter::{
-    Charter, CharterError, Condition, Forge, History, Holders, Member, MemberName, PathPattern,
-    Policy, PolicyError, PublicKey, RefPattern, Removal, Threshold, Workflow, WorkflowError,
-};
 use crate::client::approver::APPROVER;
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::next_step::NextStep;
-use crate::hint::Hint;
 
 /// One change of the charter.
 #[derive(Debug, Clone)]
@@ -392,10 +393,11 @@ fn not_listed(what: &str, name: &impl std::fmt::Display) -> Error {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::wording::charter_changes;
+
     use super::*;
     use crate::client::charter::file::assemble;
     use crate::client::charter::file::tests::member;
-    use crate::wording::charter_changes;
 
     fn four() -> Charter {
         let members = ["alice", "bob", "carol", "dave"].iter().zip(1..);

@@ -2,16 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{
+    Charter, Condition, Holders, MemberKind, PathPattern, Policy, Version,
+};
+use git_quorum_repository::repo::Repo;
+
 use super::edit::CharterEdit;
 use super::file::{RulesInput, assemble_in, broken_rule, in_version};
 use super::forge::with_forge;
 use super::merged_lines::{default_lines, has_every_path};
-use crate::charter::{Charter, Condition, Holders, MemberKind, PathPattern, Policy, Version};
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::note::Note;
-use crate::repo::Repo;
 
 /// The name of the check.
 const CHECK: &str = "tests";

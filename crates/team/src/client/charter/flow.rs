@@ -2,20 +2,22 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::Charter;
+use git_quorum_repository::analysis::flow::{
+    Finding, FindingKind, Flow, FlowStep, Part, Routes, Silence,
+};
+use git_quorum_repository::wording::with_commas;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::file::CharterFile;
 use super::show::show_charter;
 use super::warnings::all_charter_warnings;
-use crate::analysis::flow::{Finding, FindingKind, Flow, FlowStep, Part, Routes, Silence};
-use crate::charter::Charter;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::session::Session;
 use crate::client::{Code, NextStep, Note};
-use crate::wording::with_commas;
 
 /// What fixes a charter under which no change gets its approvals.
 const REMEDY: &str =

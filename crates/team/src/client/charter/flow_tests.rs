@@ -1,7 +1,8 @@
 use std::path::Path;
 
-use crate::analysis::flow::*;
-use crate::charter::{Charter, PathPattern, PublicKey};
+use git_quorum_core::charter::{Charter, PathPattern, PublicKey};
+use git_quorum_repository::analysis::flow::*;
+
 use crate::client::charter::file::CharterFile;
 
 /// Returns a charter of four voters with the role `all`, and these further lines. Ann and Bob have

@@ -1,16 +1,17 @@
 //! Changes of what a charter says about the forge: the branches that it merges, and the members'
 //! accounts (`ledger-spec/pull-requests.md`, section 2).
 
-use super::file::broken_rule;
-use crate::charter::{
+use git_quorum_core::charter::{
     AccountId, Charter, Forge, ForgeAccount, ForgeBranch, MemberName, RefName, RefPattern,
 };
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Acknowledge;
+use git_quorum_repository::quote::shell_word;
+
+use super::file::broken_rule;
 use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep, Note};
-use crate::consensus::Tally;
-use crate::id::Oid;
-use crate::ledger::Acknowledge;
-use crate::quote::shell_word;
 
 /// One change of the forge branches or accounts.
 #[derive(Debug, Clone, PartialEq, Eq)]

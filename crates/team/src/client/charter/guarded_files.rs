@@ -1,8 +1,9 @@
 //! The files that steer reviews, CI and agents. A panel asks a person about their changes, and no new
 //! charter merges their lines.
 
+use git_quorum_core::charter::PathPattern;
+
 use super::workflow::parse_paths;
-use crate::charter::PathPattern;
 use crate::client::error::Result;
 
 /// The files that decide what reviewers read. `.gitattributes` can hide files from them.

@@ -4,23 +4,23 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::{Charter, RefPattern, Version};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::shell_path;
+use git_quorum_repository::reader::read_text;
+use git_quorum_repository::repo::{Repo, is_unprintable, valid_ref_name};
+use git_quorum_repository::store::find_ledgers;
+use git_quorum_repository::wording::with_commas;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::file::{CharterFile, condition_toml, in_version, protect_toml, to_toml_protecting};
 use super::warnings::spelling_warning;
-use crate::charter::{Charter, RefPattern, Version};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::write_new;
 use crate::client::session::{Session, pinned_ledger, usual_remote};
 use crate::client::{Bounded, Code, Context, NextStep, Note, SHOWN};
-use crate::id::EntryId;
-use crate::quote::shell_path;
-use crate::reader::read_text;
-use crate::repo::{Repo, is_unprintable, valid_ref_name};
-use crate::store::find_ledgers;
-use crate::wording::with_commas;
 use git_quorum_owners::{
     Draft, DraftCondition, Effect, ImportedRole, Ownership, Place, Remark, SourceError,
     check_characters, compile, count_patterns, github, gitlab, prow, ruleset,

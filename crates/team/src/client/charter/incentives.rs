@@ -1,18 +1,18 @@
 //! Sets up the game of review for a team, from given or measured numbers, and solves it.
 
+use git_quorum_audit::review_records::review_records;
+use git_quorum_core::charter::{MemberName, Threshold};
+use git_quorum_repository::analysis::game::{Game, MOST_PLAYERS, Player, Solution};
+use git_quorum_repository::analysis::reviewers::{Counts, counts};
+use git_quorum_repository::wording::with_commas;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::analysis::game::{Game, MOST_PLAYERS, Player, Solution};
-use crate::analysis::reviewers::{Counts, counts};
-use crate::audit::review_records::review_records;
-use crate::charter::{MemberName, Threshold};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::session::Session;
 use crate::client::{Code, Note};
-use crate::wording::with_commas;
 
 // Examples for numbers that are neither given nor measured.
 const BAD: f64 = 0.2;

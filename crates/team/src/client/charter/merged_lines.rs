@@ -1,9 +1,10 @@
 //! Merged lines as a default: the paths that a new team merges, and how later changes of the charter
 //! stay possible although `lines` depends on a check (ADR 0040).
 
+use git_quorum_core::charter::{Charter, Condition, Member, PathPattern, Removal};
+
 use super::edit::{CharterEdit, Thresholds};
 use super::guarded_files::{self, patterns, was_added_later};
-use crate::charter::{Charter, Condition, Member, PathPattern, Removal};
 use crate::client::error::Result;
 use crate::client::note::Note;
 

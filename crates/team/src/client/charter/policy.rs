@@ -1,12 +1,13 @@
 //! The policy of a charter as people write it: holders in a word, and patterns in any order.
 
-use crate::analysis::flow::example_path;
-use crate::charter::{Charter, Holders, MemberKind, PathPattern, Policy};
+use git_quorum_core::charter::{Charter, Holders, MemberKind, PathPattern, Policy};
+use git_quorum_repository::analysis::flow::example_path;
+use git_quorum_repository::wording::kind_name;
+
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::note::Note;
-use crate::wording::kind_name;
 
 /// Parses `NAME`, `member=NAME`, `role=ROLE` or `kind=KIND`.
 pub fn parse_holders(text: &str) -> Result<Holders> {

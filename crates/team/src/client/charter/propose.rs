@@ -3,6 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use git_quorum_core::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshold};
+use git_quorum_core::consensus::own_tips;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CharterProposal, Statement};
+use git_quorum_repository::wording::{charter_changes, with_and};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -15,7 +20,6 @@ use super::merged_lines::{Adjusted, apply_and_adjust};
 use super::policy::note_on_lists;
 use super::roles::notes_on_unused_roles;
 use super::warnings::all_charter_warnings;
-use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshold};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::ending_approvals::ended_by_charter;
 use crate::client::changes::proposing::draft::approve;
@@ -27,10 +31,6 @@ use crate::client::session::Session;
 use crate::client::session::missing_refs::missing_refs;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Note};
-use crate::consensus::own_tips;
-use crate::id::EntryId;
-use crate::ledger::{CharterProposal, Statement};
-use crate::wording::{charter_changes, with_and};
 
 /// The next charter, as the caller describes it.
 #[derive(Debug)]

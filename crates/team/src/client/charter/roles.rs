@@ -1,10 +1,11 @@
 //! The roles that a member gets and loses.
 
+use git_quorum_core::charter::{Charter, Holders, Member, MemberName, RoleName};
+use git_quorum_repository::hint::Hint;
+
 use super::edit::{CharterEdit, no_such_member};
-use crate::charter::{Charter, Holders, Member, MemberName, RoleName};
 use crate::client::session::machines::MACHINE_ROLE;
 use crate::client::{Code, Error, NextStep, Note, Result};
-use crate::hint::Hint;
 
 /// Returns the roles for a new voter: those of checks that all voters hold. A role that also gives
 /// `override`, or a say in approvals, is never given unasked.

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::wording::charter_changes;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::warnings::all_charter_warnings;
-use crate::charter::Charter;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::evidence::register::charter_periods;
 use crate::client::evidence::register::model::CharterPeriod;
 use crate::client::note::CharterWarning;
 use crate::client::session::{Session, find_id};
-use crate::id::{Digest, EntryId};
-use crate::wording::charter_changes;
 
 /// A charter.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -5,12 +5,12 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use git_quorum_repository::hint::Hint;
 use serde::Deserialize;
 use toml::{Spanned, Value};
 
 use crate::client::code::Code;
 use crate::client::error::Error;
-use crate::hint::Hint;
 
 /// The most characters of a message. A key or value in it can be as long as the file.
 const MESSAGE_CHARS: usize = 600;

@@ -1,7 +1,13 @@
 //! Proposing the upgrade of a ledger to a later format version (`ledger-spec/versions.md`).
 
+use git_quorum_core::charter::{Charter, ProposedCharter, Version};
+use git_quorum_core::ledger::CharterProposal;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::store::{GateProbe, probe_gate};
+use git_quorum_repository::wording::charter_changes;
+
 use super::propose::{CharterPlan, submit};
-use crate::charter::{Charter, ProposedCharter, Version};
 use crate::client::Code;
 use crate::client::answer::Answer;
 use crate::client::changes::proposing::propose::Proposed;
@@ -10,11 +16,6 @@ use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::remote::Remote as _;
 use crate::client::session::writer::Writer;
-use crate::hint::Hint;
-use crate::ledger::CharterProposal;
-use crate::quote;
-use crate::store::{GateProbe, probe_gate};
-use crate::wording::charter_changes;
 
 /// The versions that a hint suggests. Version 4 adds nothing to direct mode.
 const SUGGESTED: [Version; 2] = [Version::THREE, Version::FIVE];

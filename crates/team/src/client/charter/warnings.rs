@@ -1,10 +1,11 @@
 //! Warnings about the members and rules of a charter. Reads a charter and nothing else.
 
+use git_quorum_core::charter::{Charter, MemberKind, MemberName, PathPattern};
+
 use super::approvals::limits_of_rules;
 use super::approvers::limits_of_approvers;
 use super::merged_lines::{has_default_exceptions, has_every_path};
 use super::policy::covers_example;
-use crate::charter::{Charter, MemberKind, MemberName, PathPattern};
 use crate::client::note::CharterWarning;
 
 /// Returns what everyone should know about the members and rules of a charter.
@@ -149,8 +150,9 @@ fn vetoes(charter: &Charter) -> Vec<MemberName> {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::charter::Policy;
+
     use super::*;
-    use crate::charter::Policy;
     use crate::client::charter::file::tests::member;
     use crate::client::charter::file::{RulesInput, assemble, parse_pattern};
 

@@ -1,6 +1,7 @@
 //! The workflow of a charter as people write it: in any order, and with repetitions.
 
-use crate::charter::{MemberName, PathPattern, PathPatternError, Step, Workflow};
+use git_quorum_core::charter::{MemberName, PathPattern, PathPatternError, Step, Workflow};
+
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;

@@ -1,11 +1,12 @@
 //! How `ask` and `propose-answer` statements hold a design decision. Ledgers have these words, so
 //! they cannot change.
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{AnswerProposal, Ask, limits};
+
 use crate::client::excerpt::clipped;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{AnswerProposal, Ask, limits};
 
 /// The whole description of a question that is a topic.
 const TOPIC: &str = "design topic";

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Proposal, Slot, State, Subject, Tally};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{AnswerProposal, Ask, Statement, Verdict};
+use git_quorum_repository::store::charter_in_force;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::form::{DesignText, is_design_decision, is_repeal, is_topic};
-use crate::charter::MemberName;
 use crate::client::withdrawn_question::withdraws_question;
-use crate::consensus::{Proposal, Slot, State, Subject, Tally};
-use crate::id::{Digest, EntryId};
-use crate::ledger::{AnswerProposal, Ask, Statement, Verdict};
-use crate::store::charter_in_force;
 
 /// How far a design decision is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]

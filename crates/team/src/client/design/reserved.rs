@@ -1,14 +1,15 @@
 //! What stays with people: the topics that programs never settle, and the requirements that their
 //! decisions never satisfy.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Proposal, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Verdict};
+use git_quorum_repository::store::charter_in_force;
+
 use super::form::{is_design_decision, is_topic};
 use super::record::proposals_on;
-use crate::charter::MemberName;
 use crate::client::withdrawn_question::withdraws_question;
-use crate::consensus::{Proposal, Tally};
-use crate::id::EntryId;
-use crate::ledger::{RefProposal, Verdict};
-use crate::store::charter_in_force;
 
 /// Returns whether reviewer programs may judge a proposed answer.
 pub(crate) fn is_for_programs(tally: &Tally, id: EntryId) -> bool {

@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_audit::account::{
+    Acceptance, Account, Books, CommitStatus, EarlierVerdict, Row, Way,
+};
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::records::record::ChangeRecord;
 use super::selection::Selection;
 use super::unexplained::UndecidedCommit;
-use crate::audit::account::{Acceptance, Account, Books, CommitStatus, EarlierVerdict, Row, Way};
-use crate::charter::{MemberName, RefName};
-use crate::id::{EntryId, Oid};
 
 /// What a ref holds.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,12 +1,18 @@
 //! An owner accepts gaps of a forge branch (`ledger-spec/pull-requests.md`, section 8).
 
+use git_quorum_audit::walk::Walk;
+use git_quorum_core::charter::{PathPattern, RefName};
+use git_quorum_core::consensus::Period;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Acknowledge, ForgeStatement, Statement};
+use git_quorum_repository::quote::{self, shell_word};
+use git_quorum_repository::repo::objects::patch::Span;
+use git_quorum_repository::wording::with_commas;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::merges::branch::{standing_rules, walk_afresh};
 use super::merges::commits::{AcceptedRange, GapView, view_gaps};
-use crate::audit::walk::Walk;
-use crate::charter::{PathPattern, RefName};
 use crate::client::changes::reviewing::change_view::{Extent, ReviewMaterial};
 use crate::client::changes::reviewing::move_view::move_view;
 use crate::client::changes::reviewing::overruling::check_may_override;
@@ -14,12 +20,6 @@ use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::writer::Writer;
 use crate::client::{Answer, Bounded, Code, Error, NextStep, Note, Result, SHOWN, WriteOptions};
-use crate::consensus::Period;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Acknowledge, ForgeStatement, Statement};
-use crate::quote::{self, shell_word};
-use crate::repo::objects::patch::Span;
-use crate::wording::with_commas;
 
 /// How many acknowledgements share an entry. Each one repeats the reason, which can be long.
 const PER_ENTRY: usize = 8;

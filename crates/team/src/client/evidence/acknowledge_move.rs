@@ -1,26 +1,26 @@
 //! Members accept what happened to a ref in direct mode before its first decision
 //! (`ledger-spec/accounts.md`, section 7).
 
+use git_quorum_audit::account::notices::Seen;
+use git_quorum_audit::account::{Books, FirstMove};
+use git_quorum_core::charter::{MemberName, RefName, Version};
+use git_quorum_core::id::Oid;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_word;
+use git_quorum_repository::repo::objects::patch::Span;
+use git_quorum_repository::wording::{required_signers, with_commas};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::books::open_books;
 use super::earlier::Predecessor;
 use super::unexplained::MoveContent;
-use crate::audit::account::notices::Seen;
-use crate::audit::account::{Books, FirstMove};
-use crate::charter::{MemberName, RefName, Version};
 use crate::client::changes::reviewing::change_view::{Extent, ReviewMaterial};
 use crate::client::changes::reviewing::move_view::move_view;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::writer::Writer;
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, WriteOptions};
-use crate::hint::Hint;
-use crate::id::Oid;
-use crate::quote::shell_word;
-use crate::repo::objects::patch::Span;
-use crate::wording::{required_signers, with_commas};
 
 /// The word for a ref that does not exist.
 const ABSENT: &str = "absent";

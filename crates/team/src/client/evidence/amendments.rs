@@ -2,16 +2,16 @@
 
 use std::cell::OnceCell;
 
+use git_quorum_audit::grounds::{DecidingVotes, approval_in, overrides};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Entry, Verdict};
+use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::grounds::{DecidingVotes, approval_in, overrides};
-use crate::charter::MemberName;
 use crate::client::changes::state::objection::reasons_of;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Entry, Verdict};
-use crate::time::rfc3339;
 
 /// An approval that overrides the quorum, or overrules an objection.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

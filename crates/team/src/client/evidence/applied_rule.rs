@@ -1,10 +1,9 @@
 //! The approval rule under which a proposal was judged (`ledger-spec/approvals.md`).
 
+use git_quorum_core::charter::{ApprovalThreshold, MemberName};
+use git_quorum_repository::wording::required_approvers;
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use crate::charter::{ApprovalThreshold, MemberName};
-use crate::wording::required_approvers;
 
 /// The approvals that a charter asks for in place of a quorum's.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

@@ -2,6 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
+use git_quorum_audit::dsse::{Envelope, EnvelopeSignature};
+use git_quorum_audit::grounds::grounds;
+use git_quorum_audit::uri::{normal_uri, repository_uri};
+use git_quorum_audit::{Location, RefAudit, Strictness};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{PAYLOAD_TYPE, Subject};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Repo, public_address};
+use git_quorum_repository::signer::AuditorKey;
+use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -15,12 +27,6 @@ use super::values::audited_values;
 use super::violation::verify_with_progress;
 use super::wording::findings;
 use super::wording::labels::label;
-use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
-use crate::audit::dsse::{Envelope, EnvelopeSignature};
-use crate::audit::grounds::grounds;
-use crate::audit::uri::{normal_uri, repository_uri};
-use crate::audit::{Location, RefAudit, Strictness};
-use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, write_new};
@@ -28,12 +34,6 @@ use crate::client::session::published::Refresh;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, usual_remote};
 use crate::client::{Code, Context, NextStep, Note};
-use crate::consensus::{PAYLOAD_TYPE, Subject};
-use crate::id::{EntryId, Oid};
-use crate::quote;
-use crate::repo::{Repo, public_address};
-use crate::signer::AuditorKey;
-use crate::time::rfc3339;
 
 /// A request to attest the source level of a ref.
 #[derive(Debug, Clone)]

@@ -2,20 +2,20 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_audit::attestation::merges_statement;
+use git_quorum_audit::dsse::{Envelope, EnvelopeSignature};
+use git_quorum_audit::walk::Counts;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{PAYLOAD_TYPE, Period, dsse_encoding};
+use git_quorum_core::id::Oid;
+use git_quorum_repository::signer::AuditorKey;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::examination::Examination;
-use crate::audit::attestation::merges_statement;
-use crate::audit::dsse::{Envelope, EnvelopeSignature};
-use crate::audit::walk::Counts;
-use crate::charter::RefName;
 use crate::client::file::{json_line, write_new};
 use crate::client::session::Session;
 use crate::client::{Code, Error, Result};
-use crate::consensus::{PAYLOAD_TYPE, Period, dsse_encoding};
-use crate::id::Oid;
-use crate::signer::AuditorKey;
 
 /// An attestation of a branch that a forge merges.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,20 +2,20 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_audit::grounds::grounds;
+use git_quorum_audit::{DecisionAudit, ObjectCheck};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Round;
+use git_quorum_repository::repo::Objects;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::violation::Uncompared;
 use super::wording::violations::{differs, uncompared};
-use crate::audit::grounds::grounds;
-use crate::audit::{DecisionAudit, ObjectCheck};
-use crate::charter::MemberName;
 use crate::client::changes::reviewing::merged::{MergeFact, merges};
 use crate::client::changes::state::status::renewer;
-use crate::consensus::{Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::Round;
-use crate::repo::Objects;
 
 /// A decision, compared with the commits that it is about.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::account::Books;
+use git_quorum_audit::account::starts::Values;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+
 use super::earlier::Predecessor;
-use crate::audit::account::Books;
-use crate::audit::account::starts::Values;
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::session::{Session, usual_remote};
-use crate::id::Oid;
 
 /// Opens a ledger with its predecessors, the latest of which comes first. `values` are those of the
 /// protected refs.

@@ -4,21 +4,21 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use git_quorum_audit::certificate::{Agreed, Certificate, Proved, certify, check_either};
+use git_quorum_audit::grounds::grounds;
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::required_approvers;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::certificate::{Agreed, Certificate, Proved, certify, check_either};
-use crate::audit::grounds::grounds;
-use crate::charter::{Charter, MemberName};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, read_json, write_new};
 use crate::client::session::Session;
 use crate::client::{Code, Context, NextStep, Note};
-use crate::consensus::{Subject, Tally};
-use crate::id::{Digest, EntryId};
-use crate::repo::Repo;
-use crate::wording::required_approvers;
 
 /// What comes before an ed25519 key in the DER form that PEM files hold (RFC 8410).
 const KEY_HEADER: [u8; 12] = [

@@ -2,21 +2,21 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_audit::checkpoint::{Checkpoint, SeenEntry, SeenRef};
+use git_quorum_audit::dsse::EnvelopeSignature;
+use git_quorum_audit::{Location, audit_ref};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::checkpoint::{Checkpoint, SeenEntry, SeenRef};
-use crate::audit::dsse::EnvelopeSignature;
-use crate::audit::{Location, audit_ref};
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::file::{json_line, write_new};
 use crate::client::session::Session;
 use crate::client::{Context, Identity, NextStep, WriteOptions};
-use crate::id::EntryId;
-use crate::repo::Repo;
-use crate::time::rfc3339;
 
 /// A checkpoint that was written.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -4,26 +4,26 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use git_quorum_audit::checkpoint::{Checkpoint, CheckpointError, RefSetBack};
+use git_quorum_audit::dsse::Envelope;
+use git_quorum_audit::proof::PROOF_BYTES;
+use git_quorum_audit::{LaneComparison, Location, Relation, audit_ref, compare_lanes};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::BrokenSlot;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::reader::read_text;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::{LoadError, read_other_copy};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::fault_view::{FaultView, first_faults};
 use super::verify::LaneProblemView;
-use crate::audit::checkpoint::{Checkpoint, CheckpointError, RefSetBack};
-use crate::audit::dsse::Envelope;
-use crate::audit::proof::PROOF_BYTES;
-use crate::audit::{LaneComparison, Location, Relation, audit_ref, compare_lanes};
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result, path_setting};
 use crate::client::list::Bounded;
 use crate::client::session::{Session, check_whole, usual_remote};
 use crate::client::{Code, Context, NextStep};
-use crate::consensus::BrokenSlot;
-use crate::id::EntryId;
-use crate::reader::read_text;
-use crate::repo::Repo;
-use crate::store::{LoadError, read_other_copy};
 
 /// Which copy to compare with.
 #[derive(Debug, Clone)]

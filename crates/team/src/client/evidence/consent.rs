@@ -2,11 +2,10 @@
 
 use std::fmt;
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use crate::charter::{Charter, MemberName};
-use crate::wording::with_and;
 
 /// Who has agreed to a successor. Keys are compared, because its creator can choose any names.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

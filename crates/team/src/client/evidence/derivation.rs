@@ -3,6 +3,13 @@
 
 use std::sync::Arc;
 
+use git_quorum_audit::account::starts::Values;
+use git_quorum_audit::account::{Account, Accountant, Books, CommitStatus, Row, Way};
+use git_quorum_audit::{Backing, Location, ObjectCheck, Verification};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_repository::repo::Ancestry;
+
 use super::account_view::{AccountView, list_commits};
 use super::books::open_books;
 use super::earlier::{Predecessor, earlier_ledgers};
@@ -20,15 +27,9 @@ use super::row_facts::RowFacts;
 use super::selection::Selection;
 use super::unexplained::unexplained_moves;
 use super::violation::{Failure, ViolationKind};
-use crate::audit::account::starts::Values;
-use crate::audit::account::{Account, Accountant, Books, CommitStatus, Row, Way};
-use crate::audit::{Backing, Location, ObjectCheck, Verification};
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::session::published::Refresh;
 use crate::client::session::{Session, usual_remote};
-use crate::consensus::Tally;
-use crate::repo::Ancestry;
 
 /// What a command has checked.
 pub(super) struct Material<'a> {

@@ -5,17 +5,18 @@
 //! latest ledger vouches for all earlier ones. Their results never change the verdict on the latest
 //! one, because a broken or lost ledger is a reason to create a successor.
 
+use git_quorum_audit::cherry_picks::missing_first_version;
+use git_quorum_audit::{Location, RefAudit, Strictness, Violation, audit_ref};
+use git_quorum_core::consensus::{Fault, NotASuccessor};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Succession;
+use git_quorum_repository::store::{LoadError, Trust, load};
+
 use super::consent::Consent;
 use super::unexplained::{UnexplainedMove, unexplained_moves};
 use super::violation::verify_with_progress;
-use crate::audit::cherry_picks::missing_first_version;
-use crate::audit::{Location, RefAudit, Strictness, Violation, audit_ref};
 use crate::client::session::{Session, find_id};
 use crate::client::{Code, Error, Result};
-use crate::consensus::{Fault, NotASuccessor};
-use crate::id::EntryId;
-use crate::ledger::Succession;
-use crate::store::{LoadError, Trust, load};
 
 /// What a verification of an earlier ledger found.
 #[derive(Debug, Clone)]

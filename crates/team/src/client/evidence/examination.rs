@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::{Backing, Location, RefAudit};
+use git_quorum_core::consensus::Fault;
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -16,9 +19,6 @@ use super::records::history::Records;
 use super::records::record::ChangeRecord;
 use super::unexplained::UnexplainedMove;
 use super::violation::{Failure, ViolationKind};
-use crate::audit::{Backing, Location, RefAudit};
-use crate::consensus::Fault;
-use crate::id::EntryId;
 
 #[derive(Debug, Clone)]
 pub struct Examination {

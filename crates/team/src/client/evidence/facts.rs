@@ -2,17 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::account::dates::date_of;
+use git_quorum_audit::cherry_picks::cherry_picks;
+use git_quorum_audit::evidence_line::MaintainerAct;
+use git_quorum_audit::grounds::judging_charter;
+use git_quorum_audit::judgements::judging;
+use git_quorum_core::charter::{MemberKind, MemberName};
+use git_quorum_core::consensus::{ConditionKind, ConditionReport, Subject, Tally};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{Entry, Round, Statement, Verdict};
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::amendments::{AmendmentFact, Amendments, ObjectionFact};
 use super::applied_rule::AppliedRule;
-use crate::audit::account::dates::date_of;
-use crate::audit::cherry_picks::cherry_picks;
-use crate::audit::evidence_line::MaintainerAct;
-use crate::audit::grounds::judging_charter;
-use crate::audit::judgements::judging;
-use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::checks::by_hand::{is_by_hand, waives_ci};
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct};
 use crate::client::changes::forge::relayed_reviews::{approved_by, own_grounds};
@@ -20,11 +25,6 @@ use crate::client::changes::forge::repeated::{Repeatable, Repeated};
 use crate::client::changes::reviewing::merged::{MergeFact, merges};
 use crate::client::changes::state::status::renewer;
 use crate::client::session::witnesses::{Witnesses, is_witness_name};
-use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::{Entry, Round, Statement, Verdict};
-use crate::repo::Objects;
-use crate::time::rfc3339;
 
 /// A member, as a charter lists it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

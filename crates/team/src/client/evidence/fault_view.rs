@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{MemberName, PublicKey};
+use git_quorum_core::consensus::{Evidence, Fault};
+use git_quorum_repository::wording::fault_sentence;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::{MemberName, PublicKey};
 use crate::client::list::Bounded;
-use crate::consensus::{Evidence, Fault};
-use crate::wording::fault_sentence;
 
 /// What a member did against the rules, with the votes that convict the member.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

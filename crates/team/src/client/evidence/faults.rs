@@ -2,11 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{BrokenSlot, own_tips};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::LedgerRefs;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::{LaneEvent, lane_regressions};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::fault_view::{FaultView, convicted, first_faults};
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::input::known_author;
@@ -14,11 +19,6 @@ use crate::client::list::Bounded;
 use crate::client::note::describe_lane_event;
 use crate::client::session::Session;
 use crate::client::{Code, Context, NextStep};
-use crate::consensus::{BrokenSlot, own_tips};
-use crate::id::EntryId;
-use crate::ledger::LedgerRefs;
-use crate::repo::Repo;
-use crate::store::{LaneEvent, lane_regressions};
 
 /// Which faults to list.
 #[derive(Debug, Clone)]

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_audit::account::{Cause, CommitStatus, ForgeMove, Way};
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::repo::Objects;
+
 use super::freshness::Freshness;
 use super::merges::cause::GapCause;
 use super::merges::commits::GapView;
 use super::records::record::{ChangeRecord, ForgeCommit};
-use crate::audit::account::{Cause, CommitStatus, ForgeMove, Way};
-use crate::charter::RefName;
 use crate::client::Result;
-use crate::repo::Objects;
 
 /// A gap that missing commits explain accuses nobody.
 pub(super) fn status_of_gap(gap: &GapView) -> CommitStatus {

@@ -5,15 +5,16 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::{Location, RefAudit};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::Oid;
+
 use super::merges::branch::BranchView;
 use super::merges::cause::GapCause;
 use super::records::record::ChangeRecord;
-use crate::audit::{Location, RefAudit};
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::Oid;
 
 /// What may be newer than this copy of the ledger. The default is a copy that was just fetched.
 #[derive(Debug, Clone, Default)]

@@ -7,20 +7,21 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::row_facts::RowFacts;
-use super::unexplained::UnexplainedMove;
-use crate::audit::account::sightings::Sighted;
-use crate::audit::account::starts::StartValue;
-use crate::audit::account::{
+use git_quorum_audit::account::sightings::Sighted;
+use git_quorum_audit::account::starts::StartValue;
+use git_quorum_audit::account::{
     Acceptance, Account, Books, Cause, CommitStatus, FirstMove, Row, Way, is_mirror_merge,
     merged_from_forge,
 };
-use crate::audit::{Backing, Location, audit_ref};
-use crate::charter::RefName;
+use git_quorum_audit::{Backing, Location, audit_ref};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Ancestry;
+
+use super::row_facts::RowFacts;
+use super::unexplained::UnexplainedMove;
 use crate::client::Result;
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::repo::Ancestry;
 
 /// What kind of event an incident is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

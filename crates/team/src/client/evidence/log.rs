@@ -1,5 +1,7 @@
 //! The entries of the ledger, newest first.
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -8,8 +10,6 @@ use crate::client::entry::{EntryView, view_entries};
 use crate::client::error::Result;
 use crate::client::input::known_author;
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::EntryId;
 
 /// Which entries to list.
 #[derive(Debug, Clone)]

@@ -3,14 +3,15 @@
 use std::cell::OnceCell;
 use std::collections::HashMap;
 
-use crate::audit::account::dates::date_of;
+use git_quorum_audit::account::dates::date_of;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::EntryIndex;
+use git_quorum_repository::time::parse_date;
+
 use crate::client::Code;
 use crate::client::error::{Error, Result};
 use crate::client::session::find_id;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::EntryIndex;
-use crate::time::parse_date;
 
 /// When something happened: its place in the history of entries, and the time that a member claims.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,21 +3,21 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use git_quorum_audit::proof::{Proof, ProofError, check_within, prove};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Fault;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::fault_view::{FaultView, convicted};
-use crate::audit::proof::{Proof, ProofError, check_within, prove};
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{read_proof, write_new};
 use crate::client::list::Bounded;
 use crate::client::session::{Session, find_id};
 use crate::client::{Code, Context, NextStep};
-use crate::consensus::Fault;
-use crate::id::EntryId;
-use crate::repo::Repo;
 
 /// A proof to write.
 #[derive(Debug, Clone)]
@@ -136,7 +136,7 @@ pub fn check_proof(request: &CheckProof) -> Result<Answer<CheckedProof>> {
 }
 
 fn parse_ledger(text: &str) -> Result<EntryId> {
-    text.parse().map_err(|error: crate::id::IdError| {
+    text.parse().map_err(|error: git_quorum_core::id::IdError| {
         let next = "give the whole ledger id";
         Error::new(Code::BadId, error.to_string()).hint(next)
     })

@@ -4,17 +4,18 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use super::facts::signed_facts;
-use super::records::earlier_verdicts::of_undecided_commit;
-use crate::audit::account::sightings::Sighted;
-use crate::audit::account::{
+use git_quorum_audit::account::sightings::Sighted;
+use git_quorum_audit::account::{
     Acceptance, Books, Cause, CommitStatus, FirstMove, MIRROR_MERGE, Row, Way,
 };
-use crate::charter::RefName;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+
+use super::facts::signed_facts;
+use super::records::earlier_verdicts::of_undecided_commit;
 use crate::client::Result;
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
 
 /// What members have signed about commits, beside their decisions.
 pub(super) struct RowFacts<'a> {

@@ -3,16 +3,17 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use git_quorum_audit::account::sightings::Sighted;
+use git_quorum_audit::account::{Acceptance, Row};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::time::parse_date;
+
 use super::merges::commits::MergeView;
 use super::period::{Moment, Moments, Period};
 use super::records::record::{ChangeRecord, ChangeState};
-use crate::audit::account::sightings::Sighted;
-use crate::audit::account::{Acceptance, Row};
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::time::parse_date;
 
 pub(crate) struct Selection<'a> {
     pub session: &'a Session,

@@ -4,18 +4,18 @@
 //! The seed is a setting of the clone, and not a part of the charter. A careless reviewer that knew
 //! it could take care with just the changes that will be drawn.
 
+use git_quorum_audit::sample::is_drawn;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::sample::is_drawn;
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::clearance::last_merges;
 use crate::client::error::{Error, Result};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
-use crate::id::EntryId;
 
 /// The setting with the percentage of decided changes that are drawn.
 pub(crate) const PERCENT_KEY: &str = "quorum.spotChecks";

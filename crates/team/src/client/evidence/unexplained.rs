@@ -1,17 +1,17 @@
 //! Moves of protected refs that no decision made, and what they brought.
 
+use git_quorum_audit::decisions_about;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::{Ancestry, Objects, RepoError};
+use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::decisions_about;
-use crate::charter::RefName;
 use crate::client::changes::reviewing::merged::shown_paths;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::repo::{Ancestry, Objects, RepoError};
-use crate::time::rfc3339;
 
 /// A protected ref had another value than the one decided last.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -151,9 +151,10 @@ pub(super) fn unexplained_moves(session: &Session) -> Result<Vec<UnexplainedMove
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::repo::Repo;
+    use git_quorum_repository::repo::testing::Sandbox;
+
     use super::*;
-    use crate::repo::Repo;
-    use crate::repo::testing::Sandbox;
 
     /// Writes a child of `parent` with any tree and any text in the place of the time.
     fn child(sandbox: &Sandbox, repo: &Repo, parent: Oid, tree: &str, time: &str) -> Oid {

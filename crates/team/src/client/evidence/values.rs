@@ -1,19 +1,20 @@
 //! Finds the values of protected refs that a verification is about.
 
-use super::books::open_books;
-use super::earlier::Predecessor;
-use super::violation::last_decided;
-use crate::audit::{
+use git_quorum_audit::{
     Backing, Holder, Location, ProtectedValue, RefAudit, audit_ref, known_values, set_back_from,
     values_of,
 };
-use crate::charter::RefName;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::KeptRemotes;
+
+use super::books::open_books;
+use super::earlier::Predecessor;
+use super::violation::last_decided;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, usual_remote};
 use crate::client::{Code, Error, Result};
-use crate::id::Oid;
-use crate::repo::Repo;
-use crate::store::KeptRemotes;
 
 /// The values to check, with the decisions that they were moved back from. `names` and `at` are as
 /// in `Verify`. Leaves out forge branches, which have no chain of decisions.

@@ -1,5 +1,13 @@
 //! `verify`: examines the values that a caller names, and finds the result and the next step.
 
+use git_quorum_audit::cherry_picks::missing_first_version;
+use git_quorum_audit::{Backing, Location, Strictness, Verification, Violation};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::landing::furthest;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::LaneProblem;
+
 use super::audited_decision::AuditedDecision;
 use super::derivation::{Detail, Material, derive};
 use super::examination::Examination;
@@ -11,17 +19,10 @@ use super::selection::Selection;
 use super::values::{audited_values, back_by_earlier_decisions, ref_of_remote, resolve};
 use super::violation::{ViolationKind, last_decided, note_on_published_copy, verify_with_progress};
 use super::wording::incidents::way_out;
-use crate::audit::cherry_picks::missing_first_version;
-use crate::audit::{Backing, Location, Strictness, Verification, Violation};
-use crate::charter::RefName;
 use crate::client::session::published::Refresh;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Answer, Bounded, Code, Context, Error, NextStep, Note, Result};
-use crate::consensus::landing::furthest;
-use crate::id::{EntryId, Oid};
-use crate::repo::Repo;
-use crate::store::LaneProblem;
 
 /// What helps if only evidence is missing.
 const FIND_EVIDENCE: &str = "missing evidence is no proof of misconduct; ask a member to sync, or \

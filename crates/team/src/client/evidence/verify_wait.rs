@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Repo;
+
 use super::verification::{Checked, Verify, VerifyOptions, check};
 use crate::client::session::{Session, check_whole};
 use crate::client::{Answer, Context, Note, Result, Retry, choose_remote};
-use crate::id::Oid;
-use crate::repo::Repo;
 
 /// The first pause between two fetches. Each further pause is twice as long.
 const FIRST_PAUSE: Duration = Duration::from_millis(500);

@@ -2,19 +2,19 @@
 
 use std::sync::Arc;
 
+use git_quorum_audit::cherry_picks::missing_first_version;
+use git_quorum_audit::{
+    Backing, DecisionAudit, ObjectCheck, RefAudit, Strictness, Verification, Violation,
+};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::{Objects, RepoError};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::cherry_picks::missing_first_version;
-use crate::audit::{
-    Backing, DecisionAudit, ObjectCheck, RefAudit, Strictness, Verification, Violation,
-};
-use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::{Code, Error, Note, Result};
-use crate::consensus::{Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::repo::{Objects, RepoError};
 
 /// What kind of violation was found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -95,7 +95,7 @@ pub(super) fn verify_with_progress(
 ) -> Verification {
     let loaded = &session.loaded;
     let watcher = session.repo.watcher();
-    crate::audit::verify(&loaded.tally, loaded.objects(), refs, policy, |done, of| {
+    git_quorum_audit::verify(&loaded.tally, loaded.objects(), refs, policy, |done, of| {
         watcher.at("Auditing decisions", done, Some(of));
     })
 }

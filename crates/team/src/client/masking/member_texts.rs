@@ -3,9 +3,10 @@
 //! Evidence, charters and notices are missing here, because programs read them. So are renewals,
 //! whose texts must equal those of the first version.
 
+use git_quorum_core::ledger::{AnswerProposal, Ask, CharterProposal, CheckReport, Comment, Review};
+
 use super::known::mask_known;
 use crate::client::note::Note;
-use crate::ledger::{AnswerProposal, Ask, CharterProposal, CheckReport, Comment, Review};
 
 /// Something that holds words which a member has written.
 pub(crate) trait MemberTexts {

@@ -1,9 +1,12 @@
 //! Asking a question, and proposing its answer.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Slot, State, Subject};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{AnswerProposal, Ask, Statement};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::proposing::draft::approve;
 use crate::client::changes::proposing::propose::{Proposed, check_title};
@@ -15,9 +18,6 @@ use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::withdrawn_question::WITHDRAWN;
 use crate::client::{Code, NextStep};
-use crate::consensus::{Slot, State, Subject};
-use crate::id::EntryId;
-use crate::ledger::{AnswerProposal, Ask, Statement};
 
 /// A question that was asked.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

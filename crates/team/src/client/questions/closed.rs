@@ -3,11 +3,12 @@
 //!
 //! The ledger has no statement for either case. Tools derive both from answers.
 
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::EntryId;
+
 use crate::client::design::is_topic;
 use crate::client::session::Session;
 use crate::client::withdrawn_question::withdraws_question;
-use crate::consensus::Subject;
-use crate::id::EntryId;
 
 impl Session {
     /// Whether members still look for an answer to a question. A design topic asks nobody.

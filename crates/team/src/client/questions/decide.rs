@@ -2,23 +2,23 @@
 
 use std::time::Duration;
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Withdraw, limits};
+use git_quorum_repository::hint::Hint;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::ask::append;
 use super::design_list::DesignDecisionView;
 use super::seen_design::SeenDesign;
-use crate::charter::{MemberName, RefName};
 use crate::client::changes::proposing::draft::approve;
 use crate::client::changes::proposing::parallel_work::ParallelWork;
 use crate::client::design::{
     Design, DesignDecision, DesignState, DesignText, REPEAL, is_topic, reserving_question, topic,
 };
 use crate::client::{Answer, Bounded, Code, Error, NextStep, Result, Session, Writer};
-use crate::consensus::{Subject, Tally};
-use crate::hint::Hint;
-use crate::id::EntryId;
-use crate::ledger::{Statement, Withdraw, limits};
 
 /// How many design decisions of one member may be pending.
 const MOST_PENDING: usize = 10;

@@ -1,20 +1,20 @@
 //! Design decisions as people and agents read them.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::seen_design::SeenDesign;
-use crate::charter::MemberName;
 use crate::client::changes::messages::notices::needs_person;
 use crate::client::changes::proposing::parallel_work::{ParallelWork, short_name};
 use crate::client::changes::reviewing::findings::Finding;
 use crate::client::design::{Design, DesignDecision, DesignState, reason_of_repeal};
 use crate::client::excerpt::clipped;
 use crate::client::{Answer, Bounded, Code, Error, Result, Session};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
-use crate::quote::{self, Untrusted};
-use crate::time::rfc3339;
 
 /// How many bytes of an excerpt go to titles, and how many more to whole texts. With the open
 /// changes, a listing stays below 8 kB.

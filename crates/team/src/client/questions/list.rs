@@ -2,23 +2,24 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::grounds::grounds;
+use git_quorum_core::charter::{Charter, MemberName};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::grounds::grounds;
-use crate::charter::{Charter, MemberName};
 use crate::client::answer::Answer;
 pub use crate::client::changes::reviewing::cited_answers::CitedAnswer;
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::time::rfc3339;
+use git_quorum_repository::wording::with_commas;
+
 use crate::client::changes::state::status::is_pending;
 use crate::client::design::is_topic;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::{Session, find_id};
 use crate::client::{Code, NextStep};
-use crate::consensus::Subject;
-use crate::id::EntryId;
-use crate::time::rfc3339;
-use crate::wording::with_commas;
 
 /// Questions of the ledger.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

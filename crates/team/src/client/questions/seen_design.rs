@@ -4,11 +4,12 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::Repo;
+
 use crate::client::design::{Design, DesignDecision};
 use crate::client::file::replace;
 use crate::client::{Error, Result};
-use crate::id::EntryId;
-use crate::repo::Repo;
 
 /// The file in the git directory of a working tree. It has one id in each line.
 const FILE: &str = "quorum-design-seen";

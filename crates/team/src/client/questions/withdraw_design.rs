@@ -1,16 +1,17 @@
 //! Withdrawing a design decision (`ledger-spec/design-decisions.md`, "Withdrawing").
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
+
 use super::decide::{Decide, check_not_reserved, find_decision, sign};
 use super::seen_design::SeenDesign;
-use crate::charter::MemberName;
 use crate::client::changes::proposing::draft::approve;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::reviewing::review::withdraw_because;
 use crate::client::changes::state::former_members::{give_up_once, is_inherited};
 use crate::client::design::{Design, DesignState, REPEAL, is_repeal};
 use crate::client::{Answer, Code, Error, NextStep, Result, Session, Writer};
-use crate::hint::Hint;
-use crate::id::EntryId;
 
 /// Withdraws a proposal. With a reason, a design decision in force gets a repeal instead, because
 /// a withdrawal would come too late.

@@ -4,6 +4,8 @@ pub mod loose_json;
 
 use std::collections::BTreeSet;
 
+use git_quorum_repository::quote;
+use git_quorum_repository::reader::to_text_lossy;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -12,8 +14,6 @@ use self::loose_json::{after_reasoning, line_number, objects, prose, repaired, t
 use crate::client::changes::reviewing::finding_state::Mark;
 use crate::client::changes::reviewing::findings::Finding;
 use crate::client::excerpt::clipped;
-use crate::quote;
-use crate::reader::to_text_lossy;
 
 /// The largest answer, in bytes.
 pub const ANSWER_BYTES: usize = 1 << 20;
@@ -562,6 +562,9 @@ mod tests {
         }
         let (is_blocking, text) = read(FAULT.replace("[\n", &notes)).unwrap();
         assert!(is_blocking && text.starts_with("blocking: a:7: "));
-        assert!(text.len() <= crate::ledger::limits::TEXT_BYTES && text.contains("more findings"));
+        assert!(
+            text.len() <= git_quorum_core::ledger::limits::TEXT_BYTES
+                && text.contains("more findings")
+        );
     }
 }

@@ -1,14 +1,15 @@
 //! Leads a member who has signed a review back into her loop.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::ledger::EntryIndex;
+
 use super::inbox::identify;
 use super::inbox_memory::InboxMemory;
-use crate::charter::MemberName;
 use crate::client::approver::only_proposes;
 use crate::client::changes::state::next::{Task, TaskKind};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, is_watching};
 use crate::client::{NextStep, Result, SeenTasks};
-use crate::ledger::EntryIndex;
 
 /// What a reviewer does next.
 pub enum AfterReview {

@@ -3,14 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::moment::Moment;
-use crate::charter::MemberName;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Duty;
-use crate::id::EntryId;
 
 /// What a change needs from members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]

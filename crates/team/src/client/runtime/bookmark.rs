@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::Repo;
 use serde::{Deserialize, Serialize};
 
 use super::lane_ends::LaneEnds;
-use crate::id::EntryId;
-use crate::repo::Repo;
 
 /// What had happened at one moment, and what could still happen.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]

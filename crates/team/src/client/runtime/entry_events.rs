@@ -2,6 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Entry, EntryIndex, Review, Statement, Verdict};
+
 use super::events::{Event, EventKind, Happening, Withdrawal};
 use crate::client::changes::messages::notice_format::{Notice, NoticeKind};
 use crate::client::changes::messages::notices::may_ask_for_person;
@@ -9,9 +13,6 @@ use crate::client::changes::state::versions::revisions;
 use crate::client::design::is_topic;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Entry, EntryIndex, Review, Statement, Verdict};
 
 /// Returns the events of these entries. An entry comes after those that it knows.
 pub(super) fn events_of(

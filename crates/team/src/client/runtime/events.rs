@@ -1,15 +1,15 @@
 //! What a watcher or a panel reports, as plain data.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::jobs::{CheckNews, CheckStage};
-use crate::charter::MemberName;
 use crate::client::changes::forge::relayed_reviews::approved_by;
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::quote;
 
 /// How many parts of a batch an event names.
 const PARTS_NAMED: usize = 8;

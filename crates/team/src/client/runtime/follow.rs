@@ -3,9 +3,10 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use git_quorum_repository::repo::Repo;
+
 use super::member_loop::{CloneNode, LoopOptions};
 use crate::client::{Context, Result, WriteOptions};
-use crate::repo::Repo;
 
 /// How often the caller is asked whether to go on.
 const ASK_EVERY: Duration = Duration::from_millis(500);

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::backoff::time_between;
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::backoff::time_between;
+
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::client::session::timer_file::TimerFile;
-use crate::id::EntryId;
 
 /// For how many round timeouts a review is held back at most.
 const ROUND_TIMEOUTS: u32 = 10;

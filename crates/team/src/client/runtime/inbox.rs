@@ -11,9 +11,13 @@ use super::held_reviews::held_reviews;
 use super::inbox_memory::InboxMemory;
 use super::landing::Lander;
 pub use super::member_loop::Outage;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::repo::Repo;
+
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::waiting::following_new_key;
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
 use crate::client::changes::state::next::{Agenda, Task, TaskKind};
@@ -24,9 +28,6 @@ use crate::client::changes::state::stacks::waits_for_lower;
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::client::{Bounded, Context, Identity, NextStep, SeenTasks, WriteOptions};
-use crate::consensus::Subject;
-use crate::id::{Digest, EntryId};
-use crate::repo::Repo;
 
 /// The longest pause between two polls of the remote.
 const INTERVAL: Duration = Duration::from_secs(4);

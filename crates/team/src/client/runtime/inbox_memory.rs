@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
 use serde::{Deserialize, Serialize};
 
-use crate::charter::MemberName;
 use crate::client::SeenTasks;
 use crate::client::list::SHOWN;
 use crate::client::session::Session;
-use crate::id::EntryId;
 
 pub(super) struct InboxMemory {
     member: MemberName,

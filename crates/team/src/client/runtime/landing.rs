@@ -4,22 +4,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error as _;
 use std::time::Duration;
 
-use crate::backoff::time_left;
-use crate::charter::{MemberName, RefName};
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::LaneRef;
+use git_quorum_core::ledger::limits::RENEWAL_DISTANCE;
+use git_quorum_gate::RefusalCode;
+use git_quorum_repository::backoff::time_left;
+use git_quorum_repository::store::{
+    Purpose, PushOutcome, RefUpdate, holds_first_versions, kept_on_remote, purpose_of_ref,
+};
+
 use crate::client::changes::landing::land::{Attempt, land_with};
 use crate::client::error::{Error, Result};
 use crate::client::session::host_answers::HostAnswers;
 use crate::client::session::participant::Participant;
 use crate::client::session::remote::LandingForbidden;
 use crate::client::{Code, Note, Outcome};
-use crate::consensus::Tally;
-use crate::gate::RefusalCode;
-use crate::id::{Digest, EntryId};
-use crate::ledger::LaneRef;
-use crate::ledger::limits::RENEWAL_DISTANCE;
-use crate::store::{
-    Purpose, PushOutcome, RefUpdate, holds_first_versions, kept_on_remote, purpose_of_ref,
-};
 
 /// The most proposal refs that one push deletes.
 const MAX_DELETIONS: usize = 100;

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Dag, Entry, EntryIndex};
 use serde::{Deserialize, Serialize};
-
-use crate::charter::MemberName;
-use crate::id::EntryId;
-use crate::ledger::{Dag, Entry, EntryIndex};
 
 /// Where the lanes of a ledger ended at one time.
 ///
@@ -69,9 +68,10 @@ impl LaneEnds {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::store::testing::line;
+    use git_quorum_repository::store::{Trust, load};
+
     use super::*;
-    use crate::store::testing::line;
-    use crate::store::{Trust, load};
 
     #[test]
     fn a_longer_lane_adds_its_new_entries_and_a_shorter_lane_adds_none() {

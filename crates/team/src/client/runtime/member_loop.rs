@@ -7,6 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Slot, Tally, Waiting};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::backoff::time_between;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::{LedgerStamps, shown_refs};
+use git_quorum_repository::time::rfc3339_of_millis;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -17,8 +24,6 @@ use super::own_watcher::{OwnWatcher, Syncer};
 use super::shared_polls::SharedPolls;
 use super::subscription::Subscription;
 use super::tick::{Node, Tick, Ticker};
-use crate::backoff::time_between;
-use crate::charter::MemberName;
 use crate::client::changes::proposing::stacking::propose_stacked;
 use crate::client::changes::state::status::open_changes;
 use crate::client::error::{Error, Result};
@@ -30,11 +35,6 @@ use crate::client::session::{Session, choose_remote, configured_member};
 use crate::client::{
     Code, Context, GitRemote, Identity, MemberClone, Note, Retry, WriteOptions, Writer,
 };
-use crate::consensus::{Slot, Tally, Waiting};
-use crate::id::{EntryId, Oid};
-use crate::repo::Repo;
-use crate::store::{LedgerStamps, shown_refs};
-use crate::time::rfc3339_of_millis;
 
 /// How often a sleeping loop looks at its jobs, and at the times of files on this machine: after an
 /// eighth of the time that it has slept, within these limits. Most news follows other news closely.

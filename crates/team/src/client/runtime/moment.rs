@@ -6,12 +6,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::walk::WalkCache;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::State;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::store::Trust;
+
 use super::bookmark::Bookmark;
 use super::entry_events::events_of;
 use super::events::{Event, EventKind, Happening};
 use super::lane_ends::LaneEnds;
-use crate::audit::walk::WalkCache;
-use crate::charter::MemberName;
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::request::Requests;
 use crate::client::changes::state::proposal::ProposalView;
@@ -19,9 +23,6 @@ use crate::client::changes::state::status::{Blocker, ProposalState};
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::client::session::machines::Machine;
-use crate::consensus::State;
-use crate::id::EntryId;
-use crate::store::Trust;
 
 /// The changes at one moment.
 pub struct Moment {

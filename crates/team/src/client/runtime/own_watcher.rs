@@ -3,11 +3,12 @@
 
 use std::time::{Duration, Instant};
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::failpoint;
+
 use crate::client::session::watch_mark::{Mark, is_watching};
 use crate::client::session::watch_report::is_failing;
 use crate::client::{Result, Session};
-use crate::failpoint;
 
 /// How long the ledger may stay silent before the command looks for itself. A watcher that was
 /// suspended keeps its marks, and reports no failure.

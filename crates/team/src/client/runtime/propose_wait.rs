@@ -3,6 +3,9 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Keeper, Repo};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -23,9 +26,6 @@ use crate::client::session::{Session, backend};
 use crate::client::{
     Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN, WriteOptions,
 };
-use crate::id::{EntryId, Oid};
-use crate::quote;
-use crate::repo::{Keeper, Repo};
 
 /// How long the command waits by default. With its last sync it returns within 100 seconds, which
 /// is before the shell of an agent gives up on it.

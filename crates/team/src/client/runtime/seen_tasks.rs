@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
+use git_quorum_core::id::Digest;
+
 use crate::client::error::Error;
 use crate::client::{Code, NextStep};
-use crate::id::Digest;
 
 /// How many hexadecimal digits stand for one task.
 const DIGITS: usize = 6;

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Repo;
+
 use crate::client::Result;
-use crate::id::Oid;
-use crate::repo::Repo;
 
 type Refs = BTreeMap<String, Oid>;
 

@@ -10,8 +10,8 @@
 use std::task::Poll;
 use std::time::{Duration, Instant};
 
-use crate::id::EntryId;
-use crate::repo::{HeldRequest, Repo};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{HeldRequest, Repo};
 
 /// The header of the request. Its value is the last stamp, and then the change if there is one.
 pub const WAIT_HEADER: &str = "quorum-wait";
@@ -96,8 +96,9 @@ impl Subscription {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::repo::testing::Sandbox;
+
     use super::*;
-    use crate::repo::testing::Sandbox;
 
     /// Sends one request, and returns whether a fetch is due after it.
     fn ask(subscription: &mut Subscription, repo: &Repo) -> bool {

@@ -1,9 +1,12 @@
 //! `sync`: fetches, votes, renews and pushes, once.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Subject, Waiting};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Round;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::landing::renew::vote_and_renew;
 use crate::client::changes::proposing::stacking::propose_stacked;
@@ -16,9 +19,6 @@ use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::participant::Participant;
 use crate::client::{Code, NextStep};
-use crate::consensus::{Subject, Waiting};
-use crate::id::EntryId;
-use crate::ledger::Round;
 
 /// What a vote waits for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

@@ -6,17 +6,19 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use git_quorum_repository::backoff::{Backoff, time_between};
+
 use super::events::{Event, EventKind};
-use crate::backoff::{Backoff, time_between};
 pub use crate::client::changes::landing::renew::Merges;
+use git_quorum_core::consensus::{Slot, Tally};
+use git_quorum_repository::repo::is_past_deadline;
+
 use crate::client::changes::landing::renew::vote_and_renew;
 use crate::client::changes::state::status::open_changes;
 use crate::client::error::{Error, Result};
 use crate::client::session::remote::Remote;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, Retry};
-use crate::consensus::{Slot, Tally};
-use crate::repo::is_past_deadline;
 
 /// The pause after news, because members answer each other.
 const SOON: Duration = Duration::from_millis(250);

@@ -1,11 +1,12 @@
 //! Keeps the refs and the files of a clone few. Removes no object, and makes none unreachable.
 
+use git_quorum_core::ledger::LaneRef;
+use git_quorum_repository::quote;
+use git_quorum_repository::store::{Loaded, Purpose, purpose_of_ref};
+
 use crate::client::changes::proposing::stack_files::StackFiles;
 use crate::client::session::Session;
 use crate::client::{Code, Error, Note, Result};
-use crate::ledger::LaneRef;
-use crate::quote;
-use crate::store::{Loaded, Purpose, purpose_of_ref};
 
 impl Session {
     /// Does the upkeep that is due, unless another process is at it. No result depends on this work,

@@ -3,13 +3,15 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::member_loop::{CloneNode, LoopOptions, Outage};
 use super::sync::WaitingView;
 use super::waiting::following_new_key;
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::proposing::parallel_work::ParallelWork;
 use crate::client::changes::state::lost::LostProposal;
@@ -18,8 +20,6 @@ use crate::client::changes::state::proposal::ProposalView;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, Context, NextStep, WriteOptions};
-use crate::id::EntryId;
-use crate::repo::Repo;
 
 /// The longest pause between two polls of the remote.
 pub(super) const INTERVAL: Duration = Duration::from_secs(2);

@@ -3,12 +3,13 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use git_quorum_repository::repo::Repo;
+
 use super::member_loop::{CloneNode, LoopOptions};
 use super::wait::INTERVAL;
 use super::waiting::following_new_key;
 use crate::client::changes::proposing::parallel_work::ParallelWork;
 use crate::client::{Context, Result, WriteOptions};
-use crate::repo::Repo;
 
 /// Returns when there is code that `HEAD` lacks and can merge, or when the time is over.
 pub fn wait_for_code(

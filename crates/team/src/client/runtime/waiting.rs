@@ -4,13 +4,14 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use git_quorum_repository::backoff::time_between;
+use git_quorum_repository::repo::Repo;
+
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::own_watcher::{OwnWatcher, Syncer};
-use crate::backoff::time_between;
 use crate::client::session::{backend, configured_member};
 use crate::client::setup::join::join_with_requested_key;
 use crate::client::{Code, Context, Identity, Result, WriteOptions};
-use crate::repo::Repo;
 
 impl<'a> CloneNode<'a> {
     /// Opens the loop of a command that waits.

@@ -12,6 +12,10 @@ use super::awaited_members::{AwaitedMembers, KnownWaits};
 use super::bookmark::Bookmark;
 use super::events::{Details, Happening, Withdrawal};
 pub use super::events::{Event, EventKind};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::Digest;
+use git_quorum_repository::repo::Repo;
+
 use super::inbox::identify;
 use super::jobs::Checker;
 use super::landing::Lander;
@@ -19,7 +23,6 @@ use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::moment::Moment;
 use super::shared_polls::SharedPolls;
 use super::tick::{Node, Stage};
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::state::next::Task;
@@ -29,8 +32,6 @@ use crate::client::note::Note;
 use crate::client::session::watch_mark::{Mark, mark_landing_account, mark_watching};
 use crate::client::session::watch_report::WatchReport;
 use crate::client::{Code, Context, Identity, Session, WriteOptions};
-use crate::id::Digest;
-use crate::repo::Repo;
 
 /// How to watch.
 #[derive(Debug, Clone, Copy)]

@@ -3,14 +3,15 @@
 //! An author first rehearses an action without the key, which runs her hooks. If the action comes to
 //! a signature or a push, it starts over with the key, and so checks everything again.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::store::lane_end;
+
 use super::identity::Identity;
 use super::remote::GitRemote;
 use super::workspace::MemberClone;
 use super::writer::Writer;
 use super::{Session, choose_remote, configured_member};
-use crate::charter::MemberName;
 use crate::client::{Context, Result, WriteOptions};
-use crate::store::lane_end;
 
 /// A member without a vote whose remote is the user's service.
 pub(crate) struct Author {

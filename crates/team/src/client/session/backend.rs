@@ -5,16 +5,17 @@ use std::ffi::OsStr;
 use std::io;
 use std::path::Path;
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::{Environment, Keeper, Repo, is_past_deadline};
+use git_quorum_repository::store::Trust;
+
 use super::own_key::step_after_request;
 use super::project::{no_ledger, no_ledger_to_audit};
 use super::published::{Refresh, fetch_for_auditor, fetch_from_panel};
 use super::service::{AUTHORS, follow_landing};
 use super::{Session, TEAM_KEYS, pinned_ledger, usual_remote};
 use crate::client::{Code, Error, NextStep, Note, Result};
-use crate::hint::Hint;
-use crate::id::Oid;
-use crate::repo::{Environment, Keeper, Repo, is_past_deadline};
-use crate::store::Trust;
 
 /// The side of a clone's keeper that the client sees. The provided methods are those of a team.
 pub trait Backend {

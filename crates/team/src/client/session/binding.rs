@@ -1,12 +1,13 @@
 //! Makes sure that a member reads, runs and approves the change that a proposal names
 //! (`ledger-spec/change.md`, "Checks").
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::obstacle_behind;
+use git_quorum_repository::store::{BindingError, check_binding};
+
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
-use crate::id::EntryId;
-use crate::repo::obstacle_behind;
-use crate::store::{BindingError, check_binding};
 
 impl Session {
     /// Compares a proposal and its first version with their objects.

@@ -1,13 +1,14 @@
 //! What a member must do between an upgrade and its first entry of the new version
 //! (`ledger-spec/versions.md`, "Closing a lane"). Signs and pushes nothing.
 
-use crate::charter::{MemberName, Version};
+use git_quorum_core::charter::{MemberName, Version};
+use git_quorum_core::consensus::{Tally, own_tips};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::EntryIndex;
+use git_quorum_repository::store::{HomeLane, Upgrade, charter_in_force};
+
 use crate::client::error::Error;
 use crate::client::{Code, NextStep};
-use crate::consensus::{Tally, own_tips};
-use crate::id::EntryId;
-use crate::ledger::EntryIndex;
-use crate::store::{HomeLane, Upgrade, charter_in_force};
 
 /// The next step that closes a member's lane in one format version.
 pub(crate) enum Closing {

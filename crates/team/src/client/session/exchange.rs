@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use git_quorum_core::id::Oid;
+use git_quorum_gate::install::complete_refspecs;
+use git_quorum_repository::repo::{CloneLock, git_output_behind};
+use git_quorum_repository::store::{Exchange, LoadError, exchange};
+
 use super::Session;
 use crate::client::{Code, Error, Note, Result};
-use crate::id::Oid;
-use crate::install::complete_refspecs;
-use crate::repo::{CloneLock, git_output_behind};
-use crate::store::{Exchange, LoadError, exchange};
 
 /// Pauses before each retry of a sync that raced with another process.
 const PAUSES: [Duration; 4] = [

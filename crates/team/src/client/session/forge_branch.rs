@@ -1,11 +1,12 @@
 //! The value of a branch that a forge merges. A clone's own branch says nothing about it, because
 //! that branch can be behind the forge, or ahead of it.
 
+use git_quorum_audit::{Location, ProtectedValue};
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::quote;
+
 use super::{Session, usual_remote};
-use crate::audit::{Location, ProtectedValue};
-use crate::charter::RefName;
 use crate::client::{Note, Result};
-use crate::quote;
 
 /// The value of a forge branch after a fetch.
 pub(crate) struct FetchedBranch {

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::{Repo, remote_label};
 use serde::{Deserialize, Serialize};
 
 use super::Session;
-use crate::charter::RefName;
-use crate::id::{EntryId, Oid};
-use crate::repo::{Repo, remote_label};
 
 /// How a host has answered the last landing on one ref.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

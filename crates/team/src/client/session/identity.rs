@@ -3,19 +3,20 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::{Charter, MemberName, PublicKey};
+use git_quorum_core::consensus::Tally;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::signer::{Signer, SignerError, read_public};
+use git_quorum_repository::store::charter_in_force;
+
 use super::backend;
-use crate::charter::{Charter, MemberName, PublicKey};
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
 use crate::client::{Code, NextStep, Note};
-use crate::consensus::Tally;
-use crate::hint::Hint;
-use crate::quote;
-use crate::repo::Repo;
-use crate::signer::{Signer, SignerError, read_public};
-use crate::store::charter_in_force;
 
 /// The setting that names a clone's own directory for the sign state.
 pub const SIGN_STATE_KEY: &str = "quorum.signState";

@@ -1,8 +1,8 @@
 //! The machines that a charter lists (`ledger-spec/machines.md`).
 
-use crate::charter::{Charter, Member, MemberName};
-use crate::consensus::Tally;
-use crate::ledger::EntryIndex;
+use git_quorum_core::charter::{Charter, Member, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::EntryIndex;
 
 /// The role of a machine's witness.
 pub const MACHINE_ROLE: &str = "machine";

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use crate::repo::Repo;
+use git_quorum_repository::repo::Repo;
 
 /// How many lines a file keeps.
 const LINES_KEPT: usize = 1024;

@@ -1,9 +1,10 @@
 //! Protected refs that nobody has created yet. Often their name is misspelled.
 
-use crate::charter::RefPattern;
+use git_quorum_core::charter::RefPattern;
+use git_quorum_repository::repo::Repo;
+
 use crate::client::error::Result;
 use crate::client::note::Note;
-use crate::repo::Repo;
 
 /// Returns a note for each of these refs that this clone knows neither as its own nor as a remote's.
 /// Skips prefix patterns, because they may be meant for future refs.

@@ -36,24 +36,25 @@ pub(crate) mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::audit::{known_values, missing_entry};
-use crate::charter::{Charter, MemberName, RefName};
+use git_quorum_audit::{known_values, missing_entry};
+use git_quorum_core::charter::{Charter, MemberName, RefName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::consensus::landing::furthest;
+use git_quorum_core::id::{EntryId, IdError, Oid};
+use git_quorum_core::ledger::LaneRef;
+use git_quorum_core::ledger::{Succession, parse_again};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{ObjectKind, Repo};
+use git_quorum_repository::store::{
+    KeptRemotes, LoadError, Loaded, Trust, charter_in_force, find_ledgers, load, resettle,
+};
+use git_quorum_repository::wording::with_commas;
+
 use crate::client::context::Context;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::note::Note;
 use crate::client::{Code, NextStep};
-use crate::consensus::Tally;
-use crate::consensus::landing::furthest;
-use crate::id::{EntryId, IdError, Oid};
-use crate::ledger::LaneRef;
-use crate::ledger::{Succession, parse_again};
-use crate::quote;
-use crate::repo::{ObjectKind, Repo};
-use crate::store::{
-    KeptRemotes, LoadError, Loaded, Trust, charter_in_force, find_ledgers, load, resettle,
-};
-use crate::wording::with_commas;
 
 pub(crate) use remote_choice::is_address;
 pub use remote_choice::{choose_remote, usual_remote};
@@ -659,7 +660,8 @@ fn replacement_notes(repo: &Repo) -> Result<Vec<Note>> {
 
 /// Notes that hooks which were installed here are not those that git runs.
 fn hooks_note(repo: &Repo) -> Option<Note> {
-    let why = crate::install::why_not_run(repo).unwrap_or_else(|error| Some(error.to_string()))?;
+    let why = git_quorum_gate::install::why_not_run(repo)
+        .unwrap_or_else(|error| Some(error.to_string()))?;
     Some(Note::HooksGone { why })
 }
 

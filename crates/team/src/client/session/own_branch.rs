@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::charter::RefName;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Ancestry;
+
 use crate::client::error::Result;
 use crate::client::session::Session;
-use crate::id::Oid;
-use crate::repo::Ancestry;
 
 const BRANCHES: &str = "refs/heads/";
 
@@ -41,7 +42,7 @@ impl Session {
         };
         if let Some(branch) = branch
             && let Some(short) = branch.strip_prefix(BRANCHES)
-            && crate::repo::valid_ref_name(&branch)
+            && git_quorum_repository::repo::valid_ref_name(&branch)
         {
             let upstream = self.repo.config(&format!("branch.{short}.merge"))?;
             for name in [Some(branch), upstream].into_iter().flatten() {

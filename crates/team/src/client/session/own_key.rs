@@ -2,12 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::charter::PublicKey;
+use git_quorum_core::charter::PublicKey;
+use git_quorum_core::id::LedgerNonce;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::Repo;
+
 use crate::client::error::{Result, path_setting};
 use crate::client::{Context, NextStep, public_key};
-use crate::hint::Hint;
-use crate::id::LedgerNonce;
-use crate::repo::Repo;
 
 /// The setting that names the key with which a working tree has asked to join.
 const SETTING: &str = "quorum.requestedKey";

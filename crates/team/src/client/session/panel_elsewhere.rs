@@ -1,14 +1,15 @@
 //! Whether a ledger is that of a panel, and what a clone knows about a panel on another machine.
 
+use git_quorum_core::charter::{Charter, MemberKind};
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::is_ledger_of_start;
+
 use super::identity::OWNER_SETTING;
 use super::machines::witnesses;
 use super::project::{LEDGER_FILE, named_ledger};
 use super::service::{AUTHORS, FORGE_MEMBER};
 use super::{MEMBER_KEY, Session};
-use crate::charter::{Charter, MemberKind};
 use crate::client::{Note, Result};
-use crate::repo::Repo;
-use crate::store::is_ledger_of_start;
 
 impl Session {
     /// Returns whether `start` has created the ledger for a project on a forge, and this clone is

@@ -3,11 +3,12 @@
 //! `git pull` fetches a merge or a landing without its evidence, which would look like a violation.
 //! Without any fetch, a direct push to the forge would go unnoticed.
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_and;
+
 use super::{Session, usual_remote};
 use crate::client::{Note, Result};
-use crate::id::Oid;
-use crate::quote;
-use crate::wording::with_and;
 
 impl Session {
     /// Fetches the ledger from the panel, and then the protected branches from the forge. Notes

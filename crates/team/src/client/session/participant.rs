@@ -3,16 +3,17 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Waiting;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::store::{PushOutcome, RefUpdate};
+
 use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote as _};
 use super::writer::Writer;
-use crate::charter::MemberName;
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::Result;
 use crate::client::note::Note;
 use crate::client::session::{Session, check_whole, configured_member};
-use crate::consensus::Waiting;
-use crate::id::{EntryId, Oid};
-use crate::store::{PushOutcome, RefUpdate};
 
 /// A member, or an observer.
 pub enum Participant {

@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Repo;
+
 use super::Session;
 use super::author::Author;
-use crate::charter::MemberName;
 use crate::client::Result;
-use crate::id::Oid;
-use crate::repo::Repo;
 
 /// The provided methods are those for an ordinary remote.
 pub(crate) trait Peer {

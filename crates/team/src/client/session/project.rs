@@ -5,11 +5,12 @@
 
 use super::own_key::step_after_request;
 use super::remote_choice::usual_remote;
-pub use crate::audit::account::dates::LEDGER_FILE;
+pub use git_quorum_audit::account::dates::LEDGER_FILE;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::{ObjectKind, Objects, Repo};
+use git_quorum_repository::store::LoadError;
+
 use crate::client::{Code, Error, Result};
-use crate::id::{EntryId, Oid};
-use crate::repo::{ObjectKind, Objects, Repo};
-use crate::store::LoadError;
 
 /// The directory of the file.
 const DIRECTORY: &str = ".quorum";

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Ancestry;
+
 use super::{CANDIDATES_SHOWN, Session};
 use crate::client::{Code, Error, NextStep, Result, SHOWN};
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
-use crate::quote;
-use crate::repo::Ancestry;
 
 /// The fewest digits that are taken for a commit. Git prints no fewer.
 pub(crate) const COMMIT_DIGITS: usize = 7;

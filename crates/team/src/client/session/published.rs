@@ -5,14 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{GenesisPayload, LaneRef, LedgerRefs, parse};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{ObjectKind, RefEdit, Repo};
+use git_quorum_repository::store::{Loaded, Trust, exchange, find_ledgers, is_genesis_name, load};
+
 use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
 use crate::client::{Code, Context, Error, NextStep, Note, Result};
-use crate::hint::Hint;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{GenesisPayload, LaneRef, LedgerRefs, parse};
-use crate::quote;
-use crate::repo::{ObjectKind, RefEdit, Repo};
-use crate::store::{Loaded, Trust, exchange, find_ledgers, is_genesis_name, load};
 
 /// Where a successor's genesis waits until somebody accepts it. The gate takes such a ref like any
 /// other, and no tool follows it.
@@ -332,9 +333,10 @@ impl Session {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::ledger::testing::signed_line;
+    use git_quorum_repository::repo::testing::Sandbox;
+
     use super::*;
-    use crate::ledger::testing::signed_line;
-    use crate::repo::testing::Sandbox;
 
     #[test]
     fn rubbish_neither_passes_for_a_genesis_nor_hides_one() {

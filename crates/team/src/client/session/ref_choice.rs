@@ -1,11 +1,12 @@
 //! Which protected ref a caller means.
 
-use crate::charter::limits::REF_BYTES;
-use crate::charter::{RefName, RefPattern};
+use git_quorum_core::charter::limits::REF_BYTES;
+use git_quorum_core::charter::{RefName, RefPattern};
+use git_quorum_repository::quote;
+
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
-use crate::quote;
 
 /// The protected ref that was named, in full or as a branch, or the only protected one.
 pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {

@@ -2,21 +2,22 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::{MemberName, Version};
+use git_quorum_core::id::Oid;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::{
+    Detour, GateProbe, Loaded, MemberPush, PushOutcome, RefUpdate, RefusedProposal, probe_gate,
+    push_kept, push_others, push_own, try_updates,
+};
+use git_quorum_repository::wording::with_commas;
+
 use super::workspace::{MemberClone, Workspace};
-use crate::charter::{MemberName, Version};
 use crate::client::error::{Error, Result};
 use crate::client::note::{Note, describe_refused_proposal, replace_refused};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
-use crate::hint::Hint;
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::Repo;
-use crate::store::{
-    Detour, GateProbe, Loaded, MemberPush, PushOutcome, RefUpdate, RefusedProposal, probe_gate,
-    push_kept, push_others, push_own, try_updates,
-};
-use crate::wording::with_commas;
 
 /// How often a push is tried again because something moved on the remote.
 pub(crate) const PUSH_TRIES: usize = 8;

@@ -1,7 +1,8 @@
 //! Which remote a clone syncs with.
 
+use git_quorum_repository::repo::{REMOTE_KEY, Repo};
+
 use crate::client::{Code, Error, NextStep, Result};
-use crate::repo::{REMOTE_KEY, Repo};
 
 /// The name that `start` gives to the remote of its panel.
 pub const PANEL_REMOTE: &str = "quorum";

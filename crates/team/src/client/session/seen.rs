@@ -3,19 +3,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::account::Book;
+use git_quorum_audit::account::notebook::{Notebook, Noted};
+use git_quorum_audit::account::notices::{Seen, Sighting, Topic};
+use git_quorum_audit::account::sightings::{MOST_SIGHTINGS, Sighted};
+use git_quorum_audit::account::starts::{Starts, Transition, Values, is_witness};
+use git_quorum_core::charter::{Charter, MemberName, RefName, Version};
+use git_quorum_core::consensus::{Slot, State, Subject};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_repository::store::{Exchange, LaneEvent};
+
 use super::Session;
-use crate::audit::account::Book;
-use crate::audit::account::notebook::{Notebook, Noted};
-use crate::audit::account::notices::{Seen, Sighting, Topic};
-use crate::audit::account::sightings::{MOST_SIGHTINGS, Sighted};
-use crate::audit::account::starts::{Starts, Transition, Values, is_witness};
-use crate::charter::{Charter, MemberName, RefName, Version};
 use crate::client::clock::{Clock as _, SystemClock};
 use crate::client::{Error, Result};
-use crate::consensus::{Slot, State, Subject};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Statement, Verdict};
-use crate::store::{Exchange, LaneEvent};
 
 impl Session {
     /// Returns the starts and sightings of this clone.

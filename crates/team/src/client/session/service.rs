@@ -1,11 +1,12 @@
 //! A clone that `start` has set up. Its remote is the user's own service.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::{Edits, Repo};
+
 use super::Session;
-use crate::charter::RefName;
 use crate::client::{Note, Result};
-use crate::id::Oid;
-use crate::repo::{Edits, Repo};
-pub use crate::store::OWNER_MEMBER;
+pub use git_quorum_repository::store::OWNER_MEMBER;
 
 /// The member that proposes the merges of commits from the forge.
 pub const FORGE_MEMBER: &str = "forge";

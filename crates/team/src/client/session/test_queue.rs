@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::consensus::{Slot, Tally};
-use crate::id::EntryId;
+use git_quorum_core::consensus::{Slot, Tally};
+use git_quorum_core::id::EntryId;
 
 /// The state of a panel's tests. A member that has it needs no timer to guess whether a batch is
 /// still being tested. The default is for a member that knows nothing about the tests.

@@ -3,15 +3,15 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{RUNNER, Repo};
 use serde::{Deserialize, Serialize};
 
 use super::watch_mark::{file_of, has_checked};
-use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, replace};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::repo::{RUNNER, Repo};
 
 /// The setting that says that watchers and `check` confine the commands of the charter.
 pub const CONFINE_KEY: &str = "quorum.confine";

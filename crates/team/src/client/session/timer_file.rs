@@ -5,17 +5,17 @@ use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::PathBuf;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Timers;
+use git_quorum_core::consensus::{Slot, Timer, TimerEvent};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Round;
+use git_quorum_repository::failpoint;
+use git_quorum_repository::repo::{FileKind, Repo, Sharing};
 use serde::{Deserialize, Serialize};
 
-use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep};
-use crate::consensus::Timers;
-use crate::consensus::{Slot, Timer, TimerEvent};
-use crate::failpoint;
-use crate::id::EntryId;
-use crate::ledger::Round;
-use crate::repo::{FileKind, Repo, Sharing};
 
 /// A started timer, as the file holds it.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -4,9 +4,9 @@
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 
-use crate::charter::MemberName;
-use crate::id::EntryId;
-use crate::repo::{Repo, list_directory};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{Repo, list_directory};
 
 /// What a `watch` does for its member.
 #[derive(Debug, Clone, Copy)]

@@ -3,18 +3,18 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::{MemberKind, MemberName};
+use git_quorum_core::consensus::{Need, State};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::analysis::absences::describe_machines;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::time::rfc3339_of_millis;
 use serde::{Deserialize, Serialize};
 
 use super::Session;
 use super::watch_mark::{Mark, file_of, has_watched, is_observing, is_watching, running_watchers};
-use crate::analysis::absences::describe_machines;
-use crate::charter::{MemberKind, MemberName};
 use crate::client::note::Note;
-use crate::consensus::{Need, State};
-use crate::id::EntryId;
-use crate::quote;
-use crate::repo::Repo;
-use crate::time::rfc3339_of_millis;
 
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct WatchReport {

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::wording::with_and;
+
 use super::machines::{Machine, is_witness};
 use super::service::FORGE_MEMBER;
-use crate::charter::{Charter, MemberName};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::wording::with_and;
 
 /// The members of one charter that report what they see on the forge.
 #[derive(Default)]

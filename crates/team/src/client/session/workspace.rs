@@ -5,23 +5,24 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use git_quorum_audit::account::notices::Topic;
+use git_quorum_core::charter::{MemberName, PublicKey, RefName};
+use git_quorum_core::consensus::Timers;
+use git_quorum_core::consensus::{Draft, Tally, agreement_statement, pre_authentication_encoding};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Precommit, Round, Statement};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::signer::Signer;
+use git_quorum_repository::signer::state::{SignState, StateError};
+use git_quorum_repository::store::{Appender, HomeLane, Lacking, NewEntry, Soundness};
+
 use super::identity::Identity;
 use super::timer_file::TimerFile;
-use crate::audit::account::notices::Topic;
-use crate::charter::{MemberName, PublicKey, RefName};
 use crate::client::Code;
 use crate::client::context::Context;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::{MEMBER_KEY, Session, check_whole};
-use crate::consensus::Timers;
-use crate::consensus::{Draft, Tally, agreement_statement, pre_authentication_encoding};
-use crate::hint::Hint;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Precommit, Round, Statement};
-use crate::signer::Signer;
-use crate::signer::state::{SignState, StateError};
-use crate::store::{Appender, HomeLane, Lacking, NewEntry, Soundness};
 
 /// How long to wait for another process that signs with the same key.
 const LOCK_WAIT: std::time::Duration = std::time::Duration::from_secs(60);

@@ -8,13 +8,25 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use git_quorum_audit::account::notices::Seen;
+use git_quorum_core::charter::{Charter, Version};
+use git_quorum_core::consensus::Timers;
+use git_quorum_core::consensus::{
+    Admission, Discount, Draft, DueVote, Slot, State, Tally, Timer, TimerEvent, Waiting, own_tips,
+    parents_for,
+};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{EntryIndex, Prevote, Round, Statement, Withdraw, limits};
+use git_quorum_repository::store::{
+    HomeLane, Lacking, NewEntry, PushOutcome, RefUpdate, RefusedProposal, lane_end,
+};
+use git_quorum_repository::wording::{discount_detail, discount_reason};
+
 use super::close_lane::{Closing, closing, not_closed};
 use super::identity::{Identity, not_a_member};
 use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused};
 use super::test_queue::TestQueue;
 use super::workspace::{MemberClone, Workspace};
-use crate::audit::account::notices::Seen;
-use crate::charter::{Charter, Version};
 use crate::client::clock::Clock;
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
@@ -22,17 +34,6 @@ use crate::client::masking::{MemberTexts, mask};
 use crate::client::note::Note;
 use crate::client::session::{Session, required_charter};
 use crate::client::{Code, NextStep};
-use crate::consensus::Timers;
-use crate::consensus::{
-    Admission, Discount, Draft, DueVote, Slot, State, Tally, Timer, TimerEvent, Waiting, own_tips,
-    parents_for,
-};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, Prevote, Round, Statement, Withdraw, limits};
-use crate::store::{
-    HomeLane, Lacking, NewEntry, PushOutcome, RefUpdate, RefusedProposal, lane_end,
-};
-use crate::wording::{discount_detail, discount_reason};
 
 /// For how many round timeouts a renewal or batch that waits for checks holds its slot.
 const HOLD_TIMEOUTS: usize = 10;
@@ -204,7 +205,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// Returns the member that writes.
-    pub fn member(&self) -> &crate::charter::MemberName {
+    pub fn member(&self) -> &git_quorum_core::charter::MemberName {
         self.workspace.member()
     }
 

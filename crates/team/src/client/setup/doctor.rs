@@ -1,14 +1,15 @@
 //! Testing the protections of a repository.
 
+use git_quorum_gate::doctor::{
+    Diagnosis, examine_bare_clone, examine_clone, examine_landing_account, examine_server,
+};
+use git_quorum_repository::repo::Repo;
+
 use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::session::watch_mark::has_been_landing_account;
 use crate::client::session::{configured_member, usual_remote};
 use crate::client::{Code, NextStep};
-use crate::doctor::{
-    Diagnosis, examine_bare_clone, examine_clone, examine_landing_account, examine_server,
-};
-use crate::repo::Repo;
 
 /// Examines a server or a clone. The result is negative if a protection that is needed is missing,
 /// or could not be tested.

@@ -1,16 +1,17 @@
 //! Hands the forge branches of a ledger over to its successor (`ledger-spec/pull-requests.md`,
 //! section 9).
 
-use crate::audit::walk::{CommitResult, Walk, walk};
-use crate::charter::{Charter, Forge};
+use git_quorum_audit::walk::{CommitResult, Walk, walk};
+use git_quorum_core::charter::{Charter, Forge};
+use git_quorum_core::consensus::Period;
+use git_quorum_core::ledger::{LastDecision, Succession};
+use git_quorum_repository::quote;
+use git_quorum_repository::store::inherited_entries;
+use git_quorum_repository::wording::counted;
+
 use crate::client::evidence::merges::branch::{walk_afresh, walk_failed};
 use crate::client::session::Session;
 use crate::client::{Code, Error, Note, Result};
-use crate::consensus::Period;
-use crate::ledger::{LastDecision, Succession};
-use crate::quote;
-use crate::store::inherited_entries;
-use crate::wording::counted;
 
 /// How many commits a warning names.
 const NAMED: usize = 50;

@@ -2,11 +2,18 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::{Charter, MemberName, PublicKey, RefPattern};
+use git_quorum_core::id::{EntryId, LedgerNonce, Oid};
+use git_quorum_core::ledger::{
+    GenesisPayload, LedgerRefs, Reject, Succession, encode_genesis, parse,
+};
+use git_quorum_repository::repo::{RefEdit, Repo};
+use git_quorum_repository::signer::Signer;
+use git_quorum_repository::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::settings::{Membership, remember, remember_remote};
-use crate::charter::{Charter, MemberName, PublicKey, RefPattern};
 use crate::client::answer::Answer;
 use crate::client::charter::flow::refuse_dead_steps;
 use crate::client::charter::merged_lines::lacks_only_later_exceptions;
@@ -17,11 +24,6 @@ use crate::client::session::missing_refs::missing_refs;
 use crate::client::session::remote::{PushReply, refuse_old_gate};
 use crate::client::session::{Session, choose_remote};
 use crate::client::{CharterWarning, Code, Context, NextStep, Note};
-use crate::id::{EntryId, LedgerNonce, Oid};
-use crate::ledger::{GenesisPayload, LedgerRefs, Reject, Succession, encode_genesis, parse};
-use crate::repo::{RefEdit, Repo};
-use crate::signer::Signer;
-use crate::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
 
 /// A request to create a ledger.
 #[derive(Debug, Clone)]
@@ -38,8 +40,8 @@ pub struct Init {
     pub remote: Option<String>,
     /// Whether to push nothing.
     pub local: bool,
-    /// Random bytes from [`new_nonce`](crate::signer::new_nonce). They are part of the ledger id,
-    /// so use new ones for each ledger.
+    /// Random bytes from [`new_nonce`](git_quorum_repository::signer::new_nonce). They are part of
+    /// the ledger id, so use new ones for each ledger.
     pub nonce: LedgerNonce,
 }
 

@@ -2,6 +2,14 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_gate::doctor::{TRIAL_PUSH, try_single_hook};
+use git_quorum_gate::install::{
+    self, CloneOptions, ForeignHooks, GateForm, InstallError, InstalledClone, InstalledServer,
+    ServerOptions, Uninstalled,
+};
+use git_quorum_repository::quote::shell_path;
+use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -10,14 +18,6 @@ use crate::client::error::{Error, Result, path_setting};
 use crate::client::session::project::{CREATE_IN_A_CLONE, no_ledger};
 use crate::client::session::{check_whole, usual_remote};
 use crate::client::{Code, NextStep, Note};
-use crate::doctor::{TRIAL_PUSH, try_single_hook};
-use crate::id::EntryId;
-use crate::install::{
-    self, CloneOptions, ForeignHooks, GateForm, InstallError, InstalledClone, InstalledServer,
-    ServerOptions, Uninstalled,
-};
-use crate::quote::shell_path;
-use crate::repo::Repo;
 
 /// What to install.
 #[derive(Debug, Clone)]

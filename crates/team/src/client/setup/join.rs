@@ -1,10 +1,17 @@
 //! Taking part in a ledger from a clone, or following it as an observer.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::signer::Signer;
+use git_quorum_repository::signer::state::has_signed;
+use git_quorum_repository::store::{LoadError, fetch_genesis, find_ledgers};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::settings::{Membership, remember, remember_remote};
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result, path_setting};
 use crate::client::session::identity::{Identity, OWNER_KEY_SETTING, OWNER_SETTING};
@@ -12,13 +19,6 @@ use crate::client::session::own_key::{OwnKey, needs_agent};
 use crate::client::session::project::named_ledger;
 use crate::client::session::{Session, choose_remote, find_id, pinned_ledger};
 use crate::client::{Code, Context, NextStep, Note, WriteOptions, public_key};
-use crate::hint::Hint;
-use crate::id::EntryId;
-use crate::quote;
-use crate::repo::Repo;
-use crate::signer::Signer;
-use crate::signer::state::has_signed;
-use crate::store::{LoadError, fetch_genesis, find_ledgers};
 
 /// What to join, and as whom.
 #[derive(Debug, Clone, Default)]

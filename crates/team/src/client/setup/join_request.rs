@@ -2,11 +2,15 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::{Charter, MemberKind, MemberName, PublicKey};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::signer::new_nonce;
+use git_quorum_repository::store::fetch_genesis;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::keygen::keygen;
-use crate::charter::{Charter, MemberKind, MemberName, PublicKey};
 use crate::client::approver::needs_no_watcher;
 use crate::client::charter::approvers::has_people;
 use crate::client::session::identity::replacement;
@@ -16,10 +20,6 @@ use crate::client::session::own_key::{
 use crate::client::{
     Answer, Code, Context, Error, NextStep, Note, Result, Session, WriteOptions, choose_remote,
 };
-use crate::hint::Hint;
-use crate::repo::Repo;
-use crate::signer::new_nonce;
-use crate::store::fetch_genesis;
 
 /// How somebody becomes a member.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

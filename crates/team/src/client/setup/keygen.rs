@@ -2,14 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::signer::{self, SignerError};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep};
-use crate::signer::{self, SignerError};
 
 /// A new key pair.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

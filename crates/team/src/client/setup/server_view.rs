@@ -1,17 +1,17 @@
 //! What a team's clone knows about its server, without a shell there (ADR 0066).
 
+use git_quorum_core::charter::RefName;
 use git_quorum_forge_types::GitAddress;
+use git_quorum_gate::doctor::{Finding, Status, Weight};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::remote_label;
+use git_quorum_repository::store::has_gate;
 
 use super::doctor::is_landing_account;
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::changes::state::proposal_step::LANDING_ACCOUNT_KEY;
 use crate::client::session::host_answers::{HostAnswer, HostAnswers};
 use crate::client::session::{Session, usual_remote};
-use crate::doctor::{Finding, Status, Weight};
-use crate::quote;
-use crate::repo::remote_label;
-use crate::store::has_gate;
 
 /// The finding that says that the host has refused a landing.
 pub const LANDING_REFUSED: &str = "landing-refused";

@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{REMOTE_KEY, Repo};
+
 use crate::client::error::{Result, path_setting};
 use crate::client::session::is_address;
-use crate::id::EntryId;
-use crate::repo::{REMOTE_KEY, Repo};
 
 /// The member of a working tree, and its key.
 pub struct Membership<'a> {

@@ -1,11 +1,12 @@
 //! Setting how many decided changes a clone samples for spot checks.
 
+use git_quorum_repository::signer::new_nonce;
+
 use crate::client::Code;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::evidence::spot_checks::{PERCENT_KEY, SEED_KEY, SpotChecks, spot_checks};
 use crate::client::session::Session;
-use crate::signer::new_nonce;
 
 /// Sets the percentage of this clone, and lists what is due then. Without a `seed`, the clone keeps
 /// the one that it has, or draws a random one.

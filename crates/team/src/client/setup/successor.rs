@@ -1,7 +1,8 @@
 //! What the first charter of a successor takes over from the charter of the old ledger.
 
+use git_quorum_core::charter::{Charter, Member, MemberName, Policy, Workflow};
+
 use super::handover::inherited_forge;
-use crate::charter::{Charter, Member, MemberName, Policy, Workflow};
 use crate::client::charter::file::{RulesInput, assemble_in, broken_rule, in_version};
 use crate::client::charter::roles::roles_of_new_voter;
 use crate::client::error::Result;

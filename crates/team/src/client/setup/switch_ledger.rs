@@ -3,13 +3,19 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{Charter, MemberName, RefName};
+use git_quorum_core::consensus::NotASuccessor;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Dag, GenesisPayload, LedgerRefs, Succession, parse};
+use git_quorum_repository::repo::{ObjectKind, RefEdit, Repo};
+use git_quorum_repository::store::{RefUpdate, push_own};
+use git_quorum_repository::wording::{charter_changes, with_commas};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::handover::{check_handovers, handover_items};
 use super::init::{Creator, Founded, Init, founded};
 use super::settings::remember;
-use crate::charter::{Charter, MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::evidence::consent::Consent;
@@ -17,12 +23,6 @@ use crate::client::session::published::{Geneses, Genesis, PROPOSED};
 use crate::client::session::remote::PushReply;
 use crate::client::session::{Session, choose_remote, find_id};
 use crate::client::{Code, Context, NextStep, Note};
-use crate::consensus::NotASuccessor;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Dag, GenesisPayload, LedgerRefs, Succession, parse};
-use crate::repo::{ObjectKind, RefEdit, Repo};
-use crate::store::{RefUpdate, push_own};
-use crate::wording::{charter_changes, with_commas};
 
 /// Which ledger to go on with.
 #[derive(Debug, Clone)]

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_repository::quote;
+
 use super::coverage::Run;
 use super::rules::has_word;
 use super::scripts::{Runner, Script, started_by};
@@ -9,7 +11,6 @@ use super::shell::Shell;
 use super::{Ci, Purpose};
 use crate::detection::files::{Project, Tests};
 use crate::detection::patterns::matches;
-use crate::quote;
 
 /// How many scripts are examined. The command of a check has no room for more.
 const MOST_SCRIPTS: usize = 50;

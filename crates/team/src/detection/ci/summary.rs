@@ -1,9 +1,10 @@
 //! Says in a few lines what the tests leave out.
 
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::and_more;
+
 use super::{CiCommand, Coverage, Purpose};
 use crate::client::{Bounded, SHOWN};
-use crate::quote;
-use crate::wording::and_more;
 
 /// How many items of each list are named, and with how many characters each.
 const ITEMS: usize = 6;

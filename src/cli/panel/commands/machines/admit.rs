@@ -1,11 +1,12 @@
 //! `git quorum machines admit`: adds machines, or replaces them.
 
+use git_quorum_panel::start::{MachineChange, Team, change_machines};
+use git_quorum_team::client::charter::workflow::parse_names;
+use git_quorum_team::client::parse_name;
+
 use super::owner_args::OwnerArgs;
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::client::charter::workflow::parse_names;
-use crate::client::parse_name;
-use crate::start::{MachineChange, Team, change_machines};
 
 /// Admit machines that have joined. Asks the owner.
 ///

@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use git_quorum_panel::start::{Site, Team};
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::{Answer, Result};
+
 use crate::cli::CommandResult;
 use crate::cli::panel::person::at_site;
 use crate::cli::reply::{never, reply};
-use crate::client::{Answer, Result};
-use crate::quote::Untrusted;
-use crate::start::{Site, Team};
-use crate::wording::with_and;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct OwnerArgs {

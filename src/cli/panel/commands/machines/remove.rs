@@ -1,10 +1,11 @@
 //! `git quorum machines remove`: takes machines out of the charter.
 
+use git_quorum_panel::start::{MachineChange, Team, change_machines};
+use git_quorum_team::client::charter::workflow::parse_names;
+
 use super::owner_args::OwnerArgs;
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::client::charter::workflow::parse_names;
-use crate::start::{MachineChange, Team, change_machines};
 
 /// Remove machines for good. Asks the owner.
 ///

@@ -2,11 +2,12 @@
 
 use std::path::PathBuf;
 
+use git_quorum_panel::start::{BranchOptions, SettingsChange, Team, change_settings};
+
 use super::owner_args::OwnerArgs;
 use crate::cli::panel::commands::request_args::{RequestArgs, list};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::start::{BranchOptions, SettingsChange, Team, change_settings};
 
 /// Show the team's settings, or change them for all machines. A change asks the owner.
 ///

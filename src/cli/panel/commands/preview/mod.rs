@@ -6,20 +6,21 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_panel::preview::{
+    Observer, Posting, Previewed, PreviewedChange, Selection, choose_reviewers, preview,
+};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::{Environment, Repo, Scratch};
+use git_quorum_repository::wording::{counted, duration, with_and};
+use git_quorum_repository::{interrupt, quote};
+use git_quorum_team::client::{Code, Error, Outcome, pinned_ledger};
+use git_quorum_team::host::Host;
+
 use crate::cli::panel::person::ask_at_terminal;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, output, progress, shell};
-use crate::client::{Code, Error, Outcome, pinned_ledger};
-use crate::hint::Hint;
-use crate::host::Host;
-use crate::preview::{
-    Observer, Posting, Previewed, PreviewedChange, Selection, choose_reviewers, preview,
-};
-use crate::repo::{Environment, Repo, Scratch};
-use crate::wording::{counted, duration, with_and};
-use crate::{interrupt, quote};
 
 /// The most reviews that run without a question.
 const UNASKED_REVIEWS: usize = 20;

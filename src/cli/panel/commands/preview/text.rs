@@ -1,12 +1,13 @@
 //! The report of a preview. A bar marks each line that a reviewer wrote.
 
-use crate::cli::panel::texts::cost;
-use crate::cli::style::{Role, Text};
-use crate::preview::{
+use git_quorum_panel::preview::{
     Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview,
 };
-use crate::quote::{self, Untrusted};
-use crate::wording::{counted, with_and};
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{counted, with_and};
+
+use crate::cli::panel::texts::cost;
+use crate::cli::style::{Role, Text};
 
 /// How many files that a reviewer did not read are named.
 const NOT_READ_SHOWN: usize = 5;

@@ -1,8 +1,9 @@
 //! What `start --show-ci` prints.
 
+use git_quorum_repository::quote;
+use git_quorum_team::detection::ci::{CiCommand, Coverage, Purpose};
+
 use crate::cli::style::Text;
-use crate::detection::ci::{CiCommand, Coverage, Purpose};
-use crate::quote;
 
 const LEFT_OUT: [(Purpose, &str); 4] = [
     (Purpose::Check, "Checks that are left out:"),

@@ -5,18 +5,19 @@ mod text;
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::{MemberName, PublicKey};
+use git_quorum_core::id::EntryId;
+use git_quorum_panel::start::{AppOptions, BranchOptions, Start, Started, show_ci, start};
+use git_quorum_repository::hint::Hint;
+use git_quorum_team::client::charter::workflow::parse_names;
+use git_quorum_team::client::{Code, Error, Outcome, parse_name, pasted_key};
+use git_quorum_team::detection::ci::Coverage;
+
 use super::request_args::{REQUESTS, RequestArgs};
-use crate::charter::{MemberName, PublicKey};
 use crate::cli::panel::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
-use crate::client::charter::workflow::parse_names;
-use crate::client::{Code, Error, Outcome, parse_name, pasted_key};
-use crate::detection::ci::Coverage;
-use crate::hint::Hint;
-use crate::id::EntryId;
-use crate::start::{AppOptions, BranchOptions, Start, Started, show_ci, start};
 
 // The headings in the help.
 const REVIEWERS: &str = "Reviewers";

@@ -1,15 +1,15 @@
 //! What `start` prints.
 
 use git_quorum_forge::GitAddress;
+use git_quorum_panel::service::forge::{DryPush, ForgeBranch};
+use git_quorum_panel::service::panel::Trial;
+use git_quorum_panel::service::state::MachineState;
+use git_quorum_panel::start::{OwnMachine, PLAN_ADVICE, RequestMode, Started, rule_text};
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::background::Manager;
 
-use crate::background::Manager;
 use crate::cli::style::Text;
-use crate::quote::{self, Untrusted};
-use crate::service::forge::{DryPush, ForgeBranch};
-use crate::service::panel::Trial;
-use crate::service::state::MachineState;
-use crate::start::{OwnMachine, PLAN_ADVICE, RequestMode, Started, rule_text};
-use crate::wording::with_and;
 
 /// Nothing is called protected before all trials have passed.
 pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {

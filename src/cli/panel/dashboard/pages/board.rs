@@ -1,5 +1,10 @@
 //! The first page of a ledger: what needs the owner, what is on its way, and what has landed.
 
+use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_panel::service::dashboard::board::Board;
+use git_quorum_panel::service::dashboard::progress::Progress;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::attention::{Need, NeedKind};
 use maud::{Markup, html};
 
 use super::design::design_section;
@@ -11,11 +16,6 @@ use super::status::{STEPS, label, location, steps};
 use crate::cli::panel::dashboard::frame::{Document, Place};
 use crate::cli::panel::dashboard::parts::{ago, author, line, notice, request, sentence};
 use crate::cli::{notes, texts};
-use crate::client::Result;
-use crate::client::changes::attention::{Need, NeedKind};
-use crate::service::dashboard::Reader;
-use crate::service::dashboard::board::Board;
-use crate::service::dashboard::progress::Progress;
 
 /// How many needs are unfolded.
 const CARDS: usize = 4;

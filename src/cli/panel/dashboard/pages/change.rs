@@ -1,5 +1,13 @@
 //! The page of one change.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_panel::service::dashboard::change::Change;
+use git_quorum_panel::service::dashboard::progress::StepKind;
+use git_quorum_panel::service::dashboard::transcript::Kind;
+use git_quorum_repository::wording::duration;
+use git_quorum_team::client::evidence::facts::DecisionFact;
+use git_quorum_team::client::{NextStep, Result};
 use maud::{Markup, html};
 
 use super::findings::findings;
@@ -13,14 +21,6 @@ use crate::cli::panel::dashboard::parts::{
 };
 use crate::cli::texts::{self, decision_record};
 use crate::cli::{hints, panel};
-use crate::client::evidence::facts::DecisionFact;
-use crate::client::{NextStep, Result};
-use crate::id::EntryId;
-use crate::service::dashboard::Reader;
-use crate::service::dashboard::change::Change;
-use crate::service::dashboard::progress::StepKind;
-use crate::service::dashboard::transcript::Kind;
-use crate::wording::duration;
 
 pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> {
     let change = reader.change(id)?;

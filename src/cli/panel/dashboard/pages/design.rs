@@ -1,14 +1,14 @@
 //! The design decisions of the agents, with those that were rejected or replaced.
 
+use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_team::client::design::DesignState;
+use git_quorum_team::client::excerpt::start_of;
+use git_quorum_team::client::questions::design_list::DesignDecisionView;
 use maud::{Markup, html};
 
 use crate::cli::panel::dashboard::frame::{Document, Place};
 use crate::cli::panel::dashboard::parts::{Tone, ago, line, prose, seconds};
 use crate::cli::texts;
-use crate::client::design::DesignState;
-use crate::client::excerpt::start_of;
-use crate::client::questions::design_list::DesignDecisionView;
-use crate::service::dashboard::Reader;
 
 /// How many design decisions the board has, and how many a page has.
 const LATEST: usize = 5;

@@ -1,11 +1,11 @@
 //! The pages for requests that have no answer.
 
+use git_quorum_team::client::Error;
 use maud::html;
 
 use crate::cli::hints;
 use crate::cli::panel::dashboard::frame::Document;
 use crate::cli::panel::dashboard::parts::{hint, prose};
-use crate::client::Error;
 
 pub fn not_found() -> Document {
     let title = "There is no such page";

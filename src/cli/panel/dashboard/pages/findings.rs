@@ -1,14 +1,14 @@
 //! Findings with their ids, their states, and what members said about each.
 
+use git_quorum_panel::service::dashboard::history::SEARCHED_FOR_DEFECTS;
+use git_quorum_team::client::changes::reviewing::finding_state::{FindingState, TrackedFinding};
+use git_quorum_team::client::evidence::records::defects::KnownDefect;
 use maud::{Markup, html};
 
 use super::status::location;
 use crate::cli::panel::dashboard::frame::Place;
 use crate::cli::panel::dashboard::parts::{Tone, line, sentence};
 use crate::cli::texts::defects;
-use crate::client::changes::reviewing::finding_state::{FindingState, TrackedFinding};
-use crate::client::evidence::records::defects::KnownDefect;
-use crate::service::dashboard::history::SEARCHED_FOR_DEFECTS;
 
 /// How many findings a list has, and how many marks of each.
 const SHOWN: (usize, usize) = (50, 10);

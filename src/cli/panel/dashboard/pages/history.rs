@@ -1,16 +1,16 @@
 //! What has landed, and who let it in.
 
+use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_panel::service::dashboard::history::{History, Landed};
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::forge::relayed::Relayed;
+use git_quorum_team::client::evidence::facts::{DecisionFact, ProposalFacts};
 use maud::{Markup, html};
 
 use crate::cli::panel::dashboard::frame::{Document, Place};
 use crate::cli::panel::dashboard::parts::{Tone, ago, author, line, request, seconds};
 use crate::cli::texts::decision_record::signers;
-use crate::client::Result;
-use crate::client::changes::forge::relayed::Relayed;
-use crate::client::evidence::facts::{DecisionFact, ProposalFacts};
-use crate::service::dashboard::Reader;
-use crate::service::dashboard::history::{History, Landed};
-use crate::wording::with_commas;
 
 /// How many changes a page has.
 const PAGE: usize = 50;

@@ -1,5 +1,6 @@
 //! The list of ledgers.
 
+use git_quorum_repository::wording::counted;
 use maud::html;
 
 use super::board::headline;
@@ -8,7 +9,6 @@ use crate::cli::panel::dashboard::frame::Document;
 use crate::cli::panel::dashboard::parts::{Tone, line};
 use crate::cli::panel::dashboard::route::Links;
 use crate::cli::panel::dashboard::source::Source;
-use crate::wording::counted;
 
 pub fn index(base: &str, sources: &[Source]) -> Document {
     let (mut rows, mut needs) = (Vec::new(), 0);

@@ -1,5 +1,10 @@
 //! What needs the owner: one card each, with the command that settles it.
 
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_panel::service::dashboard::board::{Board, OwnTurn};
+use git_quorum_panel::service::dashboard::progress::Progress;
+use git_quorum_repository::hint::Hint;
+use git_quorum_team::client::changes::attention::{Need, NeedKind};
 use maud::{Markup, html};
 
 use super::status::{STEPS, steps};
@@ -8,11 +13,6 @@ use crate::cli::panel::dashboard::frame::Place;
 use crate::cli::panel::dashboard::parts::{
     Tone, ago, hint, line, output, prose, request, sentence,
 };
-use crate::client::changes::attention::{Need, NeedKind};
-use crate::hint::Hint;
-use crate::id::{Digest, EntryId};
-use crate::service::dashboard::board::{Board, OwnTurn};
-use crate::service::dashboard::progress::Progress;
 
 /// A thing that the person has to do or to know.
 pub struct Card<'a> {

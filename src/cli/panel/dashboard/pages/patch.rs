@@ -1,14 +1,16 @@
 //! What a change changes: its patch, with each finding below its line.
 
+use git_quorum_panel::service::dashboard::change::{Change, Content};
+use git_quorum_repository::repo::objects::patch::{
+    Coverage, LineKind, NumberedFile, NumberedLine, visible,
+};
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::reviewing::findings::{Finding, SignedFinding};
 use maud::{Markup, html};
 
 use crate::cli::hints;
 use crate::cli::panel::dashboard::parts::{command, hint, line, prose, sentence};
 use crate::cli::texts::patch::file_facts;
-use crate::client::changes::reviewing::findings::{Finding, SignedFinding};
-use crate::repo::objects::patch::{Coverage, LineKind, NumberedFile, NumberedLine, visible};
-use crate::service::dashboard::change::{Change, Content};
-use crate::wording::counted;
 
 /// A file with more lines starts closed, unless it has findings.
 const OPEN_LINES: usize = 500;

@@ -1,20 +1,20 @@
 //! What members said about a change: reports on checks, reviews and comments, in order.
 
+use git_quorum_audit::provenance::Provenance;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_panel::service::dashboard::change::{Change, Comment};
+use git_quorum_team::client::changes::forge::repeated::Repeated;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::evidence::facts::{CheckFact, ReviewFact};
 use maud::{Markup, html};
 
 use super::patch::anchor;
 use super::status::location;
-use crate::audit::provenance::Provenance;
-use crate::charter::MemberName;
 use crate::cli::panel::dashboard::frame::Place;
 use crate::cli::panel::dashboard::parts::{Tone, ago, line, output, prose, seconds, sentence};
 use crate::cli::texts::decision_record::{check_marks, pass_verb};
-use crate::client::changes::forge::repeated::Repeated;
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::evidence::facts::{CheckFact, ReviewFact};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
-use crate::service::dashboard::change::{Change, Comment};
 
 struct Remark<'a> {
     entry: EntryId,

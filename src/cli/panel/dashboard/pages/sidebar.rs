@@ -1,18 +1,18 @@
 //! The column beside the changes: the health of the panel, the machines, and the protected refs.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_panel::service::dashboard::board::Board;
+use git_quorum_panel::service::forge::{MirrorCondition, MirrorState};
+use git_quorum_panel::service::health::{PanelHealth, PanelState};
+use git_quorum_panel::service::state::{Health, ReviewerHealth, ReviewerState};
+use git_quorum_repository::wording::{duration, with_commas};
+use git_quorum_team::client::changes::forge::roster::MachineRoster;
 use maud::{Markup, html};
 
-use crate::charter::MemberName;
 use crate::cli::panel::dashboard::frame::Place;
 use crate::cli::panel::dashboard::parts::{Tone, ago, branch, line, seconds};
 use crate::cli::panel::texts as words;
 use crate::cli::texts::machines::{NO_QUORUM, details, tolerance};
-use crate::client::changes::forge::roster::MachineRoster;
-use crate::service::dashboard::board::Board;
-use crate::service::forge::{MirrorCondition, MirrorState};
-use crate::service::health::{PanelHealth, PanelState};
-use crate::service::state::{Health, ReviewerHealth, ReviewerState};
-use crate::wording::{duration, with_commas};
 
 pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
     html! {

@@ -1,13 +1,13 @@
 //! The status of a change as a label, a sentence, and a mark for each step.
 
+use git_quorum_panel::service::dashboard::progress::{Step, StepKind, StepState};
+use git_quorum_team::client::changes::forge::relayed::RelayedAct;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::changes::state::proposal::{ProposalState, ProposalView};
+use git_quorum_team::client::changes::state::status::Blocker;
 use maud::{Markup, html};
 
 use crate::cli::panel::dashboard::parts::{Tone, line};
-use crate::client::changes::forge::relayed::RelayedAct;
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::changes::state::proposal::{ProposalState, ProposalView};
-use crate::client::changes::state::status::Blocker;
-use crate::service::dashboard::progress::{Step, StepKind, StepState};
 
 /// How many steps a row or a card has.
 pub const STEPS: usize = 6;

@@ -1,13 +1,13 @@
 //! A prompt, an answer or a log.
 
+use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_panel::service::dashboard::transcript::Kind;
+use git_quorum_panel::service::state::directory::Tail;
+use git_quorum_team::client::Result;
 use maud::{Markup, html};
 
 use crate::cli::panel::dashboard::frame::{Document, Place};
 use crate::cli::panel::dashboard::parts::{line, output};
-use crate::client::Result;
-use crate::service::dashboard::Reader;
-use crate::service::dashboard::transcript::Kind;
-use crate::service::state::directory::Tail;
 
 pub fn transcript(
     reader: &Reader,

@@ -1,8 +1,9 @@
 //! Whether one landed commit has reached the forge.
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::{Objects, RepoError};
+
 use super::state::MirrorState;
-use crate::id::Oid;
-use crate::repo::{Objects, RepoError};
 
 /// How far a landed commit is on its way to the forge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

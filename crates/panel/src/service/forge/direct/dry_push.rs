@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::Oid;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::session::ref_choice::choose_ref;
+use git_quorum_team::client::{Code, Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::charter::{MemberName, RefName};
-use crate::client::session::Session;
-use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Error, Result};
-use crate::id::Oid;
 use crate::service::forge::condition::{ForgeResult, MirrorCondition};
 use crate::service::forge::connection::Commits as _;
 use crate::service::forge::remote::ForgeRemote;

@@ -1,10 +1,10 @@
 //! What the forge should hold, according to the ledger.
 
-use crate::charter::RefName;
-use crate::client::session::Session;
-use crate::client::{Code, Error, Result};
-use crate::consensus::{Subject, Tally};
-use crate::id::Oid;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::Oid;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Code, Error, Result};
 
 /// The protected branch at the home of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]

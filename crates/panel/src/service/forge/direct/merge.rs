@@ -3,20 +3,21 @@
 //! The member of the mirror proposes a true merge, also where a fast-forward would do. A renewal of a
 //! single commit is a cherry-pick, and the forge's branch would never become an ancestor.
 
+use git_quorum_audit::account::MIRROR_MERGE;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Ident, MergeOutcome};
+use git_quorum_team::client::changes::proposing::draft::expected_value;
+use git_quorum_team::client::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
+use git_quorum_team::client::changes::reviewing::review::withdraw_because;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::status::{Blocker, Duty, ProposalState};
+use git_quorum_team::client::excerpt::{REASON, start_of};
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Context, Result, SHOWN, WriteOptions, Writer};
+
 use super::landed::{LandedBranch, rewritten_values};
-use crate::audit::account::MIRROR_MERGE;
-use crate::charter::MemberName;
-use crate::client::changes::proposing::draft::expected_value;
-use crate::client::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
-use crate::client::changes::reviewing::review::withdraw_because;
-use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::{Blocker, Duty, ProposalState};
-use crate::client::excerpt::{REASON, start_of};
-use crate::client::session::Session;
-use crate::client::{Context, Result, SHOWN, WriteOptions, Writer};
-use crate::id::{EntryId, Oid};
-use crate::quote;
-use crate::repo::{Ident, MergeOutcome};
 use crate::service::forge::condition::MirrorCondition;
 use crate::service::forge::connection::Commits as _;
 

@@ -2,21 +2,22 @@
 
 use std::time::Duration;
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::backoff::time_between;
+use git_quorum_repository::time::rfc3339_of_millis;
+use git_quorum_team::client::Result;
+
 use super::landed::{LandedBranch, refuse_forge_branch};
 use super::removal::ForgeMemory;
 use super::state::{MirrorState, RecentMerge};
 use super::visit::{MirrorReport, MirrorVisit, SyncResult};
-use crate::backoff::time_between;
-use crate::client::Result;
-use crate::consensus::Tally;
-use crate::id::Oid;
 use crate::service::forge::condition::MirrorCondition;
 use crate::service::forge::connection::Commits;
 use crate::service::forge::publication::Offer;
 use crate::service::forge::publishing::{Publishing, Reception};
 use crate::service::forge::schedule::Schedule;
 use crate::service::forge::settings::MirrorSettings;
-use crate::time::rfc3339_of_millis;
 
 /// For how long the state names a merge of foreign commits.
 const RECENT: Duration = Duration::from_secs(24 * 3600);

@@ -1,10 +1,10 @@
 //! Decides whether a push could bring back commits that somebody removed from the forge, as after a
 //! leaked secret (`ledger-spec/steps.md`, "Removed commits"). Knows no repository and no network.
 
+use git_quorum_core::id::Oid;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::id::Oid;
 use crate::service::forge::condition::MirrorCondition;
 
 /// What the mirror remembers of the forge's branch.

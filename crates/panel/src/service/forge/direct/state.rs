@@ -2,15 +2,15 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_team::client::changes::hazards::guards::lock_file_recipe;
+use git_quorum_team::client::{ForgeAction, ForgeStep, NextStep, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::removal::ForgeMemory;
-use crate::charter::RefName;
-use crate::client::changes::hazards::guards::lock_file_recipe;
-use crate::client::{ForgeAction, ForgeStep, NextStep, Result};
-use crate::id::{EntryId, Oid};
-use crate::quote;
 use crate::service::forge::condition::MirrorCondition;
 use crate::service::state::{StateFile, for_repair};
 

@@ -1,8 +1,9 @@
 //! One visit in direct mode: looks at the forge's branch, and pushes if that moves it forward.
 
+use git_quorum_core::id::Oid;
+
 use super::landed::LandedBranch;
 use super::removal::{BranchView, Course, ForgeMemory, ForgeTip, course};
-use crate::id::Oid;
 use crate::service::forge::condition::{ForgeResult, MirrorCondition};
 use crate::service::forge::connection::{Connection, Listing};
 use crate::service::forge::publication::{Offer, Updates};

@@ -6,10 +6,10 @@ use std::process::Command;
 use std::sync::Mutex;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use git_quorum_repository::repo::testing::Sandbox;
 use serde_json::json;
 
 use super::*;
-use crate::repo::testing::Sandbox;
 use crate::service::forge::{ForgeRemote, MirrorCondition, MirrorSettings};
 
 #[derive(Default)]

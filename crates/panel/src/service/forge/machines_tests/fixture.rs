@@ -3,27 +3,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ed25519_dalek::{Signer as _, SigningKey};
-use serde_json::{Value, json};
-
-use crate::charter::{MemberName, ProposedCharter, PublicKey};
-use crate::client::Context;
-use crate::client::session::Session;
-use crate::consensus::{Tally, agreement_statement, pre_authentication_encoding};
-use crate::id::{EntryId, LedgerNonce, ObjectFormat, Oid};
-use crate::ledger::testing::charter_protecting;
-use crate::ledger::{
+use git_quorum_core::charter::{MemberName, ProposedCharter, PublicKey};
+use git_quorum_core::consensus::{Tally, agreement_statement, pre_authentication_encoding};
+use git_quorum_core::id::{EntryId, LedgerNonce, ObjectFormat, Oid};
+use git_quorum_core::ledger::testing::charter_protecting;
+use git_quorum_core::ledger::{
     CharterProposal, GenesisPayload, LedgerRefs, Payload, Precommit, Prevote, Review, Statement,
     Unsigned, Verdict, encode, encode_genesis, parse, signed_data,
 };
-use crate::repo::testing::Sandbox;
-use crate::repo::{RefEdit, RefPush, Repo};
+use git_quorum_repository::repo::testing::Sandbox;
+use git_quorum_repository::repo::{RefEdit, RefPush, Repo};
+use git_quorum_repository::store::{exchange, push_kept};
+use git_quorum_team::client::Context;
+use git_quorum_team::client::session::Session;
+use serde_json::{Value, json};
+
 use crate::service::forge::driver::{Driver, DriverSettings};
 use crate::service::forge::intake::{Findings, Intake};
 use crate::service::forge::network::Network;
 use crate::service::forge::publication::{Offer, Publisher, Selection};
 use crate::service::forge::remote::{ForgeRemote, LEDGERS};
 use crate::service::forge::testing::{MAIN, proposal_of_file};
-use crate::store::{exchange, push_kept};
 
 /// The voters are `v1` to `v4`, and the witnesses `w1` to `w4`.
 pub struct Machines {

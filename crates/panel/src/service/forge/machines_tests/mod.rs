@@ -4,10 +4,11 @@
 
 mod fixture;
 
+use git_quorum_core::ledger::{Statement, Tip, Withdraw};
+
 use self::fixture::{Machines, set};
 use super::condition::MirrorCondition;
 use super::testing::MAIN;
-use crate::ledger::{Statement, Tip, Withdraw};
 
 #[test]
 #[ignore = "takes long"]

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::{
     CheckState, Error, MergeMethod, MergeOutcome, NewRequest, Result, UpdateOutcome,
 };
@@ -14,7 +15,6 @@ use super::reader::{Poll, Reader};
 use super::reconciler::{Action, PageWrite};
 use super::settings::STATUS;
 use super::view::{ForgeView, LABEL, Refusal, SeenCi};
-use crate::id::Oid;
 use crate::service::forge::schedule::Urgency;
 
 /// The writes of one visit.

@@ -5,9 +5,10 @@
 
 use std::time::Duration;
 
+use git_quorum_repository::backoff::Backoff;
+use git_quorum_team::client::{Code, Error};
+
 use super::reconciler::Action;
-use crate::backoff::Backoff;
-use crate::client::{Code, Error};
 
 /// The longest pause before an action is tried again.
 const LONGEST: Duration = Duration::from_secs(3600);
@@ -65,11 +66,11 @@ impl Attempts {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::id::Oid;
     use git_quorum_forge::{CheckState, Error as ApiError, Status};
 
     use super::super::failures::failed_call;
     use super::*;
-    use crate::id::Oid;
 
     #[test]
     fn a_status_is_denied_by_a_404_but_not_by_a_server_error() {

@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::ci::{self, Policy, Reports, Verdict};
 use git_quorum_forge::{CheckState, Forge, JobLog, Kind, Result, Run, Status};
+use git_quorum_repository::backoff::time_between;
 
 use super::settings::{RequestSettings, STATUS};
 use super::view::SeenCi;
-use crate::backoff::time_between;
-use crate::id::Oid;
 
 /// How much of the end of a failed job's log is searched for the error, in bytes.
 const LOG_BYTES: usize = 2 << 20;

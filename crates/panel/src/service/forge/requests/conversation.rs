@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::{Account, Answer, Labelling, Post, PostKind, Push, ReviewState, Thread};
 
 use super::command::Command;
 use super::marker::{Marker, Purpose};
-use crate::id::Oid;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Conversation {

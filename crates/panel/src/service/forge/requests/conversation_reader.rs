@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::{Account, Answer, Error, Forge, Kind, Post, PostKind, Push, Result};
+use git_quorum_repository::backoff::time_between;
 
 use super::command::{Command, Place};
 use super::conversation::{Conversation, OwnThread, PersonsReview};
@@ -11,8 +13,6 @@ use super::marker::{Marker, Purpose};
 use super::settings::RequestSettings;
 use super::verb::Verb;
 use super::view::{LABEL, SeenRequest};
-use crate::backoff::time_between;
-use crate::id::Oid;
 
 /// The bots that only update dependencies, so that nobody can make them propose her own change.
 const UPDATERS: [&str; 2] = ["dependabot[bot]", "renovate[bot]"];

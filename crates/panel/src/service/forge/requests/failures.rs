@@ -1,8 +1,8 @@
 //! What the owner reads when a call of the forge's API has failed.
 
 use git_quorum_forge::Error as ApiError;
+use git_quorum_team::client::{Code, Error};
 
-use crate::client::{Code, Error};
 use crate::service::forge::api_error::code_of_api_error;
 
 /// Describes a call that has failed. `what` completes "Cannot".

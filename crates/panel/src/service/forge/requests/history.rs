@@ -4,23 +4,23 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use git_quorum_audit::walk::{ReceiptCode, Walk, WalkCache};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Period;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Receipt, RefProposal};
 use git_quorum_forge::Request;
+use git_quorum_repository::repo::{Carried, ObjectKind, Objects, TreeFile};
+use git_quorum_repository::store::{
+    Trust, brings_merge_commit, check_binding, describe_head, merged_onto, receipt_for,
+};
+use git_quorum_team::client::changes::hazards::guards::unsafe_forge_merges;
+use git_quorum_team::client::session::Session;
+use git_quorum_team::client::{Error, Result};
 
 use super::reconciler::{HeadFacts, History};
 use super::settings::RequestSettings;
-use crate::audit::walk::{ReceiptCode, Walk, WalkCache};
-use crate::charter::RefName;
-use crate::client::changes::hazards::guards::unsafe_forge_merges;
-use crate::client::session::Session;
-use crate::client::{Error, Result};
-use crate::consensus::Period;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Receipt, RefProposal};
-use crate::repo::{Carried, ObjectKind, Objects, TreeFile};
 use crate::reviewer::lock_files::{adds_packages, is_lock_file};
-use crate::store::{
-    Trust, brings_merge_commit, check_binding, describe_head, merged_onto, receipt_for,
-};
 use crate::workflows::{
     Expectation, Occasion, Versions, Workflows, read_workflows, workflow_directory,
 };

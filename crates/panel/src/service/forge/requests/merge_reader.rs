@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use git_quorum_forge::{Forge, Post, Request, Result};
+use git_quorum_repository::backoff::time_between;
+use git_quorum_team::client;
+use git_quorum_team::client::changes::messages::notice_format::ObservedReview;
 
 use super::conversation::PersonsReview;
 use super::failures::failed_call;
 use super::reader::Poll;
 use super::view::{ForgeView, SeenMerge};
-use crate::backoff::time_between;
-use crate::client;
-use crate::client::changes::messages::notice_format::ObservedReview;
 
 /// For how long a failed read is tried again.
 const RETRIES: Duration = Duration::from_secs(3600);

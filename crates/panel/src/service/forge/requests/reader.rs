@@ -5,7 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
 use git_quorum_forge::{Cursor, Error, Forge, Request, RequestState, Result};
+use git_quorum_repository::backoff::{time_between, time_left};
+use git_quorum_team::client;
 
 use super::ci_reader::CiReader;
 use super::conversation::Conversation;
@@ -13,10 +17,6 @@ use super::conversation_reader::{ConversationReader, Source};
 use super::failures::failed_call;
 use super::settings::RequestSettings;
 use super::view::{ForgeView, SeenRequest};
-use crate::backoff::{time_between, time_left};
-use crate::charter::RefName;
-use crate::client;
-use crate::id::Oid;
 
 /// How many merged requests a panel looks at when it starts. One of them may lack its follow-up.
 const RECENT_MERGES: usize = 30;

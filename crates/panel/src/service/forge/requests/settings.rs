@@ -4,13 +4,13 @@ use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use git_quorum_core::charter::wildcard;
 use git_quorum_forge::{Account, Address, Forge, MergeMethod, Request};
+use git_quorum_repository::repo::Environment;
+pub(crate) use git_quorum_team::client::session::service::{CI_CHECK, MAINTAINER_REQUIREMENT};
+use git_quorum_team::client::{Code, Error, Result};
 use serde::Deserialize;
 
-use crate::charter::wildcard;
-pub(crate) use crate::client::session::service::{CI_CHECK, MAINTAINER_REQUIREMENT};
-use crate::client::{Code, Error, Result};
-use crate::repo::Environment;
 use crate::service::forge::identity::Identity;
 use crate::workflows::Choice;
 

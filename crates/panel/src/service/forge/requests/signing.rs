@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement, Withdraw};
+use git_quorum_team::client::Result;
+
 use super::reconciler::{NewProposal, Plan};
-use crate::charter::MemberName;
-use crate::client::Result;
-use crate::id::EntryId;
-use crate::ledger::{RefProposal, Statement, Withdraw};
 
 /// The statements that the reconciler has planned, and the proposals that it has confirmed.
 #[derive(Debug, Default)]

@@ -3,6 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::{Period, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::backoff::time_left;
+use git_quorum_repository::store::charter_in_force;
+use git_quorum_team::client::changes::forge::attendance::Attendance;
+use git_quorum_team::client::{Code, Error, Result};
+
 use super::attempts::Attempts;
 use super::failures::rate_limit;
 use super::reader::{Reader, Wanted};
@@ -11,18 +20,10 @@ use super::settings::RequestSettings;
 use super::signing::SigningPlan;
 use super::visit::{Observed, RequestVisit};
 use super::waits::Waits;
-use crate::backoff::time_left;
-use crate::charter::{MemberName, RefName};
-use crate::client::changes::forge::attendance::Attendance;
-use crate::client::{Code, Error, Result};
-use crate::consensus::{Period, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
 use crate::service::forge::publication::Offer;
 use crate::service::forge::publishing::{Publishing, Reception};
 use crate::service::forge::schedule::{Pace, Schedule, Urgency};
 use crate::service::state::request::OpenRequest;
-use crate::store::charter_in_force;
 
 /// The owner hears of the limit on writes if it holds them up for longer than this.
 const NOTABLE_WAIT: Duration = Duration::from_secs(60);

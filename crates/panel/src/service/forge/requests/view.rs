@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::ci::Reports;
 use git_quorum_forge::{
     Account, CheckState, JobLog, MergeMethod, Request, RequestState, Run, Status,
 };
+use git_quorum_team::client::changes::messages::notice_format::ObservedReview;
 
 use super::conversation::Conversation;
-use crate::charter::RefName;
-use crate::client::changes::messages::notice_format::ObservedReview;
-use crate::id::{EntryId, Oid};
 pub(crate) use crate::service::state::request::LABEL;
 
 /// How the name of a local change's branch begins. The id of the proposal follows.

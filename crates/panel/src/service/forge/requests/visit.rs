@@ -5,7 +5,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use git_quorum_core::charter::RefName;
 use git_quorum_forge::Error as ApiError;
+use git_quorum_team::client::{Code, Error, Result};
 
 use super::actions::Writes;
 use super::failures::{failed_call, outage};
@@ -14,8 +16,6 @@ use super::reader::{Poll, Reader, Wanted};
 use super::reconciler::Action;
 use super::settings::RequestSettings;
 use super::view::{Intent, OWN_BRANCH};
-use crate::charter::RefName;
-use crate::client::{Code, Error, Result};
 use crate::service::forge::condition::{ForgeResult, MirrorCondition};
 use crate::service::forge::connection::{Connection, Listing};
 use crate::service::forge::publication::Offer;

@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::backoff::time_between;
-use crate::charter::MemberName;
-use crate::id::{Digest, EntryId, Oid};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_repository::backoff::time_between;
 
 /// After how long a wait is forgotten that no plan has listed.
 const MEMORY: Duration = Duration::from_secs(24 * 3600);

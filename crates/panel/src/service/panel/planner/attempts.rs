@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Opinion;
+use git_quorum_core::id::Digest;
+use git_quorum_repository::backoff::Backoff;
+use git_quorum_team::client::changes::state::versions::replaced_changes;
+
 use super::history::{is_rejected_by_owner, rejecters};
 use super::plan::{JobId, Planning, ReviewId};
 use super::situation::Situation;
-use crate::backoff::Backoff;
-use crate::charter::MemberName;
-use crate::client::changes::state::versions::replaced_changes;
-use crate::consensus::Opinion;
-use crate::id::Digest;
 use crate::reviewer::no_result::{Lack, NoResult, Reaction};
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;

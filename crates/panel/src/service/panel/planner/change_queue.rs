@@ -6,14 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::consensus::{Slot, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::store::holds_first_versions;
+use git_quorum_team::client::changes::landing::renew::is_stuck_on_its_base;
+use git_quorum_team::client::changes::state::status::{Blocker, ProposalState};
+
 use super::main_checks::checks_with_commands;
 use super::plan::Planning;
 use super::situation::{OpenChange, Situation};
-use crate::client::changes::landing::renew::is_stuck_on_its_base;
-use crate::client::changes::state::status::{Blocker, ProposalState};
-use crate::consensus::{Slot, Tally};
-use crate::id::EntryId;
-use crate::store::holds_first_versions;
 
 /// How many changes on their way to one branch make a queue. Two changes cannot share a run,
 /// because the first one lands alone.

@@ -3,24 +3,25 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{
+    ConditionKind, DueCheck, ProposalReport, Slot, State, Tally, head_evidence,
+};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::backoff::Backoff;
+use git_quorum_team::client::changes::checks::check::CheckOutcome;
+use git_quorum_team::client::changes::checks::giving_way::allowed_time;
+use git_quorum_team::client::changes::checks::no_result::no_result_notices;
+use git_quorum_team::client::changes::checks::retry::{due_retries, evidence_of_retry};
+use git_quorum_team::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
+use git_quorum_team::client::{Code, Result};
+
 use super::change_queue::ChangeQueue;
 use super::load::Priority;
 use super::plan::{Planning, Work};
 use super::remembered::repeat_failures;
 use super::situation::OpenChange;
-use crate::backoff::Backoff;
-use crate::charter::MemberName;
-use crate::client::changes::checks::check::CheckOutcome;
-use crate::client::changes::checks::giving_way::allowed_time;
-use crate::client::changes::checks::no_result::no_result_notices;
-use crate::client::changes::checks::retry::{due_retries, evidence_of_retry};
-use crate::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
-use crate::client::{Code, Result};
-use crate::consensus::{
-    ConditionKind, DueCheck, ProposalReport, Slot, State, Tally, head_evidence,
-};
-use crate::id::{EntryId, Oid};
-use crate::ledger::Statement;
 use crate::service::state::MainCheck;
 
 /// Whether a change has passed the tests that run before its reviews.

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::id::EntryId;
+use git_quorum_core::id::EntryId;
 
 /// For how long an author is present after a wait or a poll.
 const PRESENCE: Duration = Duration::from_secs(120);

@@ -1,13 +1,14 @@
 //! The order in which design decisions are judged, and what they mean for the reviews of changes
 //! (`ledger-spec/design-decisions.md`, "Panels").
 
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_team::client::changes::state::status::{Blocker, ProposalState};
+use git_quorum_team::client::changes::state::versions::replaced_changes;
+use git_quorum_team::client::design::is_design_decision;
+
 use super::plan::Planning;
 use super::situation::OpenChange;
-use crate::client::changes::state::status::{Blocker, ProposalState};
-use crate::client::changes::state::versions::replaced_changes;
-use crate::client::design::is_design_decision;
-use crate::id::EntryId;
-use crate::ledger::{Statement, Verdict};
 use crate::reviewer::reading::Reading;
 
 /// Returns whether the reviews of a proposal wait for a design decision that is being judged.

@@ -2,6 +2,17 @@
 
 use std::time::Duration;
 
+use git_quorum_audit::provenance::Provenance;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Opinion;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Statement, Verdict};
+use git_quorum_team::client::changes::messages::notices::{is_disputed, needs_person, replies};
+use git_quorum_team::client::changes::reviewing::finding_state::{
+    Mark, TrackedFinding, findings_of,
+};
+use git_quorum_team::client::changes::reviewing::findings::latest_reviews;
+
 use super::attempts::{Attempts, hearing_key};
 use super::history::{History, rejecters};
 use super::load::Priority;
@@ -9,14 +20,6 @@ use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::{Obstacle, Referral};
 use super::review_text::{HearingVerdict, Remarks, retraction};
 use super::situation::budget_holder;
-use crate::audit::provenance::Provenance;
-use crate::charter::MemberName;
-use crate::client::changes::messages::notices::{is_disputed, needs_person, replies};
-use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding, findings_of};
-use crate::client::changes::reviewing::findings::latest_reviews;
-use crate::consensus::Opinion;
-use crate::id::EntryId;
-use crate::ledger::{Comment, Statement, Verdict};
 use crate::reviewer::prompt::{Dispute, review_key};
 use crate::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;

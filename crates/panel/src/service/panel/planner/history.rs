@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use super::situation::Situation;
-use crate::client::changes::reviewing::request_versions::{
+use git_quorum_core::consensus::{Opinion, Tally};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::changes::reviewing::request_versions::{
     last_equal_proposal, rejected_proposals, rejections_of_version, standing_reviews,
 };
-use crate::client::changes::state::versions::{replaced_changes, successor};
-use crate::consensus::{Opinion, Tally};
-use crate::id::{Digest, EntryId};
-use crate::ledger::Verdict;
+use git_quorum_team::client::changes::state::versions::{replaced_changes, successor};
+
+use super::situation::Situation;
 use crate::service::state::memory::Rejection;
 
 /// How many other recent rejections a prompt quotes.

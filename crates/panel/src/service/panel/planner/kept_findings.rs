@@ -3,12 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::Tally;
+use git_quorum_team::client::changes::reviewing::finding_likeness::is_same_in_unchanged_file;
+use git_quorum_team::client::changes::reviewing::finding_state::{
+    FindingState, TrackedFinding, findings_of,
+};
+use git_quorum_team::client::changes::reviewing::request_versions::{VERSIONS, rejected_versions};
+
 use super::history::History;
-use crate::charter::Charter;
-use crate::client::changes::reviewing::finding_likeness::is_same_in_unchanged_file;
-use crate::client::changes::reviewing::finding_state::{FindingState, TrackedFinding, findings_of};
-use crate::client::changes::reviewing::request_versions::{VERSIONS, rejected_versions};
-use crate::consensus::Tally;
 
 /// Returns the blocking findings of earlier versions that stay, whatever their reviewers say now.
 ///

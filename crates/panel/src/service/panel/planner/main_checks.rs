@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::Oid;
+use git_quorum_team::client::changes::checks::check::CheckOutcome;
+use git_quorum_team::client::runtime::events::{Event, EventKind};
+use git_quorum_team::client::runtime::jobs::CheckId;
+use git_quorum_team::client::{Code, Result};
+
 use super::load::Priority;
 use super::plan::{JobId, Planning, Work};
 use super::situation::MainBranch;
-use crate::charter::{Charter, MemberName};
-use crate::client::changes::checks::check::CheckOutcome;
-use crate::client::runtime::events::{Event, EventKind};
-use crate::client::runtime::jobs::CheckId;
-use crate::client::{Code, Result};
-use crate::consensus::{Subject, Tally};
-use crate::id::Oid;
 use crate::service::state::MainCheck;
 
 /// The shortest time between two runs that only fill the cache of a check.

@@ -27,6 +27,8 @@ mod turns;
 use attempts::Attempts;
 use checks::Checks;
 pub(crate) use checks::candidates_for_landing;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
 pub(crate) use history::History;
 pub(crate) use kept_findings::kept_findings;
 pub(crate) use load::{Load, Priority};
@@ -41,10 +43,9 @@ pub(crate) use situation::{
     Guard, MainBranch, OpenChange, Roster, Situation, TestEnvironment, Tester, budget_holder,
     was_merged_before,
 };
+
 use turns::Turns;
 
-use crate::charter::MemberName;
-use crate::id::EntryId;
 use crate::service::state::{MainCheck, ReviewerHealth};
 
 /// The jobs of a panel, and their results.

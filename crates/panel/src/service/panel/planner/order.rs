@@ -1,7 +1,8 @@
 //! The order in which open changes get their jobs.
 
+use git_quorum_core::consensus::Tally;
+
 use super::situation::OpenChange;
-use crate::consensus::Tally;
 
 /// Sorts changes, the oldest first.
 pub(crate) fn order_changes(tally: &Tally, changes: &mut [OpenChange]) {

@@ -3,14 +3,14 @@
 
 use std::fmt;
 
-use crate::charter::MemberName;
-use crate::client::changes::hazards::guards::Hazard;
-use crate::client::changes::messages::notice_format::{CallReason, Notice};
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::changes::reviewing::request_versions::VERSIONS;
-use crate::id::EntryId;
-use crate::ledger::Statement;
-use crate::wording::with_commas;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::changes::hazards::guards::Hazard;
+use git_quorum_team::client::changes::messages::notice_format::{CallReason, Notice};
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::changes::reviewing::request_versions::VERSIONS;
 
 /// Why no program takes a change further.
 pub(super) enum Referral {

@@ -1,5 +1,12 @@
 //! What follows a rejection, which may have closed its change: late verdicts, and the end of loops.
 
+use git_quorum_team::client::changes::messages::notices::is_disputed;
+use git_quorum_team::client::changes::reviewing::finding_state::{FindingState, findings_of};
+use git_quorum_team::client::changes::reviewing::findings::latest_reviews;
+use git_quorum_team::client::changes::reviewing::request_versions::{
+    VERSIONS, is_answered_by_maintainer, standing_verdict,
+};
+
 use super::attempts::Attempts;
 use super::disputes;
 use super::history::{is_rejected_by_owner, rejecters};
@@ -7,12 +14,6 @@ use super::plan::{Planning, ReviewId};
 use super::referral::Referral;
 use super::review_text::Remarks;
 use super::situation::Situation;
-use crate::client::changes::messages::notices::is_disputed;
-use crate::client::changes::reviewing::finding_state::{FindingState, findings_of};
-use crate::client::changes::reviewing::findings::latest_reviews;
-use crate::client::changes::reviewing::request_versions::{
-    VERSIONS, is_answered_by_maintainer, standing_verdict,
-};
 use crate::reviewer::prompt::review_key;
 use crate::service::state::memory::Rejection;
 

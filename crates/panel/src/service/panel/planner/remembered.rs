@@ -1,12 +1,13 @@
 //! The result for files that an author proposes again after all their attempts have failed
 //! (`ledger-spec/steps.md`, "Retries").
 
+use git_quorum_audit::evidence_line::EvidenceLine;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CheckReport, Statement};
+use git_quorum_team::client::changes::checks::retry::exhausted_copy;
+use git_quorum_team::client::changes::state::objection::signed_report;
+
 use super::plan::Planning;
-use crate::audit::evidence_line::EvidenceLine;
-use crate::client::changes::checks::retry::exhausted_copy;
-use crate::client::changes::state::objection::signed_report;
-use crate::id::EntryId;
-use crate::ledger::{CheckReport, Statement};
 
 /// Has the testers repeat the failures of the same files on a change. Returns whether they do.
 pub(super) fn repeat_failures(planning: &mut Planning<'_>, change: EntryId) -> bool {

@@ -4,10 +4,11 @@
 //! Ledgers and remembered verdicts hold these lines as English text, so their words cannot change.
 //! The rules branch on the values of this file, and never on the text.
 
-use crate::client::changes::reviewing::finding_state::Mark;
-use crate::client::changes::reviewing::findings::Finding;
-use crate::client::reviewer_answer::is_cut;
-use crate::ledger::Verdict;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::changes::reviewing::finding_state::Mark;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::reviewer_answer::is_cut;
+
 use crate::reviewer::reading::REPEATS_DISMISSED;
 
 /// What a review says about its own findings.

@@ -2,6 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{MemberKind, MemberName};
+use git_quorum_core::consensus::{ConditionKind, ConditionReport};
+use git_quorum_core::id::Digest;
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_team::client::changes::forge::inherited_findings::open_findings;
+use git_quorum_team::client::changes::messages::notice_format::{CallReason, Notice};
+use git_quorum_team::client::changes::messages::notices::call_for_person;
+use git_quorum_team::client::changes::reviewing::request_versions::{
+    VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
+};
+use git_quorum_team::client::changes::state::status::{Blocker, ProposalState};
+use git_quorum_team::client::changes::state::versions::replaced_changes;
+use git_quorum_team::client::session::witnesses::Witnesses;
+
 use super::attempts::{Attempts, StandInRun};
 use super::checks::Tests;
 use super::design::{is_outdated, waits_for_design};
@@ -10,19 +24,6 @@ use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::Referral;
 use super::situation::{Guard, OpenChange, budget_holder};
-use crate::charter::{MemberKind, MemberName};
-use crate::client::changes::forge::inherited_findings::open_findings;
-use crate::client::changes::messages::notice_format::{CallReason, Notice};
-use crate::client::changes::messages::notices::call_for_person;
-use crate::client::changes::reviewing::request_versions::{
-    VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
-};
-use crate::client::changes::state::status::{Blocker, ProposalState};
-use crate::client::changes::state::versions::replaced_changes;
-use crate::client::session::witnesses::Witnesses;
-use crate::consensus::{ConditionKind, ConditionReport};
-use crate::id::Digest;
-use crate::ledger::{Statement, Verdict};
 use crate::reviewer::no_result::Reaction;
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;

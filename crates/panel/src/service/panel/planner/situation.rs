@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU8;
 use std::time::Duration;
 
-use crate::charter::{Charter, MemberName, RefName};
-use crate::client::changes::hazards::guards::Hazard;
-use crate::client::changes::reviewing::finding_state::TrackedFinding;
-use crate::client::changes::state::status::{Blocker, ProposalState, Status};
-use crate::consensus::Tally;
-use crate::id::{Digest, EntryId, Oid};
+use git_quorum_core::charter::{Charter, MemberName, RefName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_team::client::changes::hazards::guards::Hazard;
+use git_quorum_team::client::changes::reviewing::finding_state::TrackedFinding;
+use git_quorum_team::client::changes::state::status::{Blocker, ProposalState, Status};
+
 use crate::reviewer::reading::Reading;
 use crate::service::forge::requests::LiveProposal;
 use crate::service::state::memory::Rejection;

@@ -4,15 +4,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::changes::landing::conflict_queue::{QueueItem, QueuePlace};
+use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::client::changes::state::versions::replaced_changes;
+
 use super::contender::{Contender, Phase, TurnState};
 use super::history::rejecters;
 use super::plan::Planning;
 use super::situation::{Guard, OpenChange, Roster, Situation};
-use crate::client::changes::landing::conflict_queue::{QueueItem, QueuePlace};
-use crate::client::changes::state::status::Blocker;
-use crate::client::changes::state::versions::replaced_changes;
-use crate::consensus::Tally;
-use crate::id::EntryId;
 
 /// All changes for branches in direct mode, in the order of their turns.
 #[derive(Default)]

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_team::client::changes::landing::conflict_queue::QueuePlace;
+
 use super::super::authors::Author;
 use super::super::edits::SHARED;
 use super::super::programs::{Dice, files_of};
 use super::super::schedules::{schedule_count, variable};
 use super::*;
-use crate::client::changes::landing::conflict_queue::QueuePlace;
 
 const FOR_GOOD: Duration = Duration::from_secs(1_000_000);
 

@@ -1,10 +1,11 @@
 //! Design decisions: their order, what they mean for changes, and what stays with the owner.
 
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::ledger::{AnswerProposal, Ask};
+use git_quorum_team::client::changes::attention::replacement_notices;
+use git_quorum_team::client::design::{Design, DesignState, DesignText, REPEAL, topic};
+
 use super::*;
-use crate::client::changes::attention::replacement_notices;
-use crate::client::design::{Design, DesignState, DesignText, REPEAL, topic};
-use crate::consensus::Subject;
-use crate::ledger::{AnswerProposal, Ask};
 use crate::reviewer::prompt::review_key;
 
 const FOR_OWNER: &str = "r1: programs never judge an answer";

@@ -1,7 +1,10 @@
 //! The states of findings, held approvals, and readings that outlast their version.
 
+use git_quorum_team::client::changes::reviewing::finding_state::{
+    dismissed_findings, held_approvals,
+};
+
 use super::*;
-use crate::client::changes::reviewing::finding_state::{dismissed_findings, held_approvals};
 
 #[test]
 fn a_finding_is_fixed_when_its_own_reviewer_approves_a_revision_even_if_that_is_held_back() {

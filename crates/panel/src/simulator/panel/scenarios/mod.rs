@@ -19,19 +19,22 @@ mod team_settings;
 
 use std::time::Duration;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Overrule, Statement, Verdict, Withdraw};
+use git_quorum_team::client::changes::checks::test_result::{TestedAs, test_results};
+use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::client::changes::reviewing::finding_state::{
+    FindingState, TrackedFinding, findings_of,
+};
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::runtime::events::EventKind;
+use git_quorum_team::client::runtime::jobs::has_reported;
+
 use super::ledger::{commit, name};
 use super::process::{Ending, Run};
 use super::programs::{Habit, Quality, Suite, TIME_LIMIT};
 use super::promises::{check_repetitions, check_safety};
 use super::world::{Fate, OWNER, Setup, TESTS, World, minutes, review};
-use crate::client::changes::checks::test_result::{TestedAs, test_results};
-use crate::client::changes::messages::notice_format::Notice;
-use crate::client::changes::reviewing::finding_state::{FindingState, TrackedFinding, findings_of};
-use crate::client::charter::edit::CharterEdit;
-use crate::client::runtime::events::EventKind;
-use crate::client::runtime::jobs::has_reported;
-use crate::id::EntryId;
-use crate::ledger::{Overrule, Statement, Verdict, Withdraw};
 use crate::service::panel::planner::{History, Priority, ReviewKind, Work, is_due};
 use crate::service::restore::{Gap, gap};
 use crate::service::state::ReviewerState;

@@ -1,7 +1,8 @@
 //! Changes that share their test runs.
 
+use git_quorum_team::client::changes::state::status::{ProposalState, Status};
+
 use super::*;
-use crate::client::changes::state::status::{ProposalState, Status};
 use crate::simulator::panel::programs::Dice;
 use crate::simulator::panel::variable;
 use crate::simulator::panel::world::AUTHORS;

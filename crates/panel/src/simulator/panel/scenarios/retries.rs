@@ -1,10 +1,11 @@
 //! The one more run that an author can ask for.
 
+use git_quorum_team::client::changes::checks::retry::is_check_retried;
+use git_quorum_team::client::changes::checks::test_result::RetryCause;
+use git_quorum_team::client::changes::messages::notices::is_disputed;
+use git_quorum_team::client::changes::state::objection::signed_report;
+
 use super::*;
-use crate::client::changes::checks::retry::is_check_retried;
-use crate::client::changes::checks::test_result::RetryCause;
-use crate::client::changes::messages::notices::is_disputed;
-use crate::client::changes::state::objection::signed_report;
 
 /// Returns a good change that has failed twice by chance.
 fn failed_by_chance(world: &mut World) -> EntryId {

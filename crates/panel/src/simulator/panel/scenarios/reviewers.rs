@@ -1,7 +1,8 @@
 //! Reviewers that fail, rest or are paused, and the limit of a day.
 
+use git_quorum_core::charter::MemberKind;
+
 use super::*;
-use crate::charter::MemberKind;
 use crate::simulator::panel::member;
 
 #[test]

@@ -1,8 +1,9 @@
 //! Whose comment sets the team's settings.
 
+use git_quorum_core::charter::Holders;
+use git_quorum_team::client::changes::messages::notice_format::TeamSettings;
+
 use super::*;
-use crate::charter::Holders;
-use crate::client::changes::messages::notice_format::TeamSettings;
 
 const HEIR: &str = "ann";
 

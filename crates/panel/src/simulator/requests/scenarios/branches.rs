@@ -1,17 +1,17 @@
 //! Several protected branches, and requests on top of other requests.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{CheckState, RequestState};
+use git_quorum_team::client::Code;
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
 
 use super::super::panel::BUG;
 use super::super::world::World;
 use super::machines::four_machines;
 use super::world;
-use crate::charter::RefName;
-use crate::client::Code;
-use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
-use crate::id::Oid;
-use crate::ledger::Verdict;
 use crate::simulator::forge::branch::Branch;
 use crate::simulator::forge::site::BRANCH;
 

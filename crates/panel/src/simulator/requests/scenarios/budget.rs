@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
+use git_quorum_team::client::Code;
 
 use super::super::world::{PROPOSER, World};
 use super::world;
-use crate::client::Code;
 use crate::simulator::panel::minutes;
 
 #[test]

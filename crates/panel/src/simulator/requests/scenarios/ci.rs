@@ -1,9 +1,9 @@
 //! The forge's CI as a check. Several stories are faults that other merge bots have had.
 
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{self, Failure, Pending, Success};
 
 use super::world;
-use crate::ledger::Verdict;
 use crate::simulator::panel::minutes;
 
 /// Tide merged before CI had started, Renovate took its own status for CI, and marge-bot waited for

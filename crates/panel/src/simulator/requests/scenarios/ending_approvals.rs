@@ -1,10 +1,12 @@
 //! The warnings before a change of members or settings name the approvals that really end.
 
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::Pending;
+use git_quorum_team::client::changes::forge::ending_approvals::{
+    ended_by_charter, ended_by_settings,
+};
 
 use super::team;
-use crate::client::changes::forge::ending_approvals::{ended_by_charter, ended_by_settings};
-use crate::ledger::Verdict;
 use crate::simulator::forge::site::account;
 
 #[test]

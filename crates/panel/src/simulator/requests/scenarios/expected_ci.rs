@@ -1,14 +1,14 @@
 //! Which CI a request waits for, and when it needs none.
 
+use git_quorum_audit::evidence_line::NoCi;
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{self, Failure, Pending, Skipped, Success};
 use git_quorum_forge::Status;
+use git_quorum_team::client::changes::checks::test_result::test_results;
+use git_quorum_team::client::changes::state::objection::signed_report;
 
 use super::super::world::{Setup, World};
 use super::{world, world_with};
-use crate::audit::evidence_line::NoCi;
-use crate::client::changes::checks::test_result::test_results;
-use crate::client::changes::state::objection::signed_report;
-use crate::ledger::Verdict;
 use crate::service::forge::requests::{CiRule, OutsideCi, RequestSettings};
 use crate::simulator::forge::site::WRITER;
 use crate::simulator::panel::minutes;

@@ -2,11 +2,11 @@
 
 use git_quorum_forge::CheckState::Failure;
 use git_quorum_forge::{CheckState, Error, RequestState, Status};
+use git_quorum_team::client::Code;
 
 use super::super::panel::BUG;
 use super::super::world::World;
 use super::world;
-use crate::client::Code;
 use crate::service::forge::MirrorCondition;
 use crate::service::forge::requests::STATUS;
 use crate::simulator::forge::site::Site;

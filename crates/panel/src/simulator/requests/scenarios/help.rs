@@ -1,5 +1,6 @@
 //! Whatever holds a request up, the page calls the right people and tells them what ends the wait.
 
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{Failure, NeedsPerson, Pending, Skipped, Success};
 use git_quorum_forge::ReviewState;
 
@@ -7,7 +8,6 @@ use super::super::panel::BUG;
 use super::super::world::{MAINTAINERS, Setup, World};
 use super::machines::four_machines;
 use super::{team, world_with};
-use crate::ledger::Verdict;
 use crate::service::forge::requests::CiRule;
 use crate::service::forge::requests::marker::Purpose;
 use crate::simulator::forge::branch::LOCK_FILE;

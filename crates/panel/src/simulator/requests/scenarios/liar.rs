@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::{MergeMethod, RequestState};
 
 use super::super::panel::BUG;
 use super::super::world::{LIAR, Setup, VOTERS};
 use super::{world_with, world_with_liar};
-use crate::ledger::Verdict;
 use crate::service::forge::requests::marker::Purpose;
 use crate::simulator::panel::{commit, name};
 

@@ -1,12 +1,12 @@
 //! Changes that a member proposes from a clone.
 
+use git_quorum_core::ledger::Withdraw;
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 use git_quorum_forge::RequestState;
 
 use super::super::panel::BUG;
 use super::super::world::AUTHOR;
 use super::world;
-use crate::ledger::Withdraw;
 
 #[test]
 fn a_local_change_gets_its_request_after_the_reviews_and_is_merged_after_ci() {

@@ -2,16 +2,16 @@
 //!
 //! Unless a story excuses its request, the promises fail as soon as a bug or failed CI turns green.
 
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 use git_quorum_forge::ReviewState::{Approved, ChangesRequested, Commented, Dismissed};
 use git_quorum_forge::{Kind, PostKind};
+use git_quorum_team::client::changes::reviewing::finding_state::{FindingState, findings_of};
+use git_quorum_team::client::changes::reviewing::findings::latest_reviews;
 
 use super::super::panel::BUG;
 use super::super::world::{MAINTAINERS, PROPOSER, World};
 use super::team;
-use crate::client::changes::reviewing::finding_state::{FindingState, findings_of};
-use crate::client::changes::reviewing::findings::latest_reviews;
-use crate::ledger::Verdict;
 use crate::service::forge::requests::marker::Purpose;
 use crate::simulator::forge::site::{WRITER, account};
 use crate::simulator::panel::{Habit, minutes, name};

@@ -1,5 +1,6 @@
 //! Merges that people make with Git, and the statuses of merged heads.
 
+use git_quorum_core::ledger::limits;
 use git_quorum_forge::CheckState::{Pending, Success};
 use git_quorum_forge::MergeMethod::{FastForward, Merge, Rebase, Squash};
 use git_quorum_forge::RequestState;
@@ -7,7 +8,6 @@ use git_quorum_forge::RequestState;
 use super::super::panel::BUG;
 use super::super::world::{LIAR, World};
 use super::{world, world_with_liar};
-use crate::ledger::limits;
 
 fn cleared_with_two_commits(world: &mut World) -> u64 {
     let number = world.site.open("a:1", "good");

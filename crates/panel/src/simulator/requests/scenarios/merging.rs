@@ -1,12 +1,12 @@
 //! Automatic merges, and what follows a merge.
 
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 use git_quorum_forge::ReviewState::{Approved, ChangesRequested, Commented};
 
 use super::super::panel::BUG;
 use super::super::world::World;
 use super::world;
-use crate::ledger::Verdict;
 use crate::simulator::forge::branch::LOCK_FILE;
 use crate::simulator::forge::site::{WORKFLOW, WRITER};
 use crate::simulator::panel::minutes;

@@ -26,13 +26,13 @@ mod versions;
 
 use std::time::Duration;
 
+use git_quorum_core::id::EntryId;
 use git_quorum_forge::CheckState;
+use git_quorum_repository::backoff::time_between;
+use git_quorum_team::client::Code;
+use git_quorum_team::client::changes::messages::notices::needs_person;
 
 use super::world::{Setup, World};
-use crate::backoff::time_between;
-use crate::client::Code;
-use crate::client::changes::messages::notices::needs_person;
-use crate::id::EntryId;
 use crate::simulator::forge::page::Page;
 use crate::simulator::panel::{Habit, minutes, name};
 

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use git_quorum_core::ledger::{Revoke, Verdict};
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::Error;
 
 use super::super::world::{Setup, World};
 use super::{world, world_with};
-use crate::ledger::{Revoke, Verdict};
 use crate::simulator::panel::{OWNER, review};
 
 fn world_with_objections() -> World {

@@ -1,15 +1,15 @@
 //! What a panel records for auditors.
 
+use git_quorum_audit::provenance::panel_of;
 use git_quorum_forge::CheckState::Failure;
 use git_quorum_forge::Error;
+use git_quorum_team::client::changes::messages::notice_format::Observation;
+use git_quorum_team::client::changes::messages::notices::is_disputed;
+use git_quorum_team::client::changes::reviewing::findings::latest_reviews;
 
 use super::super::panel::BUG;
 use super::super::world::{LIAR, PROPOSER, VOTERS, World};
 use super::{world, world_with_liar};
-use crate::audit::provenance::panel_of;
-use crate::client::changes::messages::notice_format::Observation;
-use crate::client::changes::messages::notices::is_disputed;
-use crate::client::changes::reviewing::findings::latest_reviews;
 use crate::simulator::forge::site::{WRITER, account};
 use crate::simulator::panel::minutes;
 

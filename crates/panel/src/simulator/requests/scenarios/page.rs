@@ -1,12 +1,12 @@
 //! The summary, the threads and the calls for help.
 
+use git_quorum_core::ledger::{Review, Statement, Verdict};
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::ReviewState;
 
 use super::super::panel::BUG;
 use super::super::world::{VOTERS, World};
 use super::{team, world};
-use crate::ledger::{Review, Statement, Verdict};
 use crate::service::forge::requests::marker::Purpose;
 use crate::simulator::panel::{Habit, OWNER, minutes, name};
 

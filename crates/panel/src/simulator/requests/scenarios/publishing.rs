@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::Pending;
+use git_quorum_team::client::Code;
 
 use super::super::world::{Setup, World};
 use super::{world, world_with};
-use crate::client::Code;
-use crate::ledger::Verdict;
 use crate::simulator::forge::connection::UNLINKED;
 use crate::simulator::panel::{minutes, name};
 

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::ledger::{PullRequest, Verdict};
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::RequestState;
+use git_quorum_team::client::changes::forge::inherited::last_without_history;
+use git_quorum_team::client::changes::forge::inherited_findings::open_findings;
+use git_quorum_team::client::changes::forge::standing_rejections::standing_rejections;
+use git_quorum_team::client::changes::messages::notice_format::{InheritedRejection, Notice};
+use git_quorum_team::client::changes::reviewing::finding_state::Mark;
 
 use super::super::world::{AUTHOR, VOTERS, World};
 use super::team;
-use crate::client::changes::forge::inherited::last_without_history;
-use crate::client::changes::forge::inherited_findings::open_findings;
-use crate::client::changes::forge::standing_rejections::standing_rejections;
-use crate::client::changes::messages::notice_format::{InheritedRejection, Notice};
-use crate::client::changes::reviewing::finding_state::Mark;
-use crate::ledger::{PullRequest, Verdict};
 use crate::simulator::panel::{Habit, OWNER, Power, name, review};
 
 impl World {

@@ -1,18 +1,20 @@
 //! Several proposals of one change, and the rule after three rejected versions.
 
+use git_quorum_audit::evidence_line::{EvidenceLine, MaintainerAct, Source};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Review, Verdict};
 use git_quorum_forge::CheckState::Failure;
+use git_quorum_team::client::changes::messages::notices::needs_person;
+use git_quorum_team::client::changes::reviewing::finding_state::{
+    FindingState, Mark, TrackedFinding, findings_of, findings_without_maintainers,
+};
+use git_quorum_team::client::changes::reviewing::request_versions::{
+    equal_proposals, rejected_versions,
+};
 
 use super::super::panel::BUG;
 use super::super::world::{PROPOSER, Setup, World};
 use super::world_with;
-use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, Source};
-use crate::client::changes::messages::notices::needs_person;
-use crate::client::changes::reviewing::finding_state::{
-    FindingState, Mark, TrackedFinding, findings_of, findings_without_maintainers,
-};
-use crate::client::changes::reviewing::request_versions::{equal_proposals, rejected_versions};
-use crate::id::EntryId;
-use crate::ledger::{Comment, Review, Verdict};
 use crate::service::panel::planner::History;
 use crate::simulator::panel::{Habit, OWNER, name};
 

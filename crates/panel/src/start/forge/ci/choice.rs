@@ -1,9 +1,9 @@
 //! The settings that say which CI a panel waits for, and how the options change them.
 
+use git_quorum_team::client::Result;
 use toml_edit::value;
 
 use super::survey::CiSurvey;
-use crate::client::Result;
 use crate::service::forge::requests::{CiRule, OutsideCi, STATUS};
 use crate::start::document::{Document, PULL_REQUESTS};
 use crate::start::request::{RequestOptions, usage};

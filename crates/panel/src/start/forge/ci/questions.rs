@@ -1,13 +1,14 @@
 //! Decides with the owner which CI a panel waits for.
 
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::Result;
+
 use super::choice::CiChoice;
 use super::overview::CiOverview;
 use super::survey::CiSurvey;
-use crate::client::Result;
 use crate::service::forge::requests::{CiRule, OutsideCi};
 use crate::start::document::Document;
 use crate::start::request::{Person, Site, Start, require_yes};
-use crate::wording::with_commas;
 
 /// Who runs `start`.
 #[derive(Clone, Copy)]

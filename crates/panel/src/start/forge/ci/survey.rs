@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::ci::Reports;
 use git_quorum_forge::{self as api, Forge, Kind};
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::Result;
 
-use crate::client::Result;
-use crate::id::Oid;
-use crate::repo::Repo;
 use crate::service::forge::requests::STATUS;
 use crate::workflows::{Applies, Workflows, read_workflows};
 

@@ -2,12 +2,12 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 
 use git_quorum_forge::{Kind, Rules};
+use git_quorum_team::client::Result;
 use zeroize::Zeroizing;
 
 use super::questions::{Caller, choose_as};
 use super::survey::Sample;
 use super::*;
-use crate::client::Result;
 use crate::service::forge::requests::{CiRule, OutsideCi};
 use crate::service::state::PanelHome;
 use crate::start::document::Document;

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::{with_and, with_commas};
+
 use super::choice::CiChoice;
 use super::overview::CiOverview;
 use super::survey::{CiSurvey, Sample};
-use crate::quote;
 use crate::service::forge::requests::{CiRule, OutsideCi};
 use crate::start::forge::advice::Advice;
-use crate::wording::{with_and, with_commas};
 use crate::workflows::Applies;
 
 /// How many names are suggested for one that matches nothing.

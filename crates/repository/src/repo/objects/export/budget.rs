@@ -3,7 +3,8 @@
 //! A small commit can ask for any amount: a submodule, a directory or a large file can be in it
 //! many times, also inside each other.
 
-use crate::id::Oid;
+use git_quorum_core::id::Oid;
+
 use crate::repo::RepoError;
 use crate::repo::objects::database::check_limit;
 

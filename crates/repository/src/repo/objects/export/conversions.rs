@@ -6,8 +6,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use git_quorum_core::id::Oid;
+
 use super::files::{Special, path_below};
-use crate::id::Oid;
 use crate::repo::process::git::GitCommand;
 use crate::repo::{Objects, RepoError};
 

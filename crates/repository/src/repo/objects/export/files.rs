@@ -9,9 +9,10 @@ use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::{OpenOptionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Oid;
+
 use super::budget::Budget;
 use super::lfs::{POINTER_BYTES, Pointer};
-use crate::id::Oid;
 use crate::repo::objects::database::check_limit;
 use crate::repo::objects::tree::{self, GITLINK, TreeEntry};
 use crate::repo::objects::{ObjectKind, Objects};

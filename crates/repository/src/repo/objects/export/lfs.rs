@@ -8,10 +8,10 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::{Digest, Oid};
 use sha2::{Digest as _, Sha256};
 
 use super::budget::Budget;
-use crate::id::{Digest, Oid};
 use crate::repo::process::git::{self, GitCommand, parse_oid};
 use crate::repo::{ObjectKind, Objects, Repo, RepoError, TreeFile};
 

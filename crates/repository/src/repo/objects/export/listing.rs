@@ -2,8 +2,9 @@
 
 use std::cell::LazyCell;
 
+use git_quorum_core::id::{Digest, Oid};
+
 use super::budget::Budget;
-use crate::id::{Digest, Oid};
 use crate::repo::text::clean_bytes;
 use crate::repo::{Objects, Repo, RepoError, TreeFile};
 

@@ -7,9 +7,10 @@ use std::cell::LazyCell;
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Oid;
+
 use super::budget::Budget;
 use super::files::Special;
-use crate::id::Oid;
 use crate::quote::first_few;
 use crate::repo::text::clean_text;
 use crate::repo::{Objects, RepoError};

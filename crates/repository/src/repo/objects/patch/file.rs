@@ -1,9 +1,9 @@
 //! Compares the two sides of one file, and writes the result in Git's patch format.
 
+use git_quorum_core::id::Oid;
 use git2::DiffOptions;
 
 use super::escape::{hunks_as_text, quoted_path};
-use crate::id::Oid;
 use crate::repo::RepoError;
 use crate::repo::objects::change::{ChangedFile, TreeFile};
 use crate::repo::objects::database::{MAX_BYTES, ObjectKind, Objects, database};

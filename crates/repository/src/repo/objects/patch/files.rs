@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::id::Oid;
+
 use super::file::{FileChange, Rename};
-use crate::id::Oid;
 use crate::repo::objects::change::{ChangedFile, TreeFile};
 use crate::repo::objects::database::{ObjectKind, Objects};
 use crate::repo::process::git::{self, GitCommand};

@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt;
 
+use git_quorum_core::id::Oid;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::escape::quoted_path;
 use super::file::text_of;
 use super::revision::Span;
-use crate::id::Oid;
 use crate::repo::{Objects, RepoError, TreeFile};
 
 /// What reading a file counts beside its bytes.

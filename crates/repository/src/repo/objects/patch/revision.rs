@@ -6,8 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use git_quorum_core::id::Oid;
+
 use super::files::{Patch, Pathspecs};
-use crate::id::Oid;
 use crate::repo::objects::changed_lines::surplus;
 use crate::repo::objects::text_merge::merge_with_markers;
 use crate::repo::{ChangedFile, ObjectKind, Objects, Repo, RepoError, TreeFile};

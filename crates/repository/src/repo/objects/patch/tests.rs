@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::Oid;
+
 use super::*;
-use crate::id::Oid;
 use crate::repo::objects::MAX_BYTES;
 use crate::repo::testing::{Dice, File, Sandbox};
 use crate::repo::{Repo, RepoError};
@@ -300,7 +301,7 @@ fn only_binary_content_is_replaced_by_its_digest() {
     }
     let image = [&binary(2)[..], b"\neval()\n"].concat();
     for content in [&image, &huge] {
-        let (size, digest) = (content.len(), crate::id::Digest::of(content));
+        let (size, digest) = (content.len(), git_quorum_core::id::Digest::of(content));
         let shown = with(content).text(TextOptions::up_to(1000)).unwrap();
         assert!(
             shown

@@ -1,7 +1,11 @@
 //! What one change needs from the owner, according to its status and the ledger.
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::{ConditionKind, Need as Lack, ProposalReport, State};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::quote;
+
 use super::need::{Need, NeedKind};
-use crate::charter::{Charter, MemberName};
 use crate::client::changes::checks::no_result::could_not_check;
 use crate::client::changes::forge::clearance::objecting_owners;
 use crate::client::changes::messages::notices::is_disputed;
@@ -13,9 +17,6 @@ use crate::client::session::Session;
 use crate::client::session::service::MAINTAINER_REQUIREMENT;
 use crate::client::session::witnesses::is_witness_name;
 use crate::client::{Bounded, NextStep, Result, Ruling, SHOWN};
-use crate::consensus::{ConditionKind, Need as Lack, ProposalReport, State};
-use crate::ledger::Verdict;
-use crate::quote;
 
 /// Returns what one change needs from the owner. `None` if it needs nothing, or she has rejected it.
 pub fn need_of_change(

@@ -3,14 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::charter::{Charter, MemberName};
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Verdict};
+
 use crate::client::changes::reviewing::comments::statements_of_owners;
 use crate::client::changes::reviewing::finding_state::Mark;
 use crate::client::changes::reviewing::request_versions::reviews_of_version;
 use crate::client::changes::state::versions::replaced_changes;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Statement, Verdict};
 
 /// On how many changes the owner sets a reviewer aside before she is offered to pause it.
 const CHANGES: usize = 3;

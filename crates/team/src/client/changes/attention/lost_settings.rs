@@ -1,9 +1,10 @@
 //! Tells the owners that settings for all machines have lost a race.
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_repository::hint::Hint;
+
 use super::need::{Need, NeedKind};
 use crate::client::changes::messages::notice_format::TeamSettings;
-use crate::consensus::Tally;
-use crate::hint::Hint;
 
 /// For how long the loss is shown, in seconds. Its owner may not want to repeat the change.
 const WEEK: u64 = 7 * 24 * 3600;

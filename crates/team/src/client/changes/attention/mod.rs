@@ -12,14 +12,15 @@ pub use lost_settings::lost_settings;
 pub use need::{Need, NeedKind};
 pub use replaced_design::replacement_notices;
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_repository::hint::Hint;
+
 use super::forge::branches::ForgeBranchView;
-use crate::charter::{Charter, MemberName};
 use crate::client::changes::state::dormant::Dormant;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::session::service::OWNER_MEMBER;
 use crate::client::{NextStep, Result, configured_owner};
-use crate::hint::Hint;
 
 /// Returns the owner of a ledger: a holder of `override`, preferably one without a vote. Among
 /// several, it is the member `owner`.

@@ -1,12 +1,12 @@
 //! One thing that needs the owner.
 
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::hint::Hint;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::client::NextStep;
 use crate::client::changes::forge::request::RequestView;
-use crate::hint::Hint;
-use crate::id::{Digest, EntryId};
 
 /// Something that the owner has to do or to know.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,13 +2,14 @@
 
 use std::cmp::Reverse;
 
+use git_quorum_core::consensus::Tally;
+
 use super::need::{Need, NeedKind};
 use crate::client::NextStep;
 use crate::client::design::{
     Design, DesignDecision, DesignText, is_approved_by_owner, is_design_decision, is_repeal,
 };
 use crate::client::excerpt::clipped;
-use crate::consensus::Tally;
 
 /// How many bytes of the new design decision a notice has.
 const TEXT_BYTES: usize = 1_000;

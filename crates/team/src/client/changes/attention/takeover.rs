@@ -2,14 +2,15 @@
 //!
 //! Its text and its time are in the genesis of the successor, so no file or command can dismiss it.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::limits;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+
 use super::need::{Need, NeedKind};
 use crate::client::excerpt::start_of;
 use crate::client::session::published::LEDGERS_NAMED;
 use crate::client::{Context, NextStep, Result, Session, rfc3339};
-use crate::hint::Hint;
-use crate::id::EntryId;
-use crate::ledger::limits;
-use crate::quote;
 
 /// The first line in the genesis of a successor.
 const HEADLINE: &str = "`start --again` replaced the owner's key and all other keys";

@@ -3,12 +3,13 @@
 
 use std::ffi::OsString;
 
-use crate::audit::evidence_line::{EvidenceLine, MaintainerAct};
-use crate::charter::{Charter, MemberName};
+use git_quorum_audit::evidence_line::{EvidenceLine, MaintainerAct};
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::{CheckReport, limits};
+use git_quorum_repository::quote;
+
 use crate::client::session::service::CI_CHECK;
-use crate::consensus::Tally;
-use crate::ledger::{CheckReport, limits};
-use crate::quote;
 
 /// Returns the line of the shell that the charter names for a check.
 pub fn command_of<'a>(charter: &'a Charter, check: &MemberName) -> Option<&'a str> {

@@ -2,11 +2,21 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{CheckReport, Statement};
+use git_quorum_repository::confine;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{
+    Ending, IsolatedCommand, Lacking, Prepared, Ran, Repo, RepoError, StartError,
+};
+use git_quorum_repository::wording::with_and;
 use serde_json::json;
 
 use super::by_hand::is_waiver;
 use super::retry::SECOND_RUN;
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::reviewing::last_word::check_may_still_count;
 use crate::client::changes::reviewing::response::ProposalAnswer;
@@ -18,14 +28,6 @@ use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-use crate::confine;
-use crate::consensus::Tally;
-use crate::hint::Hint;
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::{CheckReport, Statement};
-use crate::quote;
-use crate::repo::{Ending, IsolatedCommand, Lacking, Prepared, Ran, Repo, RepoError, StartError};
-use crate::wording::with_and;
 
 /// How a command ended.
 #[derive(Debug, Clone, PartialEq, Eq)]

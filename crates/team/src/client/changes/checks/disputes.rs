@@ -1,11 +1,12 @@
 //! Failures on which their change's author has commented (`ledger-spec/steps.md`, "Disputed
 //! failures"). No rule reads such a comment, and no tool runs a check for it by itself.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+
 use super::retry::{failed_runs, knows};
-use crate::charter::MemberName;
 use crate::client::changes::messages::notice_format::NoticeKind;
-use crate::consensus::Tally;
-use crate::id::EntryId;
 
 /// A tester's failure that the author has commented on.
 pub(crate) struct Dispute<'a> {

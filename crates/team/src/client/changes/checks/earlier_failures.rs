@@ -1,17 +1,18 @@
 //! The checks that earlier versions of a change failed, and the edits of tests that followed
 //! (`ledger-spec/steps.md`, "Earlier failures").
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CheckReport, RefProposal};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Objects;
+
 use super::retry::reported_failures;
 use super::test_edits::test_edits;
-use crate::charter::MemberName;
 use crate::client::changes::state::objection::signed_report;
 use crate::client::changes::state::versions::{earlier_versions, versions_with_same_edits};
 use crate::client::session::witnesses::Witnesses;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{CheckReport, RefProposal};
-use crate::quote;
-use crate::repo::Objects;
 
 /// How many edits a report names.
 const EDITS_NAMED: usize = 10;

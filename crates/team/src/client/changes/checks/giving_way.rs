@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::charter::{Charter, Condition, MemberName};
+use git_quorum_core::charter::{Charter, Condition, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::store::charter_in_force;
+
 use crate::client::changes::messages::notice_format::Notice;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::store::charter_in_force;
 
 /// Returns how long a run may keep others waiting, after its change has given way `yields` times.
 pub fn allowed_time(usual: Duration, extra: Duration, yields: u32) -> Duration {

@@ -3,15 +3,16 @@
 
 use std::error::Error as _;
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ProposalReport, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Statement};
+
 use crate::client::Code;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::error::{Error, Result};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::writer::Writer;
-use crate::consensus::{ProposalReport, Tally};
-use crate::id::EntryId;
-use crate::ledger::{Comment, Statement};
 
 /// A possible cause of a failure that a change is not to blame for.
 #[derive(Debug, thiserror::Error)]

@@ -1,8 +1,13 @@
 //! One more run after a failed check (`ledger-spec/steps.md`, "Retries"). No rule reads a request.
 
+use git_quorum_audit::evidence_line::EvidenceLine;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{CheckResult, State, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::store::charter_in_force;
+
 use super::by_hand::command_of;
-use crate::audit::evidence_line::EvidenceLine;
-use crate::charter::MemberName;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::changes::state::objection::{failures, signed_report};
 use crate::client::changes::state::stacks::is_tested_in_stack;
@@ -10,10 +15,6 @@ use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, Error, Result};
-use crate::consensus::{CheckResult, State, Tally};
-use crate::id::EntryId;
-use crate::ledger::Statement;
-use crate::store::charter_in_force;
 
 /// How the text of a pass begins if the same files have failed just before.
 pub const SECOND_RUN: &str = "The second run succeeded.";

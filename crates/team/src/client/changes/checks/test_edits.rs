@@ -3,14 +3,15 @@
 
 use std::fmt;
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::repo::objects::changed_lines::LineCounts;
+use git_quorum_repository::repo::objects::patch::{FileChange, Pathspecs};
+use git_quorum_repository::wording::counted;
+
 use super::test_files::{TestFile, is_skip};
 use crate::client::Result;
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::Objects;
-use crate::repo::objects::changed_lines::LineCounts;
-use crate::repo::objects::patch::{FileChange, Pathspecs};
-use crate::wording::counted;
 
 /// An edit of an existing test file that can make the tests easier to pass.
 #[derive(Debug)]
@@ -132,8 +133,9 @@ impl fmt::Display for TestEdit {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::repo::testing::Sandbox;
+
     use super::*;
-    use crate::repo::testing::Sandbox;
 
     const PATH: &str = "tests/test_a.py";
     const TEXT: &str = "one\n\ntwo\ntwo\n";
@@ -182,9 +184,10 @@ mod tests {
 mod on_demand {
     use std::collections::{BTreeMap, BTreeSet};
 
+    use git_quorum_repository::repo::Repo;
+    use git_quorum_repository::repo::testing::Sandbox;
+
     use super::*;
-    use crate::repo::Repo;
-    use crate::repo::testing::Sandbox;
 
     /// Counts edits of tests and conflict markers in the last 200 commits on a first-parent line.
     #[test]

@@ -1,7 +1,7 @@
 //! How ecosystems name their test files, and how they skip a test (`docs/reference/prompts.md`,
 //! "Computed facts").
 
-use crate::charter::wildcard;
+use git_quorum_core::charter::wildcard;
 
 /// The conventions of one ecosystem. Spaces separate the extensions, names and directories.
 struct Convention {

@@ -5,19 +5,19 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use git_quorum_audit::evidence_line::{EvidenceKind, NoCi};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{CheckResult, Tally, head_of_report};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::store::charter_in_force;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::by_hand::{is_by_hand, waives_ci};
 use super::retry::{SECOND_RUN, is_check_retried};
-use crate::audit::evidence_line::{EvidenceKind, NoCi};
-use crate::charter::MemberName;
 use crate::client::changes::forge::clearance::present_report;
 use crate::client::changes::state::objection::{failed_version, failures, signed_report};
-use crate::consensus::{CheckResult, Tally, head_of_report};
-use crate::id::{EntryId, Oid};
-use crate::quote;
-use crate::store::charter_in_force;
 
 /// The latest result of a check on a change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

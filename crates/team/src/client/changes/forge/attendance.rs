@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::charter::{Charter, MemberName};
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::Entry;
+
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::session::machines::Machine;
-use crate::consensus::Tally;
-use crate::ledger::Entry;
 
 /// What the witnesses of the machines have said about each other.
 pub struct Attendance<'a> {

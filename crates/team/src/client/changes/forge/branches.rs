@@ -1,17 +1,17 @@
 //! The branches that a forge merges, and whether every commit on them was cleared.
 
+use git_quorum_audit::walk::{Counts, Summary, WalkCache};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Period;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::store::Trust;
+use git_quorum_repository::wording::counted;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::walk::{Counts, Summary, WalkCache};
-use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::{Bounded, Result};
-use crate::consensus::Period;
-use crate::id::Oid;
-use crate::quote;
-use crate::store::Trust;
-use crate::wording::counted;
 
 /// How many open gaps a branch lists.
 const GAPS_SHOWN: usize = 10;

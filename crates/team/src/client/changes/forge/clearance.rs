@@ -3,14 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Proposal, ProposalReport, Signed, State, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{ForgeStatement, Receipt, Revoke};
+
 use super::inherited::unanswered_by_owners;
-use crate::charter::MemberName;
 use crate::client::changes::state::proposal_state::ProposalState;
 use crate::client::changes::state::versions::successor;
 use crate::client::excerpt::{REASON, start_of};
-use crate::consensus::{Proposal, ProposalReport, Signed, State, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{ForgeStatement, Receipt, Revoke};
 
 /// Returns the state of a forge proposal. A rejection or a failed check leaves it open, because its
 /// request stays open too.

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::evidence_line::{MaintainerAct, Source};
+use git_quorum_core::charter::{Charter, MemberKind, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge_types::Account;
+use git_quorum_repository::quote;
 
 use super::clearance::forge_state;
-use crate::audit::evidence_line::{MaintainerAct, Source};
-use crate::charter::{Charter, MemberKind, MemberName};
 use crate::client::changes::reviewing::request_versions::standing_reviews;
 use crate::client::changes::state::objection::signed_report;
 use crate::client::changes::state::proposal_state::ProposalState;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::Verdict;
-use crate::quote;
 
 /// An approval or a passed check on a proposal that can still be merged.
 struct Approval<'a> {

@@ -1,9 +1,10 @@
 //! What a ledger has inherited about pull requests (`ledger-spec/succession.md`, section 4).
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Place, Statement};
+
 use crate::client::changes::messages::notice_format::{InheritedRejection, Notice, NoticeKind};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Place, Statement};
 
 /// Returns whether a statement has the form of a notice about an earlier ledger.
 pub(crate) fn is_inheritance(statement: &Statement) -> bool {

@@ -1,14 +1,15 @@
 //! The findings of an earlier ledger that still block a proposal (`ledger-spec/succession.md`,
 //! section 4).
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+
 use super::inherited::rejections;
-use crate::charter::{Charter, MemberName};
 use crate::client::changes::reviewing::finding_state::{
     FindingState, Mark, TrackedFinding, finding_id, findings_of,
 };
 use crate::client::changes::reviewing::findings::Finding;
-use crate::consensus::Tally;
-use crate::id::EntryId;
 
 /// Returns the inherited findings that a reviewer must sign as its own on a proposal, after its
 /// program has written `review`. With an empty text, these are the findings that it must judge.

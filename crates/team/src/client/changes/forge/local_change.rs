@@ -1,14 +1,15 @@
 //! Where a member's own change for a forge branch starts, and what it cannot be.
 
+use git_quorum_core::consensus::Period;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::store::{MergedOnto, merged_onto};
+
 use crate::client::changes::hazards::guards::needs_merge_by_author;
 use crate::client::changes::proposing::branch::Branch;
 use crate::client::changes::proposing::draft::{Wanted, bind};
 use crate::client::changes::proposing::propose_request::Target;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
-use crate::consensus::Period;
-use crate::id::{EntryId, Oid};
-use crate::store::{MergedOnto, merged_onto};
 
 /// Refuses what only a branch in direct mode can do.
 pub(in crate::client::changes) fn check_options(

@@ -1,15 +1,16 @@
 //! Finds a proposal by the number or the address of its pull request, and the requests of tasks.
 
+use git_quorum_core::consensus::{Proposal, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_commas;
+
 use super::clearance::forge_state;
 use super::request::{Requests, is_web_address};
 use crate::client::changes::state::next::Agenda;
 use crate::client::changes::state::status::ProposalState;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
-use crate::consensus::{Proposal, Tally};
-use crate::id::EntryId;
-use crate::quote;
-use crate::wording::with_commas;
 
 /// A request as somebody typed it.
 #[derive(Debug, PartialEq, Eq)]

@@ -1,11 +1,12 @@
 //! Whether the reviewer of a machine has missed a request (`ledger-spec/machines.md`, "Health").
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::{Dag, EntryIndex, Statement};
+
 use super::attendance::Attendance;
-use crate::charter::MemberName;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::session::machines::Machine;
-use crate::consensus::Tally;
-use crate::ledger::{Dag, EntryIndex, Statement};
 
 /// How many entries of a lane are read. A panel asks in every round, and a reviewer that keeps
 /// failing gets new notices with each request.

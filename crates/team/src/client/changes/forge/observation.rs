@@ -1,9 +1,10 @@
 //! What a panel saw on the forge after a merge (`ledger-spec/records.md`, section 1).
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Entry, Statement, limits};
+
 use crate::client::changes::messages::notice_format::{Notice, Observation, json_of};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Entry, Statement, limits};
 
 /// The most bytes of JSON in a comment.
 const BYTES: usize = limits::TEXT_BYTES / 2;

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Entry;
+
 use super::relayed::RelayedAct;
 use crate::client::changes::messages::notice_format::{Notice, OverrulingReason};
 use crate::client::session::machines::Machine;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::Entry;
 
 impl OverrulingReason {
     /// Returns the reasons that more than f voters give on a proposal, at most one for an objector.

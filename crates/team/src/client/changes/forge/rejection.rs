@@ -3,13 +3,14 @@
 
 use std::time::Duration;
 
+use git_quorum_core::consensus::{Period, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{ForgeStatement, Review, Revoke, Statement, Verdict};
+use git_quorum_repository::wording::with_commas;
+
 use super::clearance::merge_of;
 use crate::client::session::writer::Writer;
 use crate::client::{Note, Result};
-use crate::consensus::{Period, Tally};
-use crate::id::EntryId;
-use crate::ledger::{ForgeStatement, Review, Revoke, Statement, Verdict};
-use crate::wording::with_commas;
 
 /// An owner waits for the voters' revocations for this many round timeouts, up to [`LONGEST_WAIT`].
 const TIMEOUTS: u32 = 10;

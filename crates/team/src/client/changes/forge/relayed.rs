@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::quote;
+use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::repeated::{Repeatable, Repeated};
-use crate::charter::MemberName;
-use crate::quote;
-use crate::wording::with_and;
 
 /// How the line of a review begins that has a maintainer's reason.
 pub const REASON: &str = "reason: ";

@@ -2,19 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::evidence_line::MaintainerAct;
+use git_quorum_audit::grounds::{Grounds, grounds, judging_charter};
+use git_quorum_audit::provenance::Provenance;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Review, Verdict};
+
 use super::relayed::{Relayed, RelayedAct};
-use crate::audit::evidence_line::MaintainerAct;
-use crate::audit::grounds::{Grounds, grounds, judging_charter};
-use crate::audit::provenance::Provenance;
-use crate::charter::MemberName;
 use crate::client::changes::messages::notice_format::OverrulingReason;
 use crate::client::changes::reviewing::finding_state::Mark;
 use crate::client::changes::reviewing::findings::latest_reviews;
 use crate::client::changes::reviewing::request_versions::standing_verdict;
 use crate::client::session::witnesses::is_witness_name;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Review, Verdict};
 
 /// Returns the grounds of a proposal, without the objectors that approved only for maintainers.
 pub(crate) fn own_grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {

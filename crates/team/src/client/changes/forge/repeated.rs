@@ -1,8 +1,9 @@
 //! Lists once what the witnesses of several machines have each reported.
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::wording::with_and;
+
 use crate::client::session::witnesses::is_witness_name;
-use crate::wording::with_and;
 
 /// A statement that several witnesses can make.
 pub trait Repeatable {

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge_types::GitAddress;
+use git_quorum_repository::quote;
 use schemars::JsonSchema;
 use serde::Serialize;
 use url::Url;
 
-use crate::charter::MemberName;
 use crate::client::session::witnesses::is_witness_name;
-use crate::id::{EntryId, Oid};
-use crate::quote;
 
 /// The pull request of a proposal. `author` and `url` are untrusted text.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

@@ -1,12 +1,12 @@
 //! The machines of a ledger, as `status`, `doctor`, the dashboard and the audit show them.
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::attendance::Attendance;
-use crate::charter::{Charter, MemberName};
 use crate::client::session::machines::Machine;
-use crate::consensus::Tally;
 
 /// The machines that share the votes.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,18 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{ForgeStatement, Place, Statement, Verdict, limits};
+use git_quorum_repository::quote;
+
 use super::clearance::merge_of;
 use super::inherited;
-use crate::charter::{Charter, MemberName};
 use crate::client::changes::messages::notice_format::InheritedRejection;
 use crate::client::changes::reviewing::finding_state::{FindingState, findings_of};
 use crate::client::changes::reviewing::findings::{Finding, latest_reviews};
 use crate::client::changes::reviewing::request_versions::carried_rejections;
 use crate::client::excerpt::{REASON, clipped, start_of};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{ForgeStatement, Place, Statement, Verdict, limits};
-use crate::quote;
 
 /// How an inherited finding begins. The new reviewers sign it, although they have not found it.
 const INHERITED: &str = "(from the earlier ledger) ";

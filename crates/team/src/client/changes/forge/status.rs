@@ -5,10 +5,15 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Need, Proposal, ProposalReport, State, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::store::{MergedOnto, charter_in_force, merged_onto};
+
 use super::clearance::{forge_state, has_tips, objecting_owners, present_head, present_report};
 use super::relayed::Relayed;
 use super::request::{RequestStage, RequestView, is_web_address};
-use crate::charter::MemberName;
 use crate::client::changes::checks::no_result::could_not_check;
 use crate::client::changes::hazards::guards::needs_merge_by_author;
 use crate::client::changes::messages::notices::{could_not_review, needs_person};
@@ -18,10 +23,6 @@ use crate::client::changes::state::status::{
 };
 use crate::client::changes::state::versions::successor;
 use crate::client::session::Session;
-use crate::consensus::{Need, Proposal, ProposalReport, State, Tally};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
-use crate::store::{MergedOnto, charter_in_force, merged_onto};
 
 impl Status {
     /// Returns what the ledger says about a forge proposal.

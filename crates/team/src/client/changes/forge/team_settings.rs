@@ -1,9 +1,10 @@
 //! Which version of the team's settings applies (`ledger-spec/team-settings.md`).
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Entry, EntryIndex};
+
 use crate::client::changes::messages::notice_format::{Notice, TeamSettings};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Entry, EntryIndex};
 
 /// Settings that qualify, and their entry.
 pub struct SignedVersion<'a> {

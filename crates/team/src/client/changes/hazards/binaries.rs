@@ -6,11 +6,12 @@
 
 use std::collections::HashMap;
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::repo::objects::patch::FileChange;
+
 use super::guards::{Hazard, HazardKind};
 use crate::client::Result;
-use crate::id::Oid;
-use crate::repo::Objects;
-use crate::repo::objects::patch::FileChange;
 
 /// The endings of images, fonts, sounds, videos and PDF files.
 const MEDIA: &str = "aac apng avi avif bmp cur eot flac gif heic icns ico jpeg jpg jxl m4a m4v mkv \
@@ -104,8 +105,9 @@ impl BinaryGuard {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::repo::testing::{Sandbox, lfs_pointer};
+
     use super::*;
-    use crate::repo::testing::{Sandbox, lfs_pointer};
 
     /// Returns what a panel without the setting holds, and what a panel with it holds.
     fn held(base: &[(&str, &str)], change: &[(&str, &str)]) -> [Option<Hazard>; 2] {

@@ -3,15 +3,16 @@
 
 use std::fmt;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Carried, Objects, SubmodulePointer, lock_command};
+use git_quorum_repository::store::{Carrier, is_dated_too_late};
+use git_quorum_repository::wording::with_commas;
+
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
 use crate::client::{Code, Error, Result};
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
-use crate::quote;
-use crate::repo::{Carried, Objects, SubmodulePointer, lock_command};
-use crate::store::{Carrier, is_dated_too_late};
-use crate::wording::with_commas;
 
 /// How many characters of a path are named. A status shows only the start of a notice.
 const PATH_CHARS: usize = 60;

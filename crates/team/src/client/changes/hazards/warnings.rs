@@ -3,17 +3,18 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::objects::patch::Span;
+use git_quorum_repository::store::is_dated_after;
+use git_quorum_repository::wording::counted;
+
 use super::binaries::BinaryGuard;
 use super::guards::{Hazard, HazardKind, inspect};
 use crate::client::changes::proposing::borrowed::Borrowed;
 use crate::client::changes::reviewing::history::new_commits;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Clock as _, Result, Session, SystemClock};
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::objects::patch::Span;
-use crate::store::is_dated_after;
-use crate::wording::counted;
 
 /// How many hazards of one change are named.
 const HAZARDS_SHOWN: usize = 5;

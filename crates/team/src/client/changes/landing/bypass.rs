@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{RefName, RefPattern};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{EntryId, Oid};
+
 use super::renewable::next_move;
-use crate::charter::{RefName, RefPattern};
 use crate::client::bypass::Bypass;
 use crate::client::changes::state::status::is_pending;
 use crate::client::error::Result;
 use crate::client::session::{Session, usual_remote};
-use crate::consensus::Subject;
-use crate::id::{EntryId, Oid};
 
 impl Session {
     /// Returns the refs that the charter or a proposal names, sorted and with their values.

@@ -5,10 +5,9 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::id::EntryId;
 
 /// The header of HTTP with which a clone asks for the queue. Its value can name a change, whose
 /// author then counts as present.

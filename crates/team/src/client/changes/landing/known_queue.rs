@@ -4,12 +4,13 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{QUORUM_DIR, Repo};
+
 use super::conflict_queue::{ConflictQueue, QUEUE_HEADER};
 use crate::client::changes::proposing::stack_files::StackFiles;
 use crate::client::session::{Session, backend};
 use crate::client::{Error, Result};
-use crate::id::EntryId;
-use crate::repo::{QUORUM_DIR, Repo};
 
 fn path_in(repo: &Repo) -> PathBuf {
     repo.worktree_git_dir().join(QUORUM_DIR).join("line")

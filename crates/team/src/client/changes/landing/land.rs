@@ -3,23 +3,23 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use git_quorum_audit::left_out::is_left_out;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::landing::{furthest, path};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote::shell_path;
+use git_quorum_repository::repo::{Edits, RefEdit, Repo, obstacle_behind};
+use git_quorum_repository::store::{BindingError, PushOutcome, RefUpdate, check_binding};
+use git_quorum_repository::wording::{approval_count, override_clause};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::left_out::is_left_out;
-use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::session::host_answers::{HostAnswer, HostAnswers};
 use crate::client::session::participant::Participant;
 use crate::client::session::remote::{PUSH_TRIES, PushReply};
 use crate::client::{Code, NextStep};
-use crate::consensus::landing::{furthest, path};
-use crate::id::{EntryId, Oid};
-use crate::quote::shell_path;
-use crate::repo::{Edits, RefEdit, Repo, obstacle_behind};
-use crate::store::{BindingError, PushOutcome, RefUpdate, check_binding};
-use crate::wording::{approval_count, override_clause};
 
 /// Refs that were moved.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

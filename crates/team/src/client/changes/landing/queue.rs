@@ -2,11 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::RepoError;
+use git_quorum_repository::store::{ChangedPaths, fitting_parts};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::known_queue::known_queue;
-use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::changes::state::dormant::Dormant;
 use crate::client::changes::state::origins::Origins;
@@ -16,10 +20,6 @@ use crate::client::changes::state::status::Blocker;
 use crate::client::error::Result;
 use crate::client::list::Bounded;
 use crate::client::session::Session;
-use crate::consensus::Subject;
-use crate::id::EntryId;
-use crate::repo::RepoError;
-use crate::store::{ChangedPaths, fitting_parts};
 
 /// How many files of a conflict are named.
 const PATHS_SHOWN: usize = 8;

@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::audit::left_out::is_left_out;
-use crate::charter::RefName;
+use git_quorum_audit::left_out::is_left_out;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Proposal;
+use git_quorum_core::consensus::landing::{RefProgress, furthest, path};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Ancestry;
+
 use crate::client::error::Result;
 use crate::client::session::Session;
-use crate::consensus::Proposal;
-use crate::consensus::landing::{RefProgress, furthest, path};
-use crate::id::{EntryId, Oid};
-use crate::repo::Ancestry;
 
 /// How many decisions are looked for in a value that nobody decided, from the latest one back.
 const DECISIONS_SEARCHED: usize = 64;

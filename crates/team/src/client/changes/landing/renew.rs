@@ -4,7 +4,15 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Group, Slot, Tally, TimerEvent};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::repo::Keeper;
+use git_quorum_repository::store::{
+    can_form_batch, charter_in_force, fitting_parts, holds_first_versions, merge_parts,
+};
+
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::giving_way::{holds_no_slot, is_set_apart};
 use crate::client::changes::messages::notice_format::Notice;
@@ -15,13 +23,6 @@ use crate::client::error::Result;
 use crate::client::session::remote::Remote;
 use crate::client::session::workspace::{MemberClone, Workspace};
 use crate::client::session::writer::Writer;
-use crate::consensus::{Group, Slot, Tally, TimerEvent};
-use crate::id::EntryId;
-use crate::ledger::RefProposal;
-use crate::repo::Keeper;
-use crate::store::{
-    can_form_batch, charter_in_force, fitting_parts, holds_first_versions, merge_parts,
-};
 
 /// Renewals are pushed as soon as their merges cost this many bytes. A gate limits what all merges of
 /// one push cost.

@@ -1,17 +1,18 @@
 //! What becomes of a proposal that lost its slot: the ref has its change already, a tool
 //! carries it to the latest decision, or its author must propose it again.
 
-use crate::charter::{History, MemberName, RefName};
+use git_quorum_core::charter::{History, MemberName, RefName};
+use git_quorum_core::consensus::{Slot, Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::repo::{Carried, RepoError};
+use git_quorum_repository::store::{
+    Carrier, Carrying, Claim, FileConflict, Fit, charter_in_force, has_effect, lacks_edits,
+};
+
 use crate::client::changes::state::status::Blocker;
 use crate::client::error::Error;
 use crate::client::session::Session;
-use crate::consensus::{Slot, Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
-use crate::repo::{Carried, RepoError};
-use crate::store::{
-    Carrier, Carrying, Claim, FileConflict, Fit, charter_in_force, has_effect, lacks_edits,
-};
 
 /// What the next proposal about a ref builds on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

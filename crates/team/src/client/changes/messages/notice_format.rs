@@ -8,11 +8,12 @@ use git_quorum_forge_types::Account;
 use serde::{Deserialize, Serialize};
 use toml_edit::DocumentMut;
 
-pub use crate::audit::notice_kind::NoticeKind;
-use crate::charter::{CheckName, MemberName};
+pub use git_quorum_audit::notice_kind::NoticeKind;
+use git_quorum_core::charter::{CheckName, MemberName};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{Comment, Statement};
+
 use crate::client::changes::forge::relayed::Relayed;
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::{Comment, Statement};
 
 /// How the last line of a notice about a check begins.
 const TESTED: &str = "\nTested: ";

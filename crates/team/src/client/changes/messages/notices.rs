@@ -1,16 +1,17 @@
 //! What a panel says about a change beside its verdicts (`ledger-spec/steps.md`, "Panels").
 //! A notice is a comment, which no rule reads.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Entry};
+
 use super::notice_format::{CallReason, Notice, NoticeKind};
-use crate::charter::MemberName;
 use crate::client::changes::reviewing::request_versions::{
     carried_rejections, comments_of_version, equal_proposals,
 };
 use crate::client::excerpt::start_of;
 use crate::client::session::witnesses::Witnesses;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Comment, Entry};
 
 /// How many characters of a notice a status shows.
 const SHOWN_CHARS: usize = 200;

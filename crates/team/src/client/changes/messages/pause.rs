@@ -4,19 +4,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Statement};
+use git_quorum_repository::store::charter_in_force;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::notice_format::{Notice, NoticeKind};
-use crate::charter::MemberName;
 use crate::client::changes::reviewing::overruling::check_may_override;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Answer, Code, Error, NextStep, Result};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Comment, Statement};
-use crate::store::charter_in_force;
 
 /// The reviewers whose programs do not run.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

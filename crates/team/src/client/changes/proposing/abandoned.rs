@@ -1,18 +1,19 @@
 //! Stops a proposal that would bring back the commits of a change that was withdrawn, replaced or
 //! dropped by a rewrite (`ledger-spec/duties.md`, "Abandoned commits").
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::Proposal;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+
 use super::branch::Branch;
 use super::copies::is_by_another;
 use super::rewrites::commits_before_rewrites;
 use super::stack_files::{Lower, StackFiles, Stage, stacked_id};
-use crate::charter::{MemberName, RefName};
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::stacks::is_below;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::{Code, Error, NextStep, Result, Session};
-use crate::consensus::Proposal;
-use crate::id::{EntryId, Oid};
-use crate::quote;
 
 impl Branch {
     /// Returns the same branch as one member proposes it: without others' copies of her commits, and

@@ -1,13 +1,14 @@
 //! Notices that an author has rewritten a commit that has landed. A merge would bring the old commit
 //! back, with all that she has taken out of it.
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{MergeOutcome, Workplace};
+
 use super::branch::{Branch, is_decided_within};
 use super::branch_claim::local_branch;
 use super::own_merge::Merger;
 use crate::client::{Code, Error, Result, Session};
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::{MergeOutcome, Workplace};
 
 /// How many lines of a reflog are read.
 const REFLOG_LINES: usize = 64;

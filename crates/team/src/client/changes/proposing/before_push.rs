@@ -3,13 +3,14 @@
 //!
 //! Both can take minutes, so her key is free meanwhile. If either fails, nothing is signed.
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::LfsUpload;
+
 use super::own_hooks;
 use super::proposed_value::{Order, Prepared, find_existing};
 use crate::client::changes::state::unreviewed::check_may_add_proposal;
 use crate::client::session::Session;
 use crate::client::{Code, Error, Result, Writer};
-use crate::id::Oid;
-use crate::repo::LfsUpload;
 
 /// How `propose` goes on.
 #[derive(Debug, PartialEq, Eq)]

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use crate::charter::RefName;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote::{self, shell_word};
+use git_quorum_repository::wording::counted;
+
 use crate::client::{Code, Error, Result, Session};
-use crate::id::Oid;
-use crate::quote::{self, shell_word};
-use crate::wording::counted;
 
 /// The commits of a change that other protected branches have, and that its target lacks.
 pub(crate) struct Borrowed {

@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::{History, RefName};
+use git_quorum_core::consensus::{Proposal, Subject};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+
 use super::rewrites::{DECISIONS_SEARCHED, is_rewritten_since};
 use super::squash_text::rank_as_title;
 use super::stack_files::{Lower, StackFiles};
-use crate::charter::{History, RefName};
 use crate::client::changes::forge::clearance::is_final;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::status::ProposalState;
 use crate::client::error::Result;
 use crate::client::session::Session;
-use crate::consensus::{Proposal, Subject};
-use crate::id::{Digest, EntryId, Oid};
 
 /// How many commits of a branch are compared with proposals by their files.
 const COMPARED: usize = 64;

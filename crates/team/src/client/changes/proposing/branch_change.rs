@@ -3,9 +3,14 @@
 //! Several agents may propose as one member, each on a branch of its own. So the ledger cannot say
 //! whose a change is, and the clone keeps a record for each branch.
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::ChangedPaths;
+
 use super::propose_request::{Propose, Target};
 use super::stack_files::{BranchRecord, StackFiles};
-use crate::charter::{MemberName, RefName};
 use crate::client::changes::forge::clearance::merge_of;
 use crate::client::changes::landing::known_queue::ask_for_queue;
 use crate::client::changes::state::former_members::present_name;
@@ -14,10 +19,6 @@ use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Error, NextStep, Result};
-use crate::hint::Hint;
-use crate::id::{EntryId, Oid};
-use crate::repo::Repo;
-use crate::store::ChangedPaths;
 
 const BRANCHES: &str = "refs/heads/";
 
@@ -38,7 +39,9 @@ impl Head {
         let named = format!("{BRANCHES}{}", RefName::shorten(revision));
         let name = if matches!(revision, "HEAD" | "@") {
             repo.head()?.unwrap_or_else(|| detached_name(repo))
-        } else if crate::repo::valid_ref_name(&named) && repo.read(&named)? == Some(tip) {
+        } else if git_quorum_repository::repo::valid_ref_name(&named)
+            && repo.read(&named)? == Some(tip)
+        {
             named
         } else {
             tip.to_string()

@@ -1,13 +1,14 @@
 //! Signs the name of a change's branch (`ledger-spec/records.md`, section 6). The agents of a
 //! panel's author are one member, so nothing else in the ledger tells them apart.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{Repo, valid_ref_name};
+
 use super::propose_request::Target;
-use crate::charter::RefName;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::{Result, Writer};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::repo::{Repo, valid_ref_name};
 
 /// Returns the branch that the author of a change has named first.
 pub fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {

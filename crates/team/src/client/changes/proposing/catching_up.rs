@@ -1,6 +1,11 @@
 //! Recognises a change whose author has only caught up with the protected branch, so that it keeps
 //! its approvals (`ledger-spec/duties.md`, "Catching up").
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::objects::history::CommitText;
+use git_quorum_repository::repo::{Carried, Objects};
+use git_quorum_repository::store::has_same_edits;
+
 use super::branch::{Branch, is_decided_within};
 use super::branch_change::Search;
 use super::rewrites::is_rewritten_since;
@@ -10,10 +15,6 @@ use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::changes::state::stacks::waits_for_lower;
 use crate::client::{Result, Session};
-use crate::id::{EntryId, Oid};
-use crate::repo::objects::history::CommitText;
-use crate::repo::{Carried, Objects};
-use crate::store::has_same_edits;
 
 impl Search<'_> {
     /// Records which commits of the branch stand for changes that were proposed on an earlier base.

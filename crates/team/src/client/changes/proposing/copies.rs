@@ -1,13 +1,14 @@
 //! Tells an author's own commits from the copies that other members have proposed of them
 //! (`ledger-spec/duties.md`, "Stacks").
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+
 use super::branch::Branch;
 use super::stack_files::Lower;
-use crate::charter::MemberName;
 use crate::client::changes::state::former_members::present_name;
 use crate::client::{Result, Session};
-use crate::consensus::Tally;
-use crate::id::EntryId;
 
 /// How many lines of the reflog are read.
 const REFLOG_LINES: usize = 1024;

@@ -1,6 +1,11 @@
 //! Building a proposal: finds its base, binds it to its objects, and appends its entry.
 
-use crate::charter::{MemberName, RefName};
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::{ConditionKind, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Review, Statement, Verdict};
+use git_quorum_repository::store::{ProposedMove, compute_binding};
+
 use crate::client::approver::is_approver;
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::changes::reviewing::others_work::withhold_approval;
@@ -8,10 +13,6 @@ use crate::client::error::{Error, Result};
 use crate::client::masking::MemberTexts;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Remote, Session, Workspace};
-use crate::consensus::{ConditionKind, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{RefProposal, Review, Statement, Verdict};
-use crate::store::{ProposedMove, compute_binding};
 
 /// A proposal without the fields that [`bind`] computes from its objects, and without those of a
 /// renewal or batch.

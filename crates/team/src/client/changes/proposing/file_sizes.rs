@@ -1,9 +1,10 @@
 //! Refuses a file that the forge is known to refuse. Once it had landed, no later change would get there.
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+
 use crate::client::session::Session;
 use crate::client::{Code, Error, Result};
-use crate::id::Oid;
-use crate::quote;
 
 /// The largest file that a forge accepts, in MiB, by the forge's host.
 const LIMITS: [(&str, u64); 1] = [("github.com", 100)];

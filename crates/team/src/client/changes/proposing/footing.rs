@@ -1,14 +1,15 @@
 //! Where a stacked proposal starts, and which commits of a branch are its own
 //! (`ledger-spec/stacks.md`, section 6).
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::limits::STACK_DEPTH;
+use git_quorum_repository::hint::Hint;
+
 use super::branch::Branch;
 use super::stack_files::Lower;
-use crate::charter::MemberName;
 use crate::client::changes::state::stacks::waits_for_lower;
 use crate::client::{Code, Error, Result, Session};
-use crate::hint::Hint;
-use crate::id::{EntryId, Oid};
-use crate::ledger::limits::STACK_DEPTH;
 
 /// The open change on which a branch is proposed.
 pub(super) struct Footing {

@@ -1,13 +1,14 @@
 //! The stricter manners of `propose`, which only clones of `start` were released with (ADR 0039).
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Keeper;
+
 use super::branch::Branch;
 use super::proposed_value::Prepared;
 use super::squash::Squash;
 use crate::client::changes::hazards::guards::refuse_hazard;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Result, Session};
-use crate::id::Oid;
-use crate::repo::Keeper;
 
 /// The provided methods are the lenient ones.
 pub(super) trait Manners {

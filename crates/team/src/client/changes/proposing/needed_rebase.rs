@@ -2,17 +2,18 @@
 //! rebase"). Either another change has brought its commits without their edits, so that Git takes
 //! them for merged. Or a rewrite has dropped the history below it, which a merge would bring back.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Carried;
+use git_quorum_repository::store::lacks_edits;
+
 use super::branch::Branch;
 use super::stack_files::StackFiles;
-use crate::charter::RefName;
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Duty;
 use crate::client::{Code, Error, NextStep, Result, Session};
-use crate::id::{EntryId, Oid};
-use crate::quote;
-use crate::repo::Carried;
-use crate::store::lacks_edits;
 
 /// Why only a rebase takes a change further, and that rebase.
 pub struct NeededRebase {

@@ -1,13 +1,14 @@
 //! Finds the decision on which a conflicting branch can be proposed, so that it gets a place in the
 //! conflict queue (`ledger-spec/steps.md`, "The conflict queue").
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::limits;
+
 use super::branch::Branch;
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::changes::landing::renewable::NextMove;
 use crate::client::session::Session;
-use crate::id::Oid;
-use crate::ledger::limits;
 
 /// Returns the slots to try for the branch at `tip`, the best one first. `latest` is the open slot.
 ///

@@ -4,13 +4,14 @@
 //! Unlike Git, we wait for a job that a hook leaves in the background, unless that job redirects its
 //! output. These hooks run neither for the commit that `start` makes nor for the ledger's entries.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::{BranchPush, Repo};
+use git_quorum_repository::store::commit_message;
+
 use super::draft::Wanted;
-use crate::charter::RefName;
 use crate::client::session::{Session, usual_remote};
 use crate::client::{Code, Error, MemberClone, Result};
-use crate::id::Oid;
-use crate::repo::{BranchPush, Repo};
-use crate::store::commit_message;
 
 /// The setting that does for `propose` what `--no-verify` does for Git.
 const SKIP_KEY: &str = "quorum.skipHooks";

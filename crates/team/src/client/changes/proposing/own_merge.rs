@@ -1,14 +1,15 @@
 //! The merge commits that `propose` makes for an author.
 
-use crate::charter::RefName;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::repo::{Ident, MergeOutcome, ObjectKind};
+use git_quorum_repository::wording::with_commas;
+
 use crate::client::changes::hazards::guards::{lock_file_recipe, unmergeable_recipe};
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-use crate::id::Oid;
-use crate::quote::{self, Untrusted};
-use crate::repo::{Ident, MergeOutcome, ObjectKind};
-use crate::wording::with_commas;
 
 /// Makes the merge for one proposal.
 pub(super) struct Merger<'a> {

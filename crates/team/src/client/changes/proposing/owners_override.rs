@@ -2,11 +2,12 @@
 //!
 //! Why two members: the owner's passphrase is at hand only now, and an author's key renews the change.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::Repo;
+
 use super::proposed_value::override_own;
 use crate::client::session::{Session, configured_member};
 use crate::client::{Code, Context, Error, Result, WriteOptions, Writer, configured_owner};
-use crate::id::EntryId;
-use crate::repo::Repo;
 
 /// The owner, with her key open.
 pub struct OwnersOverride(Writer);

@@ -1,17 +1,17 @@
 //! The code that other agents have proposed or landed, and how this working tree can build on it.
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::Branch;
 use super::propose::{Target, implied_ref};
-use crate::charter::{MemberName, RefName};
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::progress::{Progress, Stage};
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::excerpt::clipped;
 use crate::client::{Bounded, Result, Session};
-use crate::id::{EntryId, Oid};
 
 /// How many open changes a listing has.
 const CHANGES: usize = 8;

@@ -2,6 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{History, RefName};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -16,7 +22,6 @@ use super::squash::Squash;
 use super::stack_files::{Intent, Lower, Stage, stacked_id};
 use super::stacking::{close, find_own, propose_stacked, stack};
 use super::way_back::RebasedStack;
-use crate::charter::{History, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::clearance::{forge_state, is_final};
 use crate::client::changes::landing::renew::vote_and_renew;
@@ -33,15 +38,9 @@ use crate::client::error::{Error, Result};
 use crate::client::masking::{MemberTexts, mask_suspected};
 use crate::client::session::Session;
 use crate::client::session::machines::Machine;
+pub use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::writer::Writer;
 use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement, Retry};
-use crate::consensus::Subject;
-use crate::hint::Hint;
-use crate::id::EntryId;
-use crate::ledger::RefProposal;
-use crate::repo::Repo;
-
-pub use crate::client::session::ref_choice::choose_ref;
 
 /// What was proposed.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

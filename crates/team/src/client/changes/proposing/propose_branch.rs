@@ -1,5 +1,9 @@
 //! Proposes a branch: as a new change, as the revision of its change, or not at all.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::objects::history::CommitText;
+
 use super::branch::Branch;
 use super::branch_change::{Head, Search};
 use super::catching_up::has_failure;
@@ -8,7 +12,6 @@ use super::proposed_value::override_own;
 use super::squash::title_of;
 use super::squash_text::without_skip_ci;
 use super::undone::check_not_undone;
-use crate::charter::RefName;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::progress::is_outdated;
 use crate::client::changes::state::proposal::ProposalView;
@@ -16,8 +19,6 @@ use crate::client::changes::state::status::Blocker;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Context, Error, Result, Writer};
-use crate::id::{EntryId, Oid};
-use crate::repo::objects::history::CommitText;
 
 /// What new commits on a branch do to its open change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! What a caller asks of `propose`.
 
-use crate::id::EntryId;
+use git_quorum_core::id::EntryId;
 
 /// What to propose.
 #[derive(Debug, Clone)]

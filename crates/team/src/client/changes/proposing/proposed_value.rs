@@ -1,5 +1,13 @@
 //! Finds the value that `propose` asks for, and signs the proposal.
 
+use git_quorum_core::charter::{History, RefName};
+use git_quorum_core::consensus::{Slot, State, Subject};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::limits;
+use git_quorum_repository::quote::shell_word;
+use git_quorum_repository::repo::Workplace;
+use git_quorum_repository::store::{Fit, holds_first_versions};
+
 use super::abandoned::Candidate;
 use super::amended::{PURGE_ADVICE, check_not_amended};
 use super::borrowed::Borrowed;
@@ -15,7 +23,6 @@ use super::propose_request::Target;
 use super::squash::Squash;
 use super::stack::Below;
 use super::stack_files::{Intent, Lower, StackFiles, Stage, stacked_id};
-use crate::charter::{History, RefName};
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::forge::local_change::{cannot_stack, check_options, starting_commit};
 use crate::client::changes::landing::known_queue::ask_for_queue;
@@ -31,12 +38,6 @@ use crate::client::masking::mask;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Note};
-use crate::consensus::{Slot, State, Subject};
-use crate::id::{EntryId, Oid};
-use crate::ledger::limits;
-use crate::quote::shell_word;
-use crate::repo::Workplace;
-use crate::store::{Fit, holds_first_versions};
 
 /// A request whose names are looked up.
 pub(super) struct Order<'a> {

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::charter::RefName;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+
 use crate::client::{Result, Session};
-use crate::consensus::{Subject, Tally};
-use crate::id::{EntryId, Oid};
 
 /// How many decisions of a ref `propose` searches for what no index has.
 pub(super) const DECISIONS_SEARCHED: usize = 256;

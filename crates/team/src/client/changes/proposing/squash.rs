@@ -2,17 +2,18 @@
 //!
 //! The commit depends on no clock and no setting, so the same command makes the same commit.
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::limits;
+use git_quorum_repository::repo::objects::history::CommitText;
+use git_quorum_repository::repo::{Ident, MergeOutcome, Objects};
+use git_quorum_repository::store::{commit_message, is_well_formed, well_formed_author};
+
 use super::branch::Branch;
 use super::squash_text::{Message, compose, is_provisional, without_skip_ci};
-use crate::charter::{MemberName, RefName};
 use crate::client::error::Result;
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
-use crate::id::Oid;
-use crate::ledger::limits;
-use crate::repo::objects::history::CommitText;
-use crate::repo::{Ident, MergeOutcome, Objects};
-use crate::store::{commit_message, is_well_formed, well_formed_author};
 
 /// The commits of a branch, as one.
 pub(super) struct Squash<'a> {

@@ -1,7 +1,8 @@
 //! The text of a proposal under linear history. It becomes the body of the commit that lands.
 
+use git_quorum_core::ledger::limits::{TEXT_BYTES, TITLE_BYTES};
+
 use crate::client::excerpt::clipped;
-use crate::ledger::limits::{TEXT_BYTES, TITLE_BYTES};
 
 /// The words with which a message keeps forges from running their CI.
 const SKIP_CI: [&str; 5] = [

@@ -5,8 +5,12 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{History, MemberName};
+use git_quorum_core::consensus::{Need, Subject};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::RepoError;
+
 use super::stack_files::{StackFiles, Stacked, Stage};
-use crate::charter::{History, MemberName};
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::changes::state::former_members::has_lost_its_author;
 use crate::client::changes::state::open_steps::OpenSteps;
@@ -17,9 +21,6 @@ use crate::client::changes::state::status::{
 use crate::client::error::{Error, Result};
 use crate::client::session::{Session, find_id};
 use crate::client::{Bounded, Code, NextStep};
-use crate::consensus::{Need, Subject};
-use crate::id::{EntryId, Oid};
-use crate::repo::RepoError;
 
 /// How many changes of a stack are followed. Only damaged records form a circle.
 const DEPTH: usize = 1024;

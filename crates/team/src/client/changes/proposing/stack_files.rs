@@ -9,15 +9,15 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_repository::repo::{FileKind, RefEdit, STACKS_DIR, Sharing};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::charter::{MemberName, RefName};
 use crate::client::error::{Error, Result};
 use crate::client::file::{directory_of, json_line, remove_if_present};
 use crate::client::session::Session;
-use crate::id::{Digest, EntryId, Oid};
-use crate::repo::{FileKind, RefEdit, STACKS_DIR, Sharing};
 
 /// The directories of records that wait, of those that do not, and of the sources of commits.
 const WAITING: &str = "waiting";

@@ -1,5 +1,9 @@
 //! Stacks a change in this clone, proposes it when its turn comes, or gives it up.
 
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{Reject, RejectReason, limits};
+use git_quorum_repository::store::AppendError;
+
 use super::branch_claim::claim_branch;
 use super::draft::expected_value;
 use super::own_hooks;
@@ -14,9 +18,6 @@ use crate::client::changes::state::origins::Origins;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Note, Retry};
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::{Reject, RejectReason, limits};
-use crate::store::AppendError;
 
 /// Records that a commit waits for the lower change. Returns its id, and whether it waited before.
 pub(super) fn stack(

@@ -1,12 +1,13 @@
 //! Notices that a change has landed, and that its branch has lost it again.
 
+use git_quorum_repository::quote::{self, shell_word};
+use git_quorum_repository::repo::Carried;
+use git_quorum_repository::store::has_effect;
+
 use super::draft::expected_value;
 use super::rewrites::is_rewritten_since;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Code, Error, Result, Writer};
-use crate::quote::{self, shell_word};
-use crate::repo::Carried;
-use crate::store::has_effect;
 
 /// Fails if somebody has reverted a decided change exactly, or has dropped it by a rewrite. Later
 /// edits of its lines are neither. Passes if commits are missing.

@@ -1,17 +1,18 @@
 //! The way back into a stack after a lower change was revised or given up (`ledger-spec/stacks.md`,
 //! section 6). One rebase moves all changes of an author, and one `propose` signs them again.
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::{Proposal, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::objects::history::CommitText;
+use git_quorum_repository::repo::{Ancestry, Objects};
+
 use super::stack_files::Lower;
-use crate::charter::{MemberName, RefName};
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::stacks::{is_below, withdrawn_below};
 use crate::client::{NextStep, Result, Session};
-use crate::consensus::{Proposal, Tally};
-use crate::id::{EntryId, Oid};
-use crate::repo::objects::history::CommitText;
-use crate::repo::{Ancestry, Objects};
 
 /// Among how many of an author's next proposals the change above hers is looked for.
 const PROPOSALS_SEARCHED: usize = 256;

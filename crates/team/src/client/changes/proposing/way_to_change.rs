@@ -1,10 +1,11 @@
 //! How an author without a vote gets to a change that she has not checked out.
 
+use git_quorum_repository::quote::{shell_path, shell_word};
+
 use super::branch_change::Head;
 use crate::client::changes::state::origins::{Origins, TAKEN_OVER};
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{NextStep, Result, Session};
-use crate::quote::{shell_path, shell_word};
 
 impl Session {
     /// Returns the step that leads to a change. `None` if `propose --wait` acts on it here.
@@ -16,7 +17,7 @@ impl Session {
         let origins = Origins::of(self)?;
         if let Some(branch) = origins.branch(change.change_id)
             && let name = format!("refs/heads/{branch}")
-            && crate::repo::valid_ref_name(&name)
+            && git_quorum_repository::repo::valid_ref_name(&name)
             && self.continues_at(&name, change)?
         {
             return Ok(Some(match self.repo.checked_out()?.get(&name) {

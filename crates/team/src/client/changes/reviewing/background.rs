@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::store::{DecidedAncestor, NamedCommit};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
 use crate::client::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::store::{DecidedAncestor, NamedCommit};
 
 /// What a reviewer must know about a proposal, and cannot see in its patch.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]

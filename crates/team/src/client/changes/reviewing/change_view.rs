@@ -2,6 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::objects::patch::{
+    FileStat, HistoryLimits, HistoryOnly, Patch, Pathspecs, Span, TextOptions,
+};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -14,7 +21,6 @@ use super::facts::{Facts, removed_since};
 use super::history::{history_only, named_files};
 use super::show::{AboutProposal, Shown, show_to};
 use super::shown_rejections::ShownRejections;
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::{Blocker, Duty};
@@ -22,12 +28,6 @@ use crate::client::changes::state::versions::{commented_before, judged_before, r
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
-use crate::id::{EntryId, Oid};
-use crate::ledger::Verdict;
-use crate::quote;
-use crate::repo::objects::patch::{
-    FileStat, HistoryLimits, HistoryOnly, Patch, Pathspecs, Span, TextOptions,
-};
 
 /// How much of a patch is shown unless the reader asks for all, in bytes.
 pub const PATCH_BYTES: usize = 24_000;

@@ -1,11 +1,11 @@
 //! The decided answers that a proposal cites.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
 use crate::client::session::Session;
-use crate::id::EntryId;
 
 /// An answer that a proposal rests on.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

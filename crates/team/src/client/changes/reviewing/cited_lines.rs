@@ -3,6 +3,9 @@
 use std::num::NonZeroU64;
 use std::str::FromStr;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_repository::quote;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -10,9 +13,6 @@ use super::findings::{Finding, SignedFinding};
 use crate::client::excerpt::{clipped, start_of};
 use crate::client::session::Session;
 use crate::client::{Code, Error, Result};
-use crate::id::EntryId;
-use crate::ledger::{Statement, Verdict};
-use crate::quote;
 
 /// How a text begins that points at a line.
 const LABEL: &str = "at ";

@@ -1,12 +1,13 @@
 //! Commenting on a proposal. Unlike a review, a comment has no verdict.
 
+use git_quorum_core::ledger::{Comment, Statement};
+
 use super::finding_state::dismissed_findings;
 use super::response::ProposalAnswer;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Note};
-use crate::ledger::{Comment, Statement};
 
 /// Adds a comment and pushes. Repeating the last comment on a proposal adds nothing.
 ///

@@ -2,8 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Entry, Statement};
+
 use super::request_versions::rejections_of_version;
-use crate::charter::{Charter, MemberName};
 use crate::client::changes::checks::giving_way::yields;
 use crate::client::changes::messages::notice_format::NoticeKind;
 use crate::client::changes::messages::notices::standing_comments;
@@ -13,9 +17,6 @@ use crate::client::changes::state::status::is_pending;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
-use crate::consensus::{Subject, Tally};
-use crate::id::EntryId;
-use crate::ledger::{Entry, Statement};
 
 /// A comment in short.
 pub(crate) struct ShortComment<'a> {

@@ -1,13 +1,13 @@
 //! The messages of the commits that a change brings in. They land with its files.
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::objects::history::CommitText;
+use git_quorum_repository::repo::{Ancestry, Objects};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::client::Result;
 use crate::client::list::Bounded;
-use crate::id::Oid;
-use crate::repo::objects::history::CommitText;
-use crate::repo::{Ancestry, Objects};
 
 /// A commit, with what its author claims.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,5 +1,11 @@
 //! What a proposal changes, without its author's words about it.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::objects::patch::{
+    FileStat, HistoryLimits, Patch, Pathspecs, Span, TextOptions,
+};
+use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -7,16 +13,12 @@ use super::background::{Background, decided_ancestor, review_base};
 use super::history::{history_only, named_files};
 use super::show::charter_difference;
 use super::shown_commits::record_shown;
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::error::{Error, Result};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep, Note};
-use crate::id::{EntryId, Oid};
-use crate::repo::objects::patch::{FileStat, HistoryLimits, Patch, Pathspecs, Span, TextOptions};
-use crate::wording::with_and;
 
 /// What a proposal changes.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,25 +1,25 @@
 //! What members said about the other proposals that bear on a change: rejections, and the discussion
 //! around them.
 
+use git_quorum_audit::judgements::causal_rank;
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Entry, Verdict};
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::earlier_rejections::{EarlierRejection, Link, RejectionSearch};
 use super::request_versions::{SignedReview, rejections_of_version, reviews_of_version};
 use super::shown_rejections::ShownRejections;
-use crate::audit::judgements::causal_rank;
-use crate::charter::{MemberName, RefName};
 use crate::client::changes::messages::notices::standing_comments;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::note::Note;
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Entry, Verdict};
-use crate::quote::Untrusted;
-use crate::time::rfc3339;
 
 /// Another proposal whose discussion a reviewer should know.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

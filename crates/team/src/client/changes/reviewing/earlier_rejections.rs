@@ -3,19 +3,19 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use git_quorum_audit::judgements::causal_rank;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::repo::objects::patch::Span;
+use git_quorum_repository::repo::{Ancestry, Objects, RepoError};
+use git_quorum_repository::store::Loaded;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::request_versions::{SignedReview, rejections_of_version};
-use crate::audit::judgements::causal_rank;
-use crate::charter::RefName;
 use crate::client::changes::state::versions::earlier_versions;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
-use crate::repo::objects::patch::Span;
-use crate::repo::{Ancestry, Objects, RepoError};
-use crate::store::Loaded;
 
 /// With how many of the last rejected changes a change is compared, where no index can find them.
 const RECENT_CHANGES: usize = 128;

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::repo::objects::patch::FileChange;
+
 use crate::client::Result;
-use crate::repo::Objects;
-use crate::repo::objects::patch::FileChange;
 
 /// The largest file whose lines are compared, in bytes.
 const FILE_BYTES: u64 = 1 << 20;

@@ -3,23 +3,25 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
+use git_quorum_core::charter::wildcard;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::repo::objects::changed_lines::LineCounts;
+use git_quorum_repository::repo::objects::patch::{
+    FileChange, LineKind, NumberedFile, Pathspecs, Span,
+};
+use git_quorum_repository::repo::{Objects, Repo};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::edit::Edit;
 use super::swallowed::swallowed_edits;
-use crate::charter::wildcard;
 use crate::client::Result;
 use crate::client::changes::checks::earlier_failures::{EarlierFailure, earlier_failures};
 use crate::client::changes::checks::test_edits::test_edits;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
-use crate::quote::{self, Untrusted};
-use crate::repo::objects::changed_lines::LineCounts;
-use crate::repo::objects::patch::{FileChange, LineKind, NumberedFile, Pathspecs, Span};
-use crate::repo::{Objects, Repo};
 
 /// How many bytes of a patch are searched for removed lines.
 const COMPARED_BYTES: usize = 1 << 20;
@@ -311,8 +313,9 @@ fn is_test_setup(path: &str, commands: &[&str]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::repo::testing::Sandbox;
+
     use super::*;
-    use crate::repo::testing::Sandbox;
 
     /// Returns whether the last version of the files undoes a commit among the others.
     fn undoes(versions: &[&[(&str, &str)]]) -> bool {

@@ -3,6 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::provenance::is_for_maintainer;
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_repository::repo::ObjectKind;
+use git_quorum_repository::store::charter_in_force;
+use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -11,19 +19,11 @@ use super::findings::{Finding, SignedFinding};
 use super::request_versions::{
     SignedReview, equal_proposals, last_equal_proposal, reviews_of, standing_reviews,
 };
-use crate::audit::provenance::is_for_maintainer;
-use crate::charter::{Charter, MemberName};
 use crate::client::Result;
 use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::changes::messages::notice_format::{Notice, OverrulingReason};
 use crate::client::changes::state::versions::{replaced_changes, revisions};
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::{Statement, Verdict};
-use crate::repo::ObjectKind;
-use crate::store::charter_in_force;
-use crate::wording::with_and;
 
 /// How many judgements of a finding its author is shown.
 const OPINIONS: usize = 10;

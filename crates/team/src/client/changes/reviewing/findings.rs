@@ -1,15 +1,15 @@
 //! Findings in the text of a review, one a line: `blocking: FILE:LINE: WHAT`. Reviewer programs are
 //! signed in this form, and people may use it too. No rule reads it.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Review, Verdict};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::request_versions::standing_reviews;
-use crate::charter::MemberName;
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Review, Verdict};
 
 const BLOCKING: &str = "blocking: ";
 const NOTE: &str = "note: ";

@@ -2,12 +2,13 @@
 
 use std::collections::HashSet;
 
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Ancestry;
+use git_quorum_repository::repo::objects::patch::{HistoryLimits, HistoryOnly, Span};
+
 use crate::client::Result;
 use crate::client::session::Session;
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::Ancestry;
-use crate::repo::objects::patch::{HistoryLimits, HistoryOnly, Span};
 
 /// How many files a sentence names.
 const NAMED_FILES: usize = 5;

@@ -1,6 +1,10 @@
 //! What the rules about the last word mean for a member (`ledger-spec/duties.md`).
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::ConditionKind;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+
 use crate::client::Code;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::design::is_design_decision;
@@ -8,9 +12,6 @@ use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::consensus::ConditionKind;
-use crate::id::EntryId;
-use crate::ledger::Verdict;
 
 /// Refuses an approval, or a report on `check`, that cannot count any more: the member has taken
 /// the earlier ones back for good.

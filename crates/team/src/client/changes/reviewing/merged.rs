@@ -2,18 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::cherry_picks::tool_commits;
+use git_quorum_audit::grounds::grounds;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ConditionKind, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::lines::Merging;
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::store::merged_paths;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::cherry_picks::tool_commits;
-use crate::audit::grounds::grounds;
-use crate::charter::MemberName;
 use crate::client::list::{Bounded, SHOWN};
-use crate::consensus::{ConditionKind, Tally};
-use crate::id::EntryId;
-use crate::lines::Merging;
-use crate::repo::Objects;
-use crate::store::merged_paths;
 
 /// A change whose files a tool merged line by line with other changes, or left out.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,15 +1,16 @@
 //! The view of a move that nobody proposed, for a member who is asked to accept it.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::repo::Ancestry;
+use git_quorum_repository::repo::objects::patch::{Pathspecs, Span};
+
 use super::change_view::{Extent, PatchView, ReviewMaterial};
 use super::commit_messages::commit_messages;
 use super::earlier_changes::rejected_changes;
 use super::earlier_rejections::rejections_of_move;
 use super::facts::Facts;
-use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::{Bounded, Result};
-use crate::repo::Ancestry;
-use crate::repo::objects::patch::{Pathspecs, Span};
 
 /// Returns what the reviewers of a proposal would get, if it made the same move.
 pub(crate) fn move_view(

@@ -2,20 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::{Proposal, Subject, Tally};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::repo::objects::history::CommitText;
+use git_quorum_repository::repo::objects::patch::{FileChange, Span};
+use git_quorum_repository::repo::{Ancestry, Objects, RepoError};
+
 use super::background::review_base;
 use super::edit::Edit;
 use super::history::new_commits;
-use crate::charter::{MemberName, RefName};
 use crate::client::Result;
 use crate::client::changes::state::former_members::present_name;
 use crate::client::changes::state::withheld::{record_withheld, withheld_because_of};
 use crate::client::session::Session;
-use crate::consensus::{Proposal, Subject, Tally};
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::Verdict;
-use crate::repo::objects::history::CommitText;
-use crate::repo::objects::patch::{FileChange, Span};
-use crate::repo::{Ancestry, Objects, RepoError};
 
 /// How many decisions of a branch back its undecided changes are looked for.
 const SLOTS_SEARCHED: usize = 256;

@@ -1,15 +1,16 @@
 //! What an approval says about objections and the quorum: it overrules members, or overrides
 //! (`ledger-spec/deciding.md`, "Override and overrule", and `duties.md`, "Objections").
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Objection;
+use git_quorum_core::ledger::{Override, Overrule, Review, Statement};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::wording::with_commas;
+
 use crate::client::changes::state::objection::{ObjectionView, reasons_of};
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-use crate::consensus::Objection;
-use crate::hint::Hint;
-use crate::ledger::{Override, Overrule, Review, Statement};
-use crate::wording::with_commas;
 
 /// What an approval says beyond its verdict. Other reviews ignore it.
 #[derive(Debug, Clone, Default)]

@@ -5,12 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::audit::provenance::is_for_maintainer;
-use crate::charter::MemberName;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Comment, Entry, Review, Statement, Verdict};
-use crate::store::charter_in_force;
+use git_quorum_audit::provenance::is_for_maintainer;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Entry, Review, Statement, Verdict};
+use git_quorum_repository::store::charter_in_force;
 
 /// After how many rejected versions a change needs a person.
 pub const VERSIONS: usize = 3;

@@ -1,5 +1,6 @@
 //! The response to an action on one proposal.
 
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -10,7 +11,6 @@ use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::error::Result;
 use crate::client::session::writer::Writer;
-use crate::id::EntryId;
 
 /// What came of an action on one proposal.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,5 +1,11 @@
 //! Judging a proposal, and withdrawing one's own.
 
+use git_quorum_audit::people_changes::is_consent;
+use git_quorum_core::charter::ProposedCharter;
+use git_quorum_core::consensus::{ConditionKind, Draft, State, Tally, parents_for};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Review, Statement, Verdict, Withdraw};
+
 use super::comment::repeats_last_comment;
 use super::last_word::check_may_still_count;
 pub use super::overruling::ReviewOptions;
@@ -8,8 +14,6 @@ use super::response::ProposalAnswer;
 use super::show::charter_difference;
 use super::shown_rejections::ShownRejections;
 use super::withdrawn::check_not_withdrawn;
-use crate::audit::people_changes::is_consent;
-use crate::charter::ProposedCharter;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::rejection::complete_rejection;
 use crate::client::changes::state::stacks::{waits_for_lower, withdrawn_below};
@@ -18,9 +22,6 @@ use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-use crate::consensus::{ConditionKind, Draft, State, Tally, parents_for};
-use crate::id::EntryId;
-use crate::ledger::{Comment, Review, Statement, Verdict, Withdraw};
 
 /// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
 /// nothing.

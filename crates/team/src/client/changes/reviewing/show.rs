@@ -2,6 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_audit::judgements::{causal_rank, said_about};
+use git_quorum_core::charter::{MemberName, ProposedCharter};
+use git_quorum_core::consensus::{Opinion, RoundReport, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Round, Statement};
+use git_quorum_repository::store::BindingError;
+use git_quorum_repository::time::rfc3339;
+use git_quorum_repository::wording::charter_changes;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -10,8 +18,6 @@ use super::cited_answers::CitedAnswer;
 use super::merged::shown_paths;
 use super::request_versions::{equal_proposals, rejections_of_version};
 use super::shown_commits::record_shown;
-use crate::audit::judgements::{causal_rank, said_about};
-use crate::charter::{MemberName, ProposedCharter};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::repeated::Repeatable;
 use crate::client::changes::messages::notices::{is_bookkeeping, standing_comments};
@@ -23,12 +29,6 @@ use crate::client::list::Bounded;
 use crate::client::note::Note;
 use crate::client::session::{Session, find_id};
 use crate::client::{NextStep, SHOWN};
-use crate::consensus::{Opinion, RoundReport, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Round, Statement};
-use crate::store::BindingError;
-use crate::time::rfc3339;
-use crate::wording::charter_changes;
 
 /// An entry, and what became of its proposal if it holds one.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

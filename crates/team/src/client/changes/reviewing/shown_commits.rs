@@ -1,12 +1,13 @@
 //! Remembers which change a member was shown under a commit (`ledger-spec/view.md`, "Which proposal
 //! a commit names").
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+
 use crate::client::session::Session;
 use crate::client::session::memo::Memo;
 use crate::client::session::proposed_commit::COMMIT_DIGITS;
 use crate::client::{Code, Error, NextStep, Result};
-use crate::id::EntryId;
 
 /// Each line has a commit and a change.
 fn memo_of<'a>(member: &MemberName, session: &'a Session) -> Memo<'a> {

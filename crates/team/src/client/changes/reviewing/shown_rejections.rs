@@ -3,14 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::audit::provenance::REJECTIONS_SHOWN;
-use crate::charter::MemberName;
+use git_quorum_audit::provenance::REJECTIONS_SHOWN;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Review, limits};
+use git_quorum_repository::repo::Repo;
+
 use crate::client::changes::state::versions::earlier_versions;
 use crate::client::session::memo::Memo;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{Review, limits};
-use crate::repo::Repo;
 
 /// How many ids fit in a line of evidence, each after a space.
 const IDS_IN_A_LINE: usize = (limits::EVIDENCE_BYTES - REJECTIONS_SHOWN.len()) / 65;

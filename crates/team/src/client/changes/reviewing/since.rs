@@ -1,5 +1,7 @@
 //! What changed between two versions of a proposal.
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::objects::patch::{FileStat, Pathspecs, TextOptions};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -10,8 +12,6 @@ use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::repo::objects::patch::{FileStat, Pathspecs, TextOptions};
 
 /// The longest difference that is shown by default, in bytes.
 const DIFFERENCE_BYTES: usize = 12_000;

@@ -3,14 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::objects::patch::FileChange;
+use git_quorum_repository::repo::{Ancestry, ChangedFile, Objects};
+use git_quorum_repository::store::has_edits;
+
 use super::edit::Edit;
 use crate::client::Result;
 use crate::client::changes::state::status::open_changes;
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::repo::objects::patch::FileChange;
-use crate::repo::{Ancestry, ChangedFile, Objects};
-use crate::store::has_edits;
 
 /// Describes the swallowed edits in the first version `id`. A line for each file comes first, so that
 /// a view which cuts the list still names them all. Then the lines of those files follow.

@@ -1,5 +1,8 @@
 //! Refusing to support a proposal that its author has given up.
 
+use git_quorum_core::consensus::Proposal;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::wording::with_commas;
 use serde_json::json;
 
 use crate::client::changes::state::status::open_changes;
@@ -7,9 +10,6 @@ use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-use crate::consensus::Proposal;
-use crate::id::EntryId;
-use crate::wording::with_commas;
 
 /// How many open proposals of the author a refusal names.
 const SHOWN: usize = 3;

@@ -2,18 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::people_changes::people_changes;
+use git_quorum_audit::weakening::{takes_override_from, weakenings};
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::{Subject, own_tips};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::analysis::absences::describe_absences;
+use git_quorum_repository::store::LaneEvent;
+use git_quorum_repository::wording::with_or;
+
 use super::status::is_pending;
-use crate::analysis::absences::describe_absences;
-use crate::audit::people_changes::people_changes;
-use crate::audit::weakening::{takes_override_from, weakenings};
-use crate::charter::{Charter, MemberName};
 use crate::client::session::Session;
 use crate::client::{Answer, NextStep, Note};
-use crate::consensus::{Subject, own_tips};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
-use crate::store::LaneEvent;
-use crate::wording::with_or;
 
 impl Session {
     /// Returns a positive result with its next step, and the daily notes for this clone's member.

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::charter::MemberName;
-use crate::consensus::Tally;
-use crate::ledger::Statement;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::Statement;
 
 /// In how many of a member's last entries its reviews are looked for.
 const RECENT_ENTRIES: usize = 256;

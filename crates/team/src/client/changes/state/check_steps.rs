@@ -1,10 +1,12 @@
 //! Which checks a member is asked to run herself, and with which command. No such step runs code with
 //! less protection than her watcher does (ADR 0060).
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+
 use super::proposal::ProposalView;
 use super::stacks::is_approved;
 use super::status::Duty;
-use crate::charter::MemberName;
 use crate::client::NextStep;
 use crate::client::note::Note;
 use crate::client::session::Session;
@@ -12,7 +14,6 @@ use crate::client::session::test_settings::{
     UNCONFINED_TESTS, confines_tests, lacks_protection_for, tests_only_approved,
 };
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
-use crate::id::EntryId;
 
 impl Session {
     /// Returns the step that runs the command of the charter. `None` if the member's watcher runs it, or

@@ -2,19 +2,20 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_core::lines::Merging;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::store::{ChangedPaths, FileConflict, Overlap, overlap};
+use git_quorum_repository::wording::how_to_merge_lines;
+
 use super::lost_to::LostTo;
 use super::proposal::ProposalView;
 use super::stacks::{is_below, waits_for_lower};
 use super::status::{Blocker, Duty, is_pending};
-use crate::charter::MemberName;
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::{Result, Session};
-use crate::id::EntryId;
-use crate::ledger::RefProposal;
-use crate::lines::Merging;
-use crate::quote::{self, Untrusted};
-use crate::store::{ChangedPaths, FileConflict, Overlap, overlap};
-use crate::wording::how_to_merge_lines;
 
 /// How many open changes, and how many places of one conflict, are named.
 const NAMED: usize = 4;

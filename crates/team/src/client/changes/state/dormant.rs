@@ -3,14 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Proposal, Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+use git_quorum_core::ledger::limits::RENEWAL_DISTANCE;
+use git_quorum_repository::repo::RepoError;
+
 use super::former_members::present_name;
-use crate::charter::MemberName;
 use crate::client::session::Session;
-use crate::consensus::{Proposal, Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
-use crate::ledger::limits::RENEWAL_DISTANCE;
-use crate::repo::RepoError;
 
 /// Whether a list has the dormant changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

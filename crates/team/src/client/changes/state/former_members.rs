@@ -1,14 +1,15 @@
 //! The open proposals of a member that was removed, or that has a new key and so a new name
 //! (`ledger-spec/duties.md`, "Proposals of former members").
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{State, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Statement, Withdraw};
+use git_quorum_repository::store::charter_in_force;
+
 use crate::client::changes::checks::giving_way::is_called_slow;
 use crate::client::session::identity::replacement;
 use crate::client::{Result, Writer};
-use crate::consensus::{State, Tally};
-use crate::id::EntryId;
-use crate::ledger::{Comment, Statement, Withdraw};
-use crate::store::charter_in_force;
 
 /// Returns the member that answers for the proposals of an author: the author, or the member that
 /// has replaced it. `None` if it was removed for good.

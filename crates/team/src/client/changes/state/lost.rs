@@ -3,6 +3,11 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{History, MemberName};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::store::holds_first_versions;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -10,7 +15,6 @@ use super::dormant::Dormant;
 use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty, ProposalState};
-use crate::charter::{History, MemberName};
 use crate::client::changes::forge::clearance::why_stale;
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::error::Result;
@@ -18,10 +22,6 @@ use crate::client::list::Bounded;
 use crate::client::next_step::{NextStep, Repeat, Replacement};
 use crate::client::note::Note;
 use crate::client::session::Session;
-use crate::consensus::Subject;
-use crate::id::EntryId;
-use crate::quote::{self, Untrusted};
-use crate::store::holds_first_versions;
 
 /// For how many lost proposals a response tries the merge. Each costs some milliseconds.
 pub(super) const MERGES_TRIED: usize = 4;

@@ -2,6 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ConditionKind, ConditionReport, Subject, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::store::holds_first_versions;
+use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -15,7 +22,6 @@ use super::proposal::ProposalView;
 use super::stacks::waits_for_lower;
 use super::status::{Blocker, Duty};
 use super::versions::{commented_before, judged_before, replaced_changes};
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::checks::disputes::disputes;
 use crate::client::changes::reviewing::earlier_rejections::{Link, RejectionSearch};
@@ -30,12 +36,6 @@ use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::identity::{how_to_go_on, replacement};
 use crate::client::{Code, NextStep};
-use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
-use crate::quote::Untrusted;
-use crate::store::holds_first_versions;
-use crate::wording::with_and;
 
 /// How many tasks a response lists, unless the caller asks for all.
 pub const TASKS_SHOWN: usize = 4;

@@ -2,17 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{
+    CheckResult, ConditionKind, Objection, ProposalReport, State, Tally,
+};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CheckReport, Statement, Verdict};
+use git_quorum_repository::store::charter_in_force;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
 use crate::client::changes::forge::clearance::present_report;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
-use crate::consensus::{CheckResult, ConditionKind, Objection, ProposalReport, State, Tally};
-use crate::id::EntryId;
-use crate::ledger::{CheckReport, Statement, Verdict};
-use crate::store::charter_in_force;
 
 /// A check that a proposal needs, and that failed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

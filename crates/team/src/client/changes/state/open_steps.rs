@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+
 use super::status::{Duty, Status, Turn};
-use crate::charter::MemberName;
-pub use crate::consensus::is_step_open;
+pub use git_quorum_core::consensus::is_step_open;
 
 /// The open steps of a proposal that are not satisfied.
 #[derive(Debug, Clone, Default)]

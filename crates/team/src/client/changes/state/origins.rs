@@ -3,14 +3,15 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::EntryId;
+
 use super::dormant::Dormant;
 use super::former_members::present_name;
 use super::proposal::ProposalView;
 use super::status::Origin;
-use crate::charter::{MemberName, RefName};
 use crate::client::changes::proposing::stack_files::{StackFiles, Stage};
 use crate::client::{Bounded, Result, Session};
-use crate::id::EntryId;
 
 /// How the name of a branch begins on which an agent takes over a change.
 pub(crate) const TAKEN_OVER: &str = "change-";

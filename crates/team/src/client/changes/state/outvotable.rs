@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::proposal::{ProposalState, ProposalView};
 use super::status::{Blocker, Duty};
-use crate::charter::MemberName;
 use crate::client::note::Note;
 use crate::client::session::Session;
-use crate::wording::with_and;
 
 /// A rejection that does not stop its change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -3,17 +3,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::proposal::ProposalView;
 use super::status::{Duty, can_go_on};
-use crate::charter::MemberName;
 use crate::client::clock::Clock;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
-use crate::id::EntryId;
-use crate::time::rfc3339;
 
 /// What a change waits for.
 #[derive(

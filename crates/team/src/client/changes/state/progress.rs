@@ -2,6 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::cherry_picks::tool_commits;
+use git_quorum_audit::provenance::Provenance;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -10,9 +16,6 @@ use super::origins::Origins;
 use super::outvotable::Outvotable;
 use super::proposal::{ProposalState, ProposalView};
 use super::status::{Blocker, Duty};
-use crate::audit::cherry_picks::tool_commits;
-use crate::audit::provenance::Provenance;
-use crate::charter::MemberName;
 use crate::client::changes::attention::{NeedKind, need_of_change, owner_of};
 use crate::client::changes::checks::retry::{due_retries, is_retried};
 use crate::client::changes::checks::test_result::{TestResult, test_results};
@@ -25,9 +28,6 @@ use crate::client::changes::reviewing::finding_state::{
 use crate::client::changes::reviewing::findings::Finding;
 use crate::client::session::Session;
 use crate::client::{Code, NextStep, Result};
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::Verdict;
 
 /// How far a change has come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]

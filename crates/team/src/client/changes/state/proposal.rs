@@ -2,6 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::grounds::{grounds, judging_charter};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{
+    ConditionKind, ConditionReport, Proposal, ProposalReport, State, Subject,
+};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -12,8 +19,6 @@ use super::rivals::KnownRivals;
 use super::stacks::{can_follow_lower, waits_for_lower};
 pub use super::status::ProposalState;
 use super::status::{Origin, Status, rejecters};
-use crate::audit::grounds::{grounds, judging_charter};
-use crate::charter::MemberName;
 use crate::client::changes::forge::clearance::{forge_state, present_report};
 use crate::client::changes::landing::ref_standing::RefStanding;
 use crate::client::changes::proposing::stack_files::StackFiles;
@@ -22,9 +27,6 @@ use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::Session;
 use crate::client::withdrawn_question::withdraws_question;
-use crate::consensus::{ConditionKind, ConditionReport, Proposal, ProposalReport, State, Subject};
-use crate::id::{EntryId, Oid};
-use crate::quote;
 
 /// A proposal in a few fields.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

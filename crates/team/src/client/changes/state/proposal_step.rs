@@ -1,14 +1,15 @@
 //! The step that takes a proposal further, as its status shows it to one member.
 
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::Need;
+use git_quorum_core::id::Oid;
+
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
-use crate::charter::{MemberName, RefName};
 use crate::client::changes::proposing::branch::Branch;
 use crate::client::session::host_answers::HostAnswers;
 use crate::client::session::{Session, usual_remote};
 use crate::client::{NextStep, Repeat, Replacement, Result};
-use crate::consensus::Need;
-use crate::id::Oid;
 
 /// The setting that says that a landing account moves protected refs.
 pub const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";

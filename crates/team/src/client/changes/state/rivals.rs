@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::consensus::{Proposal, Slot};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::objects::stacks::Stacks;
+use git_quorum_repository::store::ChangedPaths;
+
 use crate::client::list::Bounded;
 use crate::client::session::Session;
-use crate::consensus::{Proposal, Slot};
-use crate::id::EntryId;
-use crate::repo::objects::stacks::Stacks;
-use crate::store::ChangedPaths;
 
 /// How many rivals a proposal names.
 const RIVALS_SHOWN: usize = 8;

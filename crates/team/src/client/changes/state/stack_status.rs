@@ -1,15 +1,16 @@
 //! The status of a stacked proposal while its lower change is undecided.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Need, Proposal, ProposalReport, Tally};
+use git_quorum_core::id::EntryId;
+
 use super::former_members::has_lost_its_author;
 use super::proposal::ProposalView;
 use super::stacks::{has_closed_review, is_stopped_below, waiting_in_stacks};
 use super::status::{Blocker, Duty, ProposalState, StackStatus, Status, missing_approvers};
-use crate::charter::MemberName;
 use crate::client::changes::checks::no_result::could_not_check;
 use crate::client::changes::landing::ref_standing::RefStanding;
 use crate::client::{Bounded, NextStep, Result, Session};
-use crate::consensus::{Need, Proposal, ProposalReport, Tally};
-use crate::id::EntryId;
 
 /// An undecided change that cannot land as it is, and so holds up the changes above it.
 pub(crate) struct Obstacle {

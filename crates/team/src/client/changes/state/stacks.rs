@@ -5,10 +5,12 @@
 
 use std::iter::once;
 
-use crate::consensus::{ConditionKind, Proposal, ProposalReport, State, Tally, is_step_open};
-use crate::id::EntryId;
-use crate::ledger::limits::RENEWAL_DISTANCE;
-use crate::store::charter_in_force;
+use git_quorum_core::consensus::{
+    ConditionKind, Proposal, ProposalReport, State, Tally, is_step_open,
+};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::limits::RENEWAL_DISTANCE;
+use git_quorum_repository::store::charter_in_force;
 
 /// Returns whether a proposal is stacked on a change that no decision brings yet.
 pub(crate) fn waits_for_lower(tally: &Tally, id: EntryId) -> bool {

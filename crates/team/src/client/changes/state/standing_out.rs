@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_repository::store::charter_in_force;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::status::rejecters;
 use super::unreviewed::awaits_first_review;
-use crate::charter::MemberName;
 use crate::client::changes::checks::giving_way::{run_in, yields};
 use crate::client::changes::messages::notice_format::{Notice, NoticeKind};
-use crate::consensus::Tally;
-use crate::ledger::{Statement, Verdict};
-use crate::store::charter_in_force;
 
 /// How many of the ledger's last entries are read.
 const RECENT_ENTRIES: usize = 500;

@@ -5,6 +5,14 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{
+    ConditionKind, Need, Opinion, Proposal, ProposalReport, State, Subject, Tally,
+};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_core::ledger::limits::RENEWAL_DISTANCE;
+use git_quorum_repository::store::charter_in_force;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -14,7 +22,6 @@ use super::objection::ObjectionView;
 pub use super::proposal_state::ProposalState;
 use super::stacks::{can_follow_lower, waits_for_lower};
 use super::withheld::withheld_because_of;
-use crate::charter::MemberName;
 use crate::client::NextStep;
 use crate::client::changes::checks::no_result::could_not_check;
 use crate::client::changes::forge::clearance::forge_state;
@@ -25,13 +32,6 @@ use crate::client::changes::landing::known_queue::known_queue;
 use crate::client::changes::landing::ref_standing::{RefStanding, Route};
 use crate::client::changes::messages::notices::{could_not_review, needs_person};
 use crate::client::session::Session;
-use crate::consensus::{
-    ConditionKind, Need, Opinion, Proposal, ProposalReport, State, Subject, Tally,
-};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
-use crate::ledger::limits::RENEWAL_DISTANCE;
-use crate::store::charter_in_force;
 
 /// What keeps a change from landing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]

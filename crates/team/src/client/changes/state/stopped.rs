@@ -1,14 +1,15 @@
 //! Open changes that no program takes further.
 
+use git_quorum_audit::provenance::Provenance;
+use git_quorum_core::consensus::{ConditionKind, Subject, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+
 use super::proposal::ProposalView;
 use super::status::Blocker;
-use crate::audit::provenance::Provenance;
 use crate::client::changes::forge::clearance::objecting_owners;
 use crate::client::design::{is_for_programs, lacks_answer_of_person};
 use crate::client::session::Session;
-use crate::consensus::{ConditionKind, Subject, Tally};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
 
 /// Returns what a proposal is if only a person may judge it.
 pub fn kind_for_person(session: &Session, view: &ProposalView) -> Option<&'static str> {

@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Proposal, State, Tally};
+use git_quorum_core::id::EntryId;
+
 use super::stacks::can_follow_lower;
-use crate::charter::MemberName;
 use crate::client::input::number_in_settings;
 use crate::client::{Code, Error, Result, Writer};
-use crate::consensus::{Proposal, State, Tally};
-use crate::id::EntryId;
 
 /// The setting that says how many open, unreviewed proposals a voting member may have.
 const LIMIT_SETTING: &str = "quorum.maxUnreviewed";

@@ -3,15 +3,16 @@
 
 use std::cmp::Reverse;
 
+use git_quorum_audit::notice_kind::NoticeKind;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Proposal, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement, Verdict};
+use git_quorum_repository::store::ChangedPaths;
+
 use super::former_members::present_name;
 use super::stacks::is_below;
-use crate::audit::notice_kind::NoticeKind;
-use crate::charter::MemberName;
 use crate::client::session::Session;
-use crate::consensus::{Proposal, Tally};
-use crate::id::EntryId;
-use crate::ledger::{RefProposal, Statement, Verdict};
-use crate::store::ChangedPaths;
 
 /// How many replacements back earlier versions are looked for.
 const REPLACEMENTS: usize = 32;

@@ -1,8 +1,9 @@
 //! Remembers which of a member's own proposals her tool has not approved, and why.
 
+use git_quorum_core::id::EntryId;
+
 use crate::client::session::Session;
 use crate::client::session::memo::Memo;
-use crate::id::EntryId;
 
 /// The file with a line for each approval that was withheld: the change, and the other member's one.
 /// Without it, the author is asked for her review last, like any author who has not approved.

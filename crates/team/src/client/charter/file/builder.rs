@@ -1,16 +1,17 @@
 //! Builds a charter from its parts: sorts lists, fills in defaults, and explains broken rules.
 
-use crate::charter::ApprovalError;
-use crate::charter::{
+use git_quorum_core::charter::ApprovalError;
+use git_quorum_core::charter::{
     Charter, CharterError, CharterRules, Condition, ForgeError, Member, Policy, PolicyError,
     RefNameError, RefPattern, Removal, Threshold, Version, Workflow, WorkflowError,
 };
+use git_quorum_repository::hint::Hint;
+
 use crate::client::charter::policy::sorted_policy;
 use crate::client::charter::workflow::normalized;
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::next_step::NextStep;
-use crate::hint::Hint;
 
 /// The rules of a charter, before defaults are filled in.
 #[derive(Debug, Clone)]

@@ -2,15 +2,15 @@
 
 use std::fmt::Display;
 
+use git_quorum_core::charter::{Charter, Forge, ForgeBranch, MemberName, RefName};
+use git_quorum_core::id::Oid;
 use serde::{Deserialize, Serialize};
 
 use super::builder::parse_pattern;
-use crate::charter::{Charter, Forge, ForgeBranch, MemberName, RefName};
 use crate::client::charter::forge::ForgeEdit;
 use crate::client::charter::typo::Mistake;
 use crate::client::code::Code;
 use crate::client::error::Error;
-use crate::id::Oid;
 
 /// A branch that the forge merges, as people write it.
 #[derive(Debug, Serialize, Deserialize)]

@@ -4,23 +4,23 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::{Approval, ApprovalError, ApprovalRule};
+use git_quorum_core::charter::{
+    Charter, CharterError, Condition, Forge, History, Holders, Member, MemberKind, Policy,
+    PolicyError, Removal, Step, Version, Workflow, WorkflowError, limits,
+};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::reader::read_text;
 use serde::{Deserialize, Serialize};
 
 use super::builder::{RulesInput, assemble_in, broken_rule, parse_pattern};
 use super::forge::{BranchTable, add_accounts};
-use crate::charter::{Approval, ApprovalError, ApprovalRule};
-use crate::charter::{
-    Charter, CharterError, Condition, Forge, History, Holders, Member, MemberKind, Policy,
-    PolicyError, Removal, Step, Version, Workflow, WorkflowError, limits,
-};
 use crate::client::charter::forge::with_forge;
 use crate::client::charter::typo::{List, Mistake, Source, parse_error};
 use crate::client::charter::workflow::{normalized, parse_names, parse_paths};
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::input::{parse_key, parse_name, public_key};
-use crate::id::EntryId;
-use crate::reader::read_text;
 
 /// The largest charter file that is read, in bytes. The charter of an entry is smaller.
 pub const FILE_BYTES: usize = 1 << 20;

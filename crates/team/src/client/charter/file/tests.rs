@@ -1,10 +1,11 @@
 use std::path::Path;
 
+use git_quorum_core::charter::{Charter, Member, MemberKind, PublicKey, Version};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::is_unprintable;
+
 use super::*;
-use crate::charter::{Charter, Member, MemberKind, PublicKey, Version};
 use crate::client::{Code, Result};
-use crate::id::EntryId;
-use crate::quote::is_unprintable;
 
 /// A member whose key depends on the seed.
 pub fn member(name: &str, seed: u8) -> Member {

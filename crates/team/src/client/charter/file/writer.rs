@@ -2,16 +2,15 @@
 
 use std::fmt::Display;
 
-use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value, value};
-
-use crate::charter::ApprovalRule;
-use crate::charter::{
+use git_quorum_core::charter::ApprovalRule;
+use git_quorum_core::charter::{
     Charter, Condition, Forge, ForgeBranch, History, Holders, Member, Policy, RefPattern, Step,
     Threshold,
 };
-use crate::id::EntryId;
-use crate::quote::is_unprintable;
-use crate::wording::kind_name;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::quote::is_unprintable;
+use git_quorum_repository::wording::kind_name;
+use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value, value};
 
 const FOLLOWS_COMMENT: &str =
     "# Once another charter is in force, this file is refused, because it would undo that one.\n";

@@ -1,10 +1,11 @@
 //! The findings, the commits and the earlier ledgers as JSON has them, with their sentences.
 
+use git_quorum_audit::RefAudit;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::RefAudit;
-use crate::charter::RefName;
 use crate::client::evidence::account_view::{AccountView, ListedCommit};
 use crate::client::evidence::consent::Consent;
 use crate::client::evidence::earlier::EarlierLedger;
@@ -14,7 +15,6 @@ use crate::client::evidence::findings::kind::{FindingKind, Severity};
 use crate::client::evidence::findings::model::AuditFinding;
 use crate::client::evidence::wording::labels::label;
 use crate::client::evidence::wording::{findings, handovers, rows};
-use crate::id::{EntryId, Oid};
 
 /// What the JSON of both `verify` and `audit` has.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

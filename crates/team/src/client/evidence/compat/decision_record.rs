@@ -1,15 +1,16 @@
 //! Everything that the ledger knows about how one proposal was judged and decided.
 
+use git_quorum_core::charter::MemberName;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
 use crate::client::changes::reviewing::merged::MergeFact;
 use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
 pub use crate::client::evidence::facts::{CheckFact, DecisionFact, ReviewFact, Signer, VoteFact};
+use git_quorum_core::consensus::{ConditionReport, Subject};
+use git_quorum_core::id::{EntryId, Oid};
+
 use crate::client::evidence::facts::{ProposalFacts, is_taken_back, taken_back_by};
-use crate::consensus::{ConditionReport, Subject};
-use crate::id::{EntryId, Oid};
 
 /// A proposal, with what members said about it and how it was decided.
 ///

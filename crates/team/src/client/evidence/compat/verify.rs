@@ -8,8 +8,9 @@ use serde::Serialize;
 
 use super::conclusions::{Conclusions, EarlierLedgerView};
 pub use super::violations::ViolationView;
+use git_quorum_audit::RefAudit;
+
 use super::violations::violations;
-use crate::audit::RefAudit;
 pub use crate::client::evidence::audited_decision::AuditedDecision;
 use crate::client::evidence::derivation::Detail;
 use crate::client::evidence::fault_view::{FaultView, evidence_of, first_faults};
@@ -19,11 +20,12 @@ use crate::client::evidence::unexplained::UnexplainedMove;
 pub use crate::client::evidence::verification::Verify;
 use crate::client::evidence::verification::{Checked, VerifyOptions, check};
 pub use crate::client::evidence::violation::ViolationKind;
+use git_quorum_core::consensus::Evidence;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::LaneProblem;
+
 use crate::client::{Answer, Bounded, Context, Result};
-use crate::consensus::Evidence;
-use crate::id::{EntryId, Oid};
-use crate::repo::Repo;
-use crate::store::LaneProblem;
 
 /// What a verification found.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,10 +1,11 @@
 //! The released list of violations, which follows from the findings that fail.
 
+use git_quorum_audit::Location;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::Location;
-use crate::charter::RefName;
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::findings::model::{AuditFinding, Basis};
 use crate::client::evidence::incidents::Outcome;
@@ -12,7 +13,6 @@ use crate::client::evidence::unexplained::MoveContent;
 use crate::client::evidence::violation::{Failure, ViolationKind};
 use crate::client::evidence::wording::findings::summary;
 use crate::client::evidence::wording::violations::{branch_problem, unbacked};
-use crate::id::{EntryId, Oid};
 
 /// One reason why a repository does not hold what was decided.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,15 +2,17 @@
 
 use std::mem::take;
 
+use git_quorum_audit::account::CommitStatus;
+use git_quorum_core::charter::RefName;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::decision_record::Dossier;
-use crate::audit::account::CommitStatus;
-use crate::charter::RefName;
 use crate::client::evidence::explanation::explain;
 use crate::client::evidence::explanation::model::{Explanation, Source};
 pub use crate::client::evidence::explanation::model::{LineRange, Why};
+use git_quorum_core::id::{EntryId, Oid};
+
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::defects::KnownDefect;
 use crate::client::evidence::records::record::ChangeRecord;
@@ -18,7 +20,6 @@ use crate::client::evidence::wording::rows::remarks_on_source;
 use crate::client::questions::design_list::DesignDecisionView;
 use crate::client::session::Session;
 use crate::client::{Answer, Bounded, Result, SHOWN};
-use crate::id::{EntryId, Oid};
 
 /// Where something comes from, and what was decided about it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,10 +1,11 @@
 //! Tells what entered only the history from what an approval was for (`ledger-spec/view.md`).
 
+use git_quorum_repository::repo::objects::patch::{HistoryLimits, Span};
+
 use super::model::{Remark, Source};
 use super::trace::Tracer;
 use crate::client::Result;
 use crate::client::changes::reviewing::history::named_files;
-use crate::repo::objects::patch::{HistoryLimits, Span};
 
 /// Names the files to which a commit adds lines that the result of its change lacks.
 pub(super) fn remark_on_commit(tracer: &Tracer<'_>, source: &Source) -> Result<Option<Remark>> {

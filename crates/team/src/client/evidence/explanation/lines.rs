@@ -4,15 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
+use git_quorum_audit::RefHistory;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{BlamedLine, FileLines};
+
 use super::model::{LineRange, Source};
-use crate::audit::RefHistory;
 use crate::client::evidence::records::defects::{KnownDefect, LineNow};
 use crate::client::session::Session;
 use crate::client::{Code, Error, Result, SHOWN};
-use crate::hint::Hint;
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::{BlamedLine, FileLines};
 
 /// Lines of a file in one value of a ref.
 pub(super) struct Lines<'a> {

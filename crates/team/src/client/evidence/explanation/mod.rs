@@ -8,6 +8,13 @@ mod trace;
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::account::{CommitStatus, Row};
+use git_quorum_audit::{RefHistory, known_values};
+use git_quorum_core::charter::{RefName, RefPattern};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+
 use super::books::{fetched_value, open_books};
 use super::facts::proposal_facts;
 use super::freshness::Freshness;
@@ -18,15 +25,9 @@ use super::records::earlier_verdicts::Judge;
 use super::records::record::{ChangeRecord, ChangeState};
 use super::records::recorder::Recorder;
 use super::records::search::Search;
-use crate::audit::account::{CommitStatus, Row};
-use crate::audit::{RefHistory, known_values};
-use crate::charter::{RefName, RefPattern};
 use crate::client::session::ref_choice::choose_audited_ref;
 use crate::client::session::{Session, check_whole, usual_remote};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, SHOWN};
-use crate::hint::Hint;
-use crate::id::{EntryId, Oid};
-use crate::quote;
 use lines::Lines;
 use model::{Explanation, PathKind, Remark, Source, Why};
 use query::{Query, parse_query};

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_audit::account::{Cause, CommitStatus, Row, Way};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::CommitHead;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::account::{Cause, CommitStatus, Row, Way};
-use crate::charter::RefName;
 use crate::client::Bounded;
 use crate::client::evidence::facts::ProposalFacts;
 use crate::client::evidence::freshness::Freshness;
@@ -14,8 +16,6 @@ use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::defects::KnownDefect;
 use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::questions::design_list::DesignDecisionView;
-use crate::id::{EntryId, Oid};
-use crate::repo::CommitHead;
 
 /// What to explain.
 #[derive(Debug, Clone)]

@@ -2,14 +2,15 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{FileLines, Repo, TreeFile};
+
 use super::model::{LineRange, PathKind, Why};
-use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Error, Result};
-use crate::id::Oid;
-use crate::quote;
-use crate::repo::{FileLines, Repo, TreeFile};
 
 /// What can stand between a path and its lines.
 const SEPARATORS: [&str; 4] = [":", "#L", "(", ", line "];

@@ -2,12 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::account::starts::Values;
+use git_quorum_audit::account::{Accountant, Cause, Causes, CommitStatus, Row, Way, look_up};
+use git_quorum_audit::cherry_picks::cherry_picks;
+use git_quorum_audit::{Arrival, RefHistory, arrivals, decisions_about};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::{Ancestry, Objects};
+
 use super::model::Source;
-use crate::audit::account::starts::Values;
-use crate::audit::account::{Accountant, Cause, Causes, CommitStatus, Row, Way, look_up};
-use crate::audit::cherry_picks::cherry_picks;
-use crate::audit::{Arrival, RefHistory, arrivals, decisions_about};
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::evidence::books::open_books;
 use crate::client::evidence::earlier::Predecessor;
@@ -16,9 +20,6 @@ use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
 use crate::client::evidence::records::rejected::proposed_commit;
 use crate::client::evidence::row_facts::RowFacts;
 use crate::client::session::Session;
-use crate::consensus::{Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::repo::{Ancestry, Objects};
 
 pub(super) struct Tracer<'a> {
     pub session: &'a Session,

@@ -5,6 +5,10 @@ mod new_directory;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::{LoadError, Loaded, Trust, load, portable_refs};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -17,14 +21,10 @@ use super::findings::kind::Severity;
 use super::merges::report::ForgeReport;
 use super::register::model::{CharterPeriod, Question, Register};
 use super::register::{Audited, report_of};
-use crate::charter::Charter;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::session::{Session, check_whole, succession_of};
 use crate::client::{Context, NextStep};
-use crate::id::{Digest, EntryId, Oid};
-use crate::repo::Repo;
-use crate::store::{LoadError, Loaded, Trust, load, portable_refs};
 use new_directory::{FileDigest, NewDirectory};
 
 const README: &str = include_str!("README.txt");

@@ -5,13 +5,13 @@ use std::fs::File;
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
+use git_quorum_core::id::Digest;
 use serde::Serialize;
 use tempfile::TempDir;
 
 use crate::client::Code;
 use crate::client::error::{Error, Result};
 use crate::client::file::{digest_and_size, directory_of};
-use crate::id::Digest;
 
 /// The size of a file, and its digest.
 #[derive(Debug, Clone, Serialize)]

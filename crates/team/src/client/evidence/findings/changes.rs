@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use git_quorum_audit::{Verification, Violation, decisions_about};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+
 use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis, DecisionHead};
-use crate::audit::{Verification, Violation, decisions_about};
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::merges::branch::BranchProblem;
 use crate::client::evidence::records::checks::AuthorsPass;
 use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::evidence::selection::Selection;
 use crate::client::evidence::violation::Uncompared;
-use crate::consensus::Tally;
-use crate::id::EntryId;
 
 pub(crate) fn of_records(
     found: &Examination,

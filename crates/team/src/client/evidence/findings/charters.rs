@@ -1,13 +1,14 @@
 //! The findings about changes of the rules (`ledger-spec/accounts.md`, section 8).
 
+use git_quorum_audit::account::Books;
+use git_quorum_audit::weakening::{RuleChange, rule_changes, rule_changes_between};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+
 use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis, CharterOverride, DecisionHead};
-use crate::audit::account::Books;
-use crate::audit::weakening::{RuleChange, rule_changes, rule_changes_between};
 use crate::client::evidence::amendments::Amendments;
 use crate::client::evidence::selection::Selection;
-use crate::consensus::Tally;
-use crate::id::EntryId;
 
 pub(crate) fn of_charters(books: &Books<'_>, selection: &Selection<'_>) -> Vec<AuditFinding> {
     let mut findings = Vec::new();

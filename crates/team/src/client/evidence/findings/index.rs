@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use git_quorum_audit::account::Fate;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+
 use super::model::AuditFinding;
-use crate::audit::account::Fate;
-use crate::charter::RefName;
 use crate::client::evidence::account_view::ListedCommit;
 use crate::client::evidence::records::record::ChangeRecord;
-use crate::id::{EntryId, Oid};
 
 /// The findings of a report, by the change or the commit that they are about.
 pub struct FindingIndex<'a> {

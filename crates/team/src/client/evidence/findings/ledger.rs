@@ -1,5 +1,8 @@
 //! The findings about members, owners' acknowledgements, earlier ledgers, and this copy of the ledger.
 
+use git_quorum_core::consensus::Fault;
+use git_quorum_repository::store::{LaneEvent, lane_regressions};
+
 use super::kind::{FindingKind, Severity};
 use super::model::{AuditFinding, Basis};
 use crate::client::evidence::examination::Examination;
@@ -8,8 +11,6 @@ use crate::client::evidence::selection::Selection;
 use crate::client::session::Session;
 use crate::client::session::published::Refresh;
 use crate::client::{Bounded, Note, Result};
-use crate::consensus::Fault;
-use crate::store::{LaneEvent, lane_regressions};
 
 pub(crate) fn of_fault(fault: &Fault) -> AuditFinding {
     AuditFinding::new(FindingKind::Fault, Basis::Fault(Box::new(fault.clone())))

@@ -3,13 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use git_quorum_audit::account::dates::date_of;
+use git_quorum_audit::account::sightings::Sighted;
+use git_quorum_audit::account::starts::StartValue;
+use git_quorum_audit::weakening::RuleChange;
+use git_quorum_audit::{Location, Violation};
+use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern};
+use git_quorum_core::consensus::{Fault, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+
 use super::kind::{FindingKind, Severity};
-use crate::audit::account::dates::date_of;
-use crate::audit::account::sightings::Sighted;
-use crate::audit::account::starts::StartValue;
-use crate::audit::weakening::RuleChange;
-use crate::audit::{Location, Violation};
-use crate::charter::{Charter, MemberName, RefName, RefPattern};
 use crate::client::evidence::amendments::AmendmentFact;
 use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::incidents::{Incident, Key};
@@ -19,8 +22,6 @@ use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::evidence::violation::{Failure, Uncompared};
 use crate::client::{Bounded, Note};
-use crate::consensus::{Fault, Tally};
-use crate::id::{EntryId, Oid};
 
 #[derive(Debug, Clone)]
 pub struct AuditFinding {

@@ -3,16 +3,17 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_audit::account::{Account, Books};
+use git_quorum_core::id::Oid;
+use git_quorum_gate::is_protected;
+use git_quorum_repository::repo::{Ancestry, Repo};
+
 use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis};
-use crate::audit::account::{Account, Books};
 use crate::client::Result;
 use crate::client::evidence::selection::Selection;
 use crate::client::session::published::Refresh;
 use crate::client::session::{Session, usual_remote};
-use crate::gate::is_protected;
-use crate::id::Oid;
-use crate::repo::{Ancestry, Repo};
 
 pub(in crate::client::evidence) fn of_names(
     books: &Books<'_>,

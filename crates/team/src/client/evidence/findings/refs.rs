@@ -3,20 +3,21 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use git_quorum_audit::account::sightings::Sighted;
+use git_quorum_audit::account::{Account, Books, CommitStatus, Row};
+use git_quorum_audit::{Location, Violation};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::repo::Ancestry;
+
 use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis, SightedFate};
-use crate::audit::account::sightings::Sighted;
-use crate::audit::account::{Account, Books, CommitStatus, Row};
-use crate::audit::{Location, Violation};
-use crate::charter::RefName;
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::incidents::{Incident, Incidents, Key, Nature, Outcome};
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::selection::{MoveDates, Selection};
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::evidence::violation::{Failure, ViolationKind, last_decided};
-use crate::id::Oid;
-use crate::repo::Ancestry;
 
 /// Gives violations and incidents their classes.
 pub(in crate::client::evidence) struct Classifier<'a> {

@@ -3,15 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
+use git_quorum_audit::account::{Account, Books, CommitStatus, Fate, Row};
+use git_quorum_core::id::{EntryId, Oid};
+
 use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis};
-use crate::audit::account::{Account, Books, CommitStatus, Fate, Row};
 use crate::client::Result;
 use crate::client::evidence::records::history::Records;
 use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::evidence::records::recorder::Recorder;
 use crate::client::evidence::selection::Selection;
-use crate::id::{EntryId, Oid};
 
 /// Returns a finding for each rejected change that came in without an answer, as a duplicate, or on
 /// another ref. Takes all that came into their own refs out of the list of rejected changes.

@@ -2,23 +2,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::walk::{
+    CommitResult, Counts, EarlierWalk, LostTip, Obstacle, RewriteCause, Walk, WalkedCommit, walk,
+};
+use git_quorum_audit::{Location, ProtectedValue};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{Period, Signed, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Acknowledge;
+use git_quorum_repository::repo::RepoError;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::cause::{GapCause, GapExplainer};
 use super::commits::{AcceptedRange, AcknowledgementView, GapView, MergeView};
-use crate::audit::walk::{
-    CommitResult, Counts, EarlierWalk, LostTip, Obstacle, RewriteCause, Walk, WalkedCommit, walk,
-};
-use crate::audit::{Location, ProtectedValue};
-use crate::charter::RefName;
 use crate::client::evidence::violation::{Failure, ViolationKind};
 use crate::client::session::Session;
 use crate::client::{Bounded, Code, Error, NextStep, Result};
-use crate::consensus::{Period, Signed, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::Acknowledge;
-use crate::repo::RepoError;
 
 /// One period of a branch that a forge merges.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,16 +2,16 @@
 
 use std::collections::HashMap;
 
+use git_quorum_audit::judgements::judging;
+use git_quorum_audit::walk::{ReceiptCode, Walk};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Receipt, Statement, Verdict};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::judgements::judging;
-use crate::audit::walk::{ReceiptCode, Walk};
 use crate::client::Result;
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Receipt, Statement, Verdict};
 
 /// Why a commit is a gap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]

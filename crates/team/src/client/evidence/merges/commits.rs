@@ -2,22 +2,24 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::walk::{
+    Acknowledgement, CommitResult, Merge, ReceiptCode, Walk, WalkedCommit,
+};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Acknowledge;
+use git_quorum_repository::repo::{Ancestry, RepoError};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::cause::{GapCause, GapExplainer};
-use crate::audit::walk::{Acknowledgement, CommitResult, Merge, ReceiptCode, Walk, WalkedCommit};
-use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::forge::relayed_reviews::own_grounds;
 use crate::client::changes::forge::request::is_web_address;
 use crate::client::changes::messages::notice_format::Observation;
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::Acknowledge;
-use crate::repo::{Ancestry, RepoError};
 
 /// A pull request, as the ledger names it. `author` and `url` are untrusted text.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,17 +1,17 @@
 //! Finds the merge or the gap that brought a commit into a forge branch.
 
+use git_quorum_audit::walk::{CommitResult, Merge, Walk, WalkCache, WalkedCommit, earlier_walks};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::store::Trust;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::{forge_branch_names, walk_failed};
 use super::commits::{GapView, MergeView, view_gaps};
-use crate::audit::walk::{CommitResult, Merge, Walk, WalkCache, WalkedCommit, earlier_walks};
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::repo::Objects;
-use crate::store::Trust;
 
 /// How a commit came into a branch that a forge merges.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use git_quorum_audit::walk::earlier_walks;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote::shell_word;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::{BranchView, forge_branch_names, walk_afresh, walk_failed};
 use super::commits::{MergeView, RequestFact};
-use crate::audit::walk::earlier_walks;
-use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
-use crate::id::{EntryId, Oid};
-use crate::quote::shell_word;
 
 /// What a forge has merged. Both lists are empty for a ledger in direct mode.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]

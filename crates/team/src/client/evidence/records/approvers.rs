@@ -1,18 +1,18 @@
 //! Who approved a change, and who rejected it. Only reviews count, because tools cast the votes.
 
+use git_quorum_audit::provenance::Provenance;
+use git_quorum_core::charter::{MemberKind, MemberName};
+use git_quorum_core::consensus::{State, Tally};
+use git_quorum_core::ledger::Verdict;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::testimony::Testimony;
-use crate::audit::provenance::Provenance;
-use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::messages::notice_format::Observation;
 use crate::client::changes::reviewing::request_versions::{
     rejections_of_version, reviews_of_version,
 };
 use crate::client::evidence::facts::{ProposalFacts, ReviewFact};
-use crate::consensus::{State, Tally};
-use crate::ledger::Verdict;
 
 /// Who approved a change. An objector whose findings were accepted or dismissed is not among them.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::consensus::Tally;
+
 use super::commits::Commits;
 use super::record::ChangeRecord;
 use super::testimony::Testimony;
@@ -10,7 +12,6 @@ use crate::client::changes::messages::notice_format::Observation;
 use crate::client::changes::proposing::branch_claim::claimed_branch;
 use crate::client::changes::proposing::squash_text::split_trailers;
 use crate::client::evidence::merges::commits::RequestFact;
-use crate::consensus::Tally;
 
 /// The trailers with which agents and people take credit.
 const CREDITS: [&str; 3] = ["Co-authored-by", "Assisted-by", "Generated-by"];

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
+use git_quorum_core::charter::{MemberName, Threshold};
+use git_quorum_core::consensus::{ConditionKind, Tally, head_of_report};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Statement;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::testimony::Testimony;
-use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
-use crate::charter::{MemberName, Threshold};
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::earlier_failures::failures_elsewhere;
 use crate::client::evidence::facts::{CheckFact, ProposalFacts};
 use crate::client::session::witnesses::{Claim, Witnesses};
-use crate::consensus::{ConditionKind, Tally, head_of_report};
-use crate::id::Oid;
-use crate::ledger::Statement;
 
 /// A check of a change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,13 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::audit::cherry_picks::cherry_picks;
+use git_quorum_audit::cherry_picks::cherry_picks;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::objects::history::CommitText;
+use git_quorum_repository::repo::{
+    Ancestry, CommitHead, FileLines, ObjectKind, Objects, RepoError,
+};
+
 use crate::client::Result;
 use crate::client::changes::checks::earlier_failures::tests_edited_after_failure;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::repo::objects::history::CommitText;
-use crate::repo::{Ancestry, CommitHead, FileLines, ObjectKind, Objects, RepoError};
 
 /// How many commits of a change are searched for trailers.
 const MESSAGES: usize = 100;

@@ -2,13 +2,16 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::store::charter_in_force;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::commits::Commits;
 use super::moved_line::follow;
 use super::testimony::Testimony;
-use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::forge::relayed::reason_in;
 use crate::client::changes::messages::notice_format::OverrulingReason;
@@ -22,9 +25,6 @@ use crate::client::changes::reviewing::request_versions::{
 };
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::session::witnesses::Claim;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::store::charter_in_force;
 
 /// A blocking finding that nobody has fixed, retracted or dismissed before its change came in.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -3,12 +3,17 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::account::{Cause, EarlierVerdict, Fate};
+use git_quorum_audit::grounds::DecidingVotes;
+use git_quorum_audit::people_changes::lists_person;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{Proposal, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::repo::Objects;
+
 use super::record::{ChangeRecord, ChangeState};
 use super::rejected::is_accepted;
-use crate::audit::account::{Cause, EarlierVerdict, Fate};
-use crate::audit::grounds::DecidingVotes;
-use crate::audit::people_changes::lists_person;
-use crate::charter::RefName;
 use crate::client::changes::reviewing::earlier_rejections::{
     EarlierRejection, Link, RejectionSearch,
 };
@@ -16,10 +21,6 @@ use crate::client::changes::reviewing::request_versions::{
     SignedReview, rejections_of_version, standing_reviews, standing_verdict,
 };
 use crate::client::changes::reviewing::shown_rejections::named_in;
-use crate::consensus::{Proposal, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::Verdict;
-use crate::repo::Objects;
 
 /// For how many changes at once `why` looks for similar rejections. That compares files, and a whole
 /// file can have thousands of changes.

@@ -2,21 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::provenance::Provenance;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::wording::{with_and, with_commas};
+
 use super::approvers::ApprovalBasis;
 use super::checks::CheckOutcome;
 use super::defects::acceptance;
 use super::record::{ChangeException, ChangeRecord, ExceptionKind as Kind, ForgeCommit, Weight};
 use super::testimony::Testimony;
-use crate::audit::provenance::Provenance;
-use crate::charter::MemberName;
 use crate::client::approver::approvers;
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct, reason_in};
 use crate::client::changes::messages::notice_format::{Notice, Observation, OverrulingReason};
 use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::session::witnesses::Claim;
-use crate::ledger::Verdict;
-use crate::wording::{with_and, with_commas};
 
 impl ChangeException {
     fn new(kind: Kind, text: impl ToString) -> Self {

@@ -2,18 +2,19 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use git_quorum_audit::account::starts::Values;
+use git_quorum_audit::{DECISIONS_AT_ONCE, RefAudit, decisions_about, in_parts};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::parallel;
+
 use super::commits::Commits;
 use super::landings::all_landings;
 use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
 use super::rejected::last_rejected_versions;
-use crate::audit::account::starts::Values;
-use crate::audit::{DECISIONS_AT_ONCE, RefAudit, decisions_about, in_parts};
-use crate::charter::RefName;
 use crate::client::Result;
-use crate::consensus::{Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::parallel;
 
 /// A ledger, with the known values of its refs in direct mode.
 pub struct LedgerFacts<'a> {

@@ -3,13 +3,14 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use git_quorum_audit::{Backing, Location, RefAudit, decisions_about};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::RefProposal;
+
 use super::commits::Commits;
 use super::record::ChangeState;
-use crate::audit::{Backing, Location, RefAudit, decisions_about};
-use crate::charter::RefName;
-use crate::consensus::{Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
 
 /// Returns the state of each decision on the present chain of a ref.
 pub(crate) fn landings(

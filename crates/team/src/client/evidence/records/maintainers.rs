@@ -1,16 +1,16 @@
 //! Who could decide on the forge, and when (`ledger-spec/records.md`, section 7).
 
+use git_quorum_audit::judgements::causal_rank;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
 use git_quorum_forge_types::Account;
+use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::judgements::causal_rank;
-use crate::charter::MemberName;
 use crate::client::changes::forge::team_settings::notices_of_owners;
 use crate::client::changes::messages::notice_format::Notice;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::time::rfc3339;
 
 /// The maintainers from one moment on, until the next list.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Entry, EntryIndex};
 use git_quorum_forge_types::Account;
 
 use crate::client::changes::messages::notice_format::Observation;
 use crate::client::session::witnesses::Witnesses;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Entry, EntryIndex};
 
 /// Observations by the commits of their merges.
 pub(super) type Observations = HashMap<Oid, Observed>;

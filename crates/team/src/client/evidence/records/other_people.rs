@@ -1,13 +1,13 @@
 //! The people other than its author who have approved a change (`ledger-spec/records.md`, section
 //! 8).
 
+use git_quorum_audit::persons::other_persons;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::approvers::{ApprovalBasis, Approvers};
-use crate::audit::persons::other_persons;
-use crate::consensus::Tally;
-use crate::id::EntryId;
 
 /// A person other than the author who approved a change before it came in.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,11 +1,12 @@
 //! Reads from a repository the facts from which all records are made.
 
+use git_quorum_audit::account::Books;
+use git_quorum_audit::account::starts::Values;
+use git_quorum_audit::{RefAudit, audit_ref};
+
 use super::earlier_verdicts::Judge;
 use super::history::{BranchFacts, LedgerFacts, Records};
 use super::record::ForgeCommit;
-use crate::audit::account::Books;
-use crate::audit::account::starts::Values;
-use crate::audit::{RefAudit, audit_ref};
 use crate::client::Result;
 use crate::client::evidence::earlier::Predecessor;
 use crate::client::evidence::merges::branch::BranchView;

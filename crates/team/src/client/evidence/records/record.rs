@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::account::{EarlierVerdict, Fate};
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -9,12 +12,9 @@ use super::approvers::{Approvers, Rejection};
 use super::checks::{AuthorsPass, CheckRecord};
 use super::defects::{KnownDefect, by_line};
 use super::other_people::OtherPerson;
-use crate::audit::account::{EarlierVerdict, Fate};
-use crate::charter::{MemberName, RefName};
 use crate::client::evidence::applied_rule::AppliedRule;
 use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
 use crate::client::session::witnesses::Claim;
-use crate::id::{EntryId, Oid};
 
 /// A change of a protected ref, in either mode. Its texts are untrusted.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

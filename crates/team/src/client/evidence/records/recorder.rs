@@ -3,6 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
+use git_quorum_audit::people_changes::lists_person;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::time::rfc3339;
+
 use super::approvers::{ApprovalBasis, Approvers, author_as_member, rejections};
 use super::authors::{add_author, co_authors, git_author};
 use super::checks::{AuthorsPass, checks_of};
@@ -13,16 +19,11 @@ use super::observations::{Observations, Observed, observations_on};
 use super::other_people::{self, OtherPerson};
 use super::record::{ChangeRecord, ChangeState, ForgeCommit, Quorum};
 use super::testimony::Testimony;
-use crate::audit::people_changes::lists_person;
-use crate::charter::RefName;
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::evidence::applied_rule::AppliedRule;
 use crate::client::evidence::facts::{ProposalFacts, signed_facts};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::{Error, Result};
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
-use crate::time::rfc3339;
 
 /// Makes the records of one ref in one ledger.
 pub struct Recorder<'a> {

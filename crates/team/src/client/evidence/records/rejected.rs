@@ -3,12 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use git_quorum_core::consensus::{Proposal, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+
 use super::record::ChangeRecord;
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::reviewing::request_versions::rejections_of_version;
 use crate::client::changes::state::versions::replaced_changes;
-use crate::consensus::{Proposal, Tally};
-use crate::id::{EntryId, Oid};
 
 /// Returns the last rejected version of each change that has not come in, the earliest first.
 pub(crate) fn last_rejected_versions<'a>(

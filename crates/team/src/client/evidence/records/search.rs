@@ -2,13 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::{Location, audit_ref};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Statement;
+
 use super::defects::{KnownDefect, may_have_defects};
 use super::landings::all_landings;
 use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
 
-use crate::audit::{Location, audit_ref};
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::changes::reviewing::comments::statements_of_owners;
 use crate::client::changes::reviewing::request_versions::rejections_of_version;
@@ -17,8 +20,6 @@ use crate::client::evidence::facts::{ProposalFacts, signed_facts};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::ledger::Statement;
 
 /// Makes single records, without reading the whole history.
 pub(crate) struct Search<'a> {

@@ -3,15 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::audit::grounds::DecidingVotes;
-use crate::audit::provenance::panel_of;
-use crate::charter::{ApprovalThreshold, Charter, MemberName};
+use git_quorum_audit::grounds::DecidingVotes;
+use git_quorum_audit::provenance::panel_of;
+use git_quorum_core::charter::{ApprovalThreshold, Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{EntryIndex, Verdict};
+
 use crate::client::changes::forge::relayed::Relayed;
 use crate::client::evidence::facts::{ProposalFacts, ReviewFact};
 use crate::client::session::witnesses::{Claim, Witnesses};
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::{EntryIndex, Verdict};
 
 /// What members have signed about one proposal.
 pub struct Testimony<'a> {

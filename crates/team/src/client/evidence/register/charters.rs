@@ -1,15 +1,16 @@
 //! The charters that were in force, and what each of them allowed.
 
+use git_quorum_audit::account::dates::date_of;
+use git_quorum_audit::weakening::weakenings;
+use git_quorum_core::charter::{Charter, Member};
+use git_quorum_core::consensus::{ConditionKind, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::time::rfc3339;
+use git_quorum_repository::wording::{charter_changes, describe_policy};
+
 use super::model::{CharterMember, CharterPeriod};
-use crate::audit::account::dates::date_of;
-use crate::audit::weakening::weakenings;
-use crate::charter::{Charter, Member};
 use crate::client::evidence::records::maintainers::{MaintainerList, maintainer_lists};
 use crate::client::evidence::selection::Selection;
-use crate::consensus::{ConditionKind, Tally};
-use crate::id::EntryId;
-use crate::time::rfc3339;
-use crate::wording::{charter_changes, describe_policy};
 
 /// The charters and the lists of maintainers that were in force during a period, the earliest first.
 #[derive(Debug, Clone, Default)]

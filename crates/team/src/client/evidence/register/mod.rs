@@ -10,6 +10,16 @@ pub mod table;
 
 use std::collections::{BTreeSet, HashMap};
 
+use git_quorum_audit::Strictness;
+use git_quorum_audit::review_records::review_records;
+use git_quorum_audit::sample::draw;
+use git_quorum_core::consensus::{Proposal, Subject, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::analysis::flow::Flow;
+use git_quorum_repository::analysis::reviewers::reviewers;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::time::rfc3339;
+
 use super::books::values_after;
 use super::derivation::{Detail, Material, derive};
 use super::earlier::Predecessor;
@@ -20,11 +30,6 @@ use super::merges::report::ForgeReport;
 use super::selection::Selection;
 use super::values::audited_values;
 use super::violation::{note_on_published_copy, verify_with_progress};
-use crate::analysis::flow::Flow;
-use crate::analysis::reviewers::reviewers;
-use crate::audit::Strictness;
-use crate::audit::review_records::review_records;
-use crate::audit::sample::draw;
 use crate::client::answer::Answer;
 use crate::client::changes::landing::renewable::next_move;
 use crate::client::changes::state::proposal::ProposalState;
@@ -33,10 +38,6 @@ use crate::client::session::published::Refresh;
 use crate::client::session::ref_choice::choose_audited_ref;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Context, NextStep, Note};
-use crate::consensus::{Proposal, Subject, Tally};
-use crate::id::{EntryId, Oid};
-use crate::repo::Repo;
-use crate::time::rfc3339;
 
 pub(crate) use charters::charter_periods;
 

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{MemberKind, MemberName, RefName, RefPattern};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::analysis::flow::FlowStep;
+use git_quorum_repository::analysis::reviewers::Reviewer;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::analysis::flow::FlowStep;
-use crate::analysis::reviewers::Reviewer;
-use crate::charter::{MemberKind, MemberName, RefName, RefPattern};
 use crate::client::changes::state::proposal::ProposalState;
 use crate::client::evidence::facts::{ProposalFacts, Signer};
-use crate::consensus::Subject;
-use crate::id::EntryId;
 
 /// The decisions and charters of a period.
 #[derive(Debug, Clone)]

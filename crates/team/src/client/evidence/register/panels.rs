@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::consensus::Tally;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::model::ListedDecision;
 use crate::client::evidence::records::testimony::Testimony;
-use crate::consensus::Tally;
 
 /// What the reviews of voters say about the machines that hold their keys. Under an approval rule,
 /// its holders take the place of the voters.

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::charter::{MemberKind, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::Verdict;
+
 use super::model::{Delays, Exception, ListedDecision, Question, changes};
-use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::evidence::facts::{ProposalFacts, ReviewFact, Signer};
 use crate::client::evidence::records::testimony::Testimony;
-use crate::consensus::Tally;
-use crate::ledger::Verdict;
 
 /// Members that an auditor wants to know about.
 #[derive(Debug, Default)]

@@ -1,8 +1,9 @@
 //! The name under which a report's readers know the repository.
 
+use git_quorum_repository::repo::public_address;
+
 use crate::client::Result;
 use crate::client::session::Session;
-use crate::repo::public_address;
 
 #[derive(Debug, Clone, Default)]
 pub struct Repository {

@@ -2,11 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use git_quorum_audit::weakening::{RuleChange, rule_changes, weakens_policy};
+use git_quorum_audit::{DecisionAudit, ObjectCheck, Verification, commits_let_in};
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::Objects;
+
 use super::model::{ListedDecision, Question};
 use super::questions::{Suspects, questions_about};
-use crate::audit::weakening::{RuleChange, rule_changes, weakens_policy};
-use crate::audit::{DecisionAudit, ObjectCheck, Verification, commits_let_in};
-use crate::charter::{Charter, MemberName};
 use crate::client::evidence::audited_decision::problem_of;
 use crate::client::evidence::certificate::certificate_text;
 use crate::client::evidence::facts::proposal_facts;
@@ -16,9 +20,6 @@ use crate::client::evidence::records::landings::landings;
 use crate::client::evidence::records::record::ChangeState;
 use crate::client::evidence::unexplained::UnexplainedMove;
 use crate::client::session::Session;
-use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::repo::Objects;
 
 /// A proposal that was decided, by votes for itself or as a part of a batch.
 pub(super) struct Decided<'a> {

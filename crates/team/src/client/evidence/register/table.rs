@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -16,8 +18,6 @@ use crate::client::evidence::records::maintainers::{MaintainerList, maintainer_l
 use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::session::Session;
 use crate::client::session::witnesses::is_witness_name;
-use crate::consensus::Tally;
-use crate::id::EntryId;
 
 /// Who is behind the changes.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]

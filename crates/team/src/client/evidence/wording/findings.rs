@@ -1,16 +1,17 @@
 //! What each finding says: one line, and the details below it.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::quote::{Untrusted, first_few, without_credentials};
+use git_quorum_repository::time::rfc3339;
+use git_quorum_repository::wording::{counted, fault_kind, fault_rule, fault_sentence, with_and};
+
 use super::incidents::{self, position};
 use super::{handovers, phrases, rules, violations};
-use crate::charter::RefName;
 use crate::client::evidence::findings::kind::FindingKind;
 use crate::client::evidence::findings::model::{AuditFinding, Basis, DecisionHead, SightedFate};
 use crate::client::evidence::merges::branch::{BranchProblem, RewriteView};
 use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::{Note, SHOWN, describe_lane_event};
-use crate::quote::{Untrusted, first_few, without_credentials};
-use crate::time::rfc3339;
-use crate::wording::{counted, fault_kind, fault_rule, fault_sentence, with_and};
 
 /// Says what was found, in one line.
 pub fn summary(finding: &AuditFinding) -> String {

@@ -1,9 +1,10 @@
 //! The result for an earlier ledger.
 
+use git_quorum_core::consensus::NotASuccessor;
+use git_quorum_repository::wording::{counted, fault_sentence};
+
 use super::violations::violation;
 use crate::client::evidence::earlier::{EarlierLedger, EarlierProblem};
-use crate::consensus::NotASuccessor;
-use crate::wording::{counted, fault_sentence};
 
 /// Returns the result for an earlier ledger in one line.
 pub fn earlier_ledger(earlier: &EarlierLedger) -> String {

@@ -1,14 +1,15 @@
 //! What happened to a ref without a decision, and what has become of that.
 
+use git_quorum_audit::account::sightings::Sighted;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote::shell_word;
+use git_quorum_repository::time::rfc3339;
+use git_quorum_repository::wording::{counted, with_and};
+
 use super::phrases;
 use super::violations::unbacked;
-use crate::audit::account::sightings::Sighted;
 use crate::client::evidence::incidents::{Incident, Key, Nature, Outcome, WayOut};
 use crate::client::evidence::unexplained::MoveContent;
-use crate::id::Oid;
-use crate::quote::shell_word;
-use crate::time::rfc3339;
-use crate::wording::{counted, with_and};
 
 const NOBODY_SIGNS_A_PUSH: &str =
     "who pushed it is not recorded: a commit can name any author, so ask for the server's log";

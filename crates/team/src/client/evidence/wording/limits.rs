@@ -1,6 +1,7 @@
 //! What a report cannot prove.
 
-use crate::charter::MemberKind;
+use git_quorum_core::charter::MemberKind;
+
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::register::model::{Question, Register};
 

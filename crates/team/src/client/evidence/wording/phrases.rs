@@ -1,16 +1,17 @@
 //! Phrases that both the findings and the commands use.
 
-use crate::audit::account::sightings::Sighted;
-use crate::audit::account::{Acceptance, EarlierVerdict, Fate};
-use crate::charter::{MemberName, RefName};
+use git_quorum_audit::account::sightings::Sighted;
+use git_quorum_audit::account::{Acceptance, EarlierVerdict, Fate};
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::{and_more, counted, with_and, with_commas};
+
 use crate::client::Bounded;
 use crate::client::evidence::merges::commits::{AcceptedRange, AcknowledgementView};
 use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
 use crate::client::excerpt::{REASON, start_of};
-use crate::id::Oid;
-use crate::quote::{self, Untrusted};
-use crate::wording::{and_more, counted, with_and, with_commas};
 
 /// Says what became of a change, as the predicate of a sentence about it.
 pub fn what_became_of(record: &ChangeRecord) -> String {

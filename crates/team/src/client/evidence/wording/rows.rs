@@ -1,9 +1,10 @@
 //! What stands beside the status of a commit, in `why` and in `audit --commits`.
 
+use git_quorum_audit::account::{CommitStatus, EarlierVerdict, Row, Way};
+use git_quorum_repository::quote;
+
 use super::phrases::{acceptance, earlier_verdict, inherited, witnesses};
-use crate::audit::account::{CommitStatus, EarlierVerdict, Row, Way};
 use crate::client::evidence::explanation::model::{PathKind, Remark, Source};
-use crate::quote;
 
 /// Spells out the facts of a row, and then the `earlier` rejections that bear on its change.
 pub fn remarks(row: &Row, earlier: &[EarlierVerdict]) -> Vec<String> {

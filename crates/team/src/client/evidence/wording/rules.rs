@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::audit::approval_changes::{ApprovalChange, Approved};
-use crate::audit::people_changes::{PeopleChange, PeopleChangeKind};
-use crate::audit::weakening::RuleChange;
-use crate::charter::{Charter, Condition, RefName};
+use git_quorum_audit::approval_changes::{ApprovalChange, Approved};
+use git_quorum_audit::people_changes::{PeopleChange, PeopleChangeKind};
+use git_quorum_audit::weakening::RuleChange;
+use git_quorum_core::charter::{Charter, Condition, RefName};
+use git_quorum_repository::quote::{Untrusted, first_few};
+use git_quorum_repository::wording::{charter_changes, describe_approvals, with_and, with_or};
+
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::evidence::findings::model::CharterOverride;
-use crate::quote::{Untrusted, first_few};
-use crate::wording::{charter_changes, describe_approvals, with_and, with_or};
 
 /// How many refs and how many conditions a summary names.
 const NAMED: usize = 4;

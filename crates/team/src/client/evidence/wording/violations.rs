@@ -2,15 +2,16 @@
 
 use std::fmt::Display;
 
-use crate::audit::walk::RewriteCause;
-use crate::audit::{Backing, Location, Violation};
-use crate::charter::RefName;
+use git_quorum_audit::walk::RewriteCause;
+use git_quorum_audit::{Backing, Location, Violation};
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::store::{BindingError, BoundField};
+use git_quorum_repository::wording::{broken_slot, counted, with_commas};
+
 use crate::client::evidence::merges::branch::{BranchProblem, RewriteView};
 use crate::client::evidence::violation::Uncompared;
-use crate::id::Oid;
-use crate::quote;
-use crate::store::{BindingError, BoundField};
-use crate::wording::{broken_slot, counted, with_commas};
 
 /// How many lost commits a sentence names.
 const NAMED: usize = 3;

@@ -5,9 +5,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::CheckReport;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Prepared, Repo};
+use git_quorum_repository::store::{Soundness, check_binding};
+
 use super::command::{CheckCommand, SecondOpinion};
 use super::log::{Logs, RunLog};
-use crate::charter::MemberName;
 use crate::client::changes::checks::check::{
     CheckOutcome, check_whole, note_on_lacking, prepare_check, proposed_commit,
 };
@@ -15,11 +21,6 @@ use crate::client::changes::checks::disputes::disputes;
 use crate::client::error::Result;
 use crate::client::masking::SecretValues;
 use crate::client::session::Session;
-use crate::id::{EntryId, Oid};
-use crate::ledger::CheckReport;
-use crate::quote;
-use crate::repo::{Prepared, Repo};
-use crate::store::{Soundness, check_binding};
 
 /// The first and the longest pause before a check without a result runs again.
 pub const CHECK_BACKOFF: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(600));

@@ -7,6 +7,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use git_quorum_core::consensus::{Slot, State};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::backoff::Backoff;
+use git_quorum_repository::confine::Confinement;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+
 use super::check_run::{
     CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
 };
@@ -17,7 +25,6 @@ use super::log::Logs;
 use super::neighbours::Neighbours;
 use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
-use crate::backoff::Backoff;
 use crate::client::changes::checks::check::{CheckOutcome, check};
 use crate::client::changes::checks::no_result::announce_no_result;
 use crate::client::changes::checks::retry::{evidence_of_retry, requested_runs};
@@ -29,12 +36,6 @@ use crate::client::session::watch_mark::{CheckOf, mark_given_up};
 use crate::client::session::watch_report::RunningCheck;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, Context, Retry};
-use crate::confine::Confinement;
-use crate::consensus::{Slot, State};
-use crate::id::EntryId;
-use crate::ledger::Statement;
-use crate::quote;
-use crate::repo::Repo;
 
 /// What happened to a check.
 #[derive(Debug, Clone, PartialEq, Eq)]

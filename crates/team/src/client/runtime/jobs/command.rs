@@ -5,9 +5,10 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use git_quorum_core::charter::MemberName;
+
 use super::extra_files::ExtraFiles;
 use super::full_disk::{is_full, watching_disks};
-use crate::charter::MemberName;
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::check::{CheckOutcome, outcome_of};
 use crate::client::changes::checks::no_result::FailedInConfinement;
@@ -15,10 +16,11 @@ use crate::client::changes::checks::retry::SECOND_RUN;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 pub use crate::client::session::test_settings::runner;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::confine;
+use git_quorum_repository::repo::{IsolatedCommand, Prepared, Repo, remove_all, runner_prefix};
+
 use crate::client::{Code, NextStep};
-use crate::confine;
-use crate::id::{EntryId, Oid};
-use crate::repo::{IsolatedCommand, Prepared, Repo, remove_all, runner_prefix};
 
 /// How commands run.
 #[derive(Debug, Clone)]

@@ -1,10 +1,11 @@
 //! Puts a command on proposed files into confinement.
 
+use git_quorum_repository::confine::Confinement;
+use git_quorum_repository::repo::{IsolatedCommand, Repo};
+
 use super::command::{CheckCommand, RunOptions, runner};
 use crate::client::Code;
 use crate::client::error::{Error, Result};
-use crate::confine::Confinement;
-use crate::repo::{IsolatedCommand, Repo};
 
 impl RunOptions {
     /// Returns a request of these options in confinement.

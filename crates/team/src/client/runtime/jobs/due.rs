@@ -1,10 +1,11 @@
 //! When the run of a check is still due. `watch --checks` and panels share this rule, and both get
 //! the checks to start from [`Tally::due_checks`].
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, Oid};
+
 use crate::client::changes::checks::retry::requested_runs;
-use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
 
 /// One member's run of a check on a proposal.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
+use git_quorum_repository::repo::{Prepared, remove_all};
 use serde::Deserialize;
 
 use crate::client::error::{Error, Result};
 use crate::client::masking::is_name_of_secret;
-use crate::repo::{Prepared, remove_all};
 
 /// The longest value that can be ordinary, in bytes.
 const ORDINARY_BYTES: usize = 12;

@@ -11,15 +11,15 @@ use std::io::{self, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use anstyle_parse::{Parser, Perform, Utf8Parser};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::limits;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
 
-use crate::charter::MemberName;
 use crate::client::error::Result;
 use crate::client::input::number_in_settings;
 use crate::client::masking::{SecretValues, mask_suspected};
-use crate::id::{Digest, EntryId};
-use crate::ledger::limits;
-use crate::quote;
-use crate::repo::Repo;
 
 /// How much of the start of the output a file keeps, in bytes.
 const START_BYTES: usize = 1 << 24;
@@ -353,7 +353,7 @@ mod tests {
 
     #[test]
     fn a_masked_file_has_no_secret_that_came_in_two_pieces() {
-        let sandbox = crate::repo::testing::Sandbox::new();
+        let sandbox = git_quorum_repository::repo::testing::Sandbox::new();
         let repo = sandbox.bare("r");
         let logs = Logs::at(repo.git_dir()).masked(true);
         let variables = [("KEY", "sesame"), ("CI", "true"), ("JAVA_HOME", "/usr")];

@@ -4,9 +4,10 @@
 use std::fs::{File, TryLockError};
 use std::path::PathBuf;
 
+use git_quorum_core::id::EntryId;
+
 use crate::client::Context;
 use crate::client::file::create_private_directory;
-use crate::id::EntryId;
 
 /// Without the marks, members only start more runs. So every failure here is ignored.
 pub(super) struct Neighbours {

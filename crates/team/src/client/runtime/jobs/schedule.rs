@@ -4,10 +4,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ProposalReport, Slot, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::backoff::time_between;
+
 use super::due::CheckId;
 use super::turns::Turns;
-use crate::backoff::time_between;
-use crate::charter::MemberName;
 use crate::client::changes::checks::giving_way::{cause, is_called_slow, is_set_apart, yields};
 use crate::client::changes::checks::no_result::notices_with_cause;
 use crate::client::changes::checks::retry::requested_runs;
@@ -21,9 +25,6 @@ use crate::client::error::Result;
 use crate::client::session::remote::Remote;
 use crate::client::session::watch_mark::CheckOf;
 use crate::client::session::writer::Writer;
-use crate::consensus::{ProposalReport, Slot, Tally};
-use crate::id::EntryId;
-use crate::ledger::Statement;
 
 /// A run that has begun.
 #[derive(Clone)]

@@ -2,11 +2,16 @@
 
 use std::ffi::OsString;
 
+use git_quorum_audit::evidence_line::{EvidenceLine, TrialOutcome};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_repository::confine::Confinement;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Ident, MergeOutcome, ReusedFolder};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::command::{RunOptions, runner};
-use crate::audit::evidence_line::{EvidenceLine, TrialOutcome};
 use crate::client::answer::Answer;
 use crate::client::changes::checks::check::{outcome_of, proposed_commit, refuse_lacking};
 use crate::client::changes::reviewing::diff::{
@@ -16,11 +21,6 @@ use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::{Code, NextStep, SHOWN};
-use crate::confine::Confinement;
-use crate::consensus::Subject;
-use crate::id::{Digest, EntryId, Oid};
-use crate::quote;
-use crate::repo::{Ident, MergeOutcome, ReusedFolder};
 
 /// A command to try on a proposal.
 #[derive(Debug, Clone)]

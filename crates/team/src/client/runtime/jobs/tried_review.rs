@@ -1,15 +1,16 @@
 //! A review that runs a command first, and signs how it ended as evidence.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::ledger::{Review, Verdict};
+
 use super::command::{RunOptions, shell_command};
 use super::log::RunLog;
 use super::trial::{Trial, try_proposal};
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::reviewing::review::{ReviewOptions, review_with};
 use crate::client::error::{Error, Result};
 use crate::client::{Code, Context, Note, WriteOptions, Writer};
-use crate::ledger::{Review, Verdict};
 
 /// A review, and the command that comes before it.
 #[derive(Debug, Clone)]

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::backoff::time_between;
 use serde::{Deserialize, Serialize};
 
-use crate::backoff::time_between;
-use crate::charter::MemberName;
 use crate::client::changes::checks::giving_way::allowed_time;
 use crate::client::error::{Error, Result};
 use crate::client::file::json_line;
-use crate::id::EntryId;
 
 /// How many round timeouts a turn lasts beyond the time for the command.
 const TURN_TIMEOUTS: u32 = 6;

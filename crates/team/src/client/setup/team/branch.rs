@@ -1,12 +1,13 @@
 //! The branch that a new team protects, and the commit that its members start from.
 
-use crate::charter::{RefName, RefPattern};
+use git_quorum_core::charter::{RefName, RefPattern};
+use git_quorum_core::id::{ObjectFormat, Oid};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+
 use crate::client::charter::file::parse_pattern;
 use crate::client::{Code, Error, Result};
-use crate::hint::Hint;
-use crate::id::{ObjectFormat, Oid};
-use crate::quote;
-use crate::repo::Repo;
 
 /// Returns the remote's default branch. The branch that is checked out may be a topic, so it counts
 /// only while the remote has no branch.
@@ -111,8 +112,9 @@ pub(super) fn no_remote(repo: &Repo, protected: &RefPattern) -> Error {
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_repository::repo::testing::Sandbox;
+
     use super::*;
-    use crate::repo::testing::Sandbox;
 
     #[test]
     fn a_remote_that_does_not_answer_is_not_said_to_lack_the_branch() {

@@ -2,8 +2,13 @@
 
 use std::path::PathBuf;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::with_and;
+
 use super::recorded_paths;
-use crate::charter::MemberName;
 use crate::client::changes::state::status::is_pending;
 use crate::client::session::identity::not_a_member;
 use crate::client::session::own_key::OwnKey;
@@ -11,10 +16,6 @@ use crate::client::session::{MEMBER_KEY, configured_member};
 use crate::client::setup::join::join_with_requested_key;
 use crate::client::setup::join_request::{JoinRequest, Wishes};
 use crate::client::{Code, Context, Error, Result, Session, parse_name};
-use crate::hint::Hint;
-use crate::quote;
-use crate::repo::Repo;
-use crate::wording::with_and;
 
 /// The directory in which a member works. Somebody may have deleted it.
 #[derive(Clone, PartialEq, Eq)]

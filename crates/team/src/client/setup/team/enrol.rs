@@ -2,17 +2,18 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::with_and;
+
 use super::directories::known_directories;
 use super::new::install_hooks;
-use crate::charter::MemberName;
 use crate::client::session::backend;
 use crate::client::session::configured_member;
 use crate::client::session::own_key::{OwnKey, join_with_id};
 use crate::client::setup::join::{Join, join};
 use crate::client::{Code, Context, Error, Note, Result, Session, pinned_ledger};
-use crate::hint::Hint;
-use crate::repo::Repo;
-use crate::wording::with_and;
 
 /// Does what is left of joining. A clone that has joined needs no network for this.
 ///

@@ -2,16 +2,17 @@
 
 use std::{fs, io};
 
+use git_quorum_gate::install::Uninstalled;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{RefEdit, Repo, STACKS_DIR};
+use git_quorum_repository::wording::counted;
+
 use super::recorded_paths;
 use crate::client::session::backend;
 use crate::client::session::watch_mark::running_watchers;
 use crate::client::setup::install::{Uninstall, uninstall};
 use crate::client::{Answer, Code, Error, Result};
-use crate::hint::Hint;
-use crate::install::Uninstalled;
-use crate::quote;
-use crate::repo::{RefEdit, Repo, STACKS_DIR};
-use crate::wording::counted;
 
 /// Removes the hooks, the ledger's refs, the settings, the caches, and the worktrees of `team new`
 /// that hold no work. Keys and sign states stay, because they are outside the clone. It can be run

@@ -5,16 +5,22 @@ use std::error::Error as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use git_quorum_audit::account::notebook::Notebook;
+use git_quorum_core::charter::{
+    Charter, Member, MemberKind, MemberName, PathPattern, PublicKey, RefPattern, Version,
+};
+use git_quorum_core::id::{EntryId, LedgerNonce, Oid};
+use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Repo, RepoError};
+use git_quorum_repository::store::find_ledgers;
+use git_quorum_repository::store::{Trust, load};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::{default_branch, local_branch, local_value, no_remote, pushed_value};
 use super::own_team::find_own_team;
 use super::recorded_paths;
-use crate::audit::account::notebook::Notebook;
-use crate::charter::{
-    Charter, Member, MemberKind, MemberName, PathPattern, PublicKey, RefPattern, Version,
-};
 use crate::client::charter::approvals::Approvals;
 use crate::client::charter::approvers::add_approvers;
 use crate::client::charter::approvers::requirements_for;
@@ -38,12 +44,6 @@ use crate::client::{
     Answer, Code, Context, Error, NextStep, Note, Outcome, Result, WriteOptions, check_whole,
     choose_remote, public_key,
 };
-use crate::hint::{Hint, Rank};
-use crate::id::{EntryId, LedgerNonce, Oid};
-use crate::quote;
-use crate::repo::{Repo, RepoError};
-use crate::store::find_ledgers;
-use crate::store::{Trust, load};
 
 /// The settings that a member's clone takes over. A worktree shares all settings.
 const COPIED: &[&str] = &[
@@ -73,7 +73,7 @@ pub struct NewTeam {
     pub parent: Option<PathBuf>,
     /// Whether members get clones instead of worktrees.
     pub clones: bool,
-    /// Random bytes from [`new_nonce`](crate::signer::new_nonce).
+    /// Random bytes from [`new_nonce`](git_quorum_repository::signer::new_nonce).
     pub nonce: LedgerNonce,
 }
 

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::charter::{MemberName, PublicKey};
+use git_quorum_core::charter::{MemberName, PublicKey};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::{Trust, fetch_genesis, load};
+
 use crate::client::file::directory_of;
 use crate::client::session::own_key::OwnKey;
 use crate::client::{Context, Result, choose_remote};
-use crate::id::EntryId;
-use crate::repo::Repo;
-use crate::store::{Trust, fetch_genesis, load};
 
 pub(super) struct OwnTeam {
     pub ledger: EntryId,

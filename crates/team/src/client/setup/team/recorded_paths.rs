@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::charter::MemberName;
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::repo::Repo;
+
 use crate::client::error::{Result, path_setting};
 use crate::client::session::{TEAM_KEYS, configured_member};
-use crate::repo::Repo;
 
 fn directory_setting(member: &MemberName) -> String {
     format!("quorum.team.{member}.folder")

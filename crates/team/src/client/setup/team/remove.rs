@@ -3,11 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use git_quorum_core::charter::{MemberName, ProposedCharter};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::{RefEdit, Repo};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::recorded_paths;
-use crate::charter::{MemberName, ProposedCharter};
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::propose::{NextCharter, ProposeCharter, plan_charter, propose_charter};
@@ -16,9 +19,6 @@ use crate::client::{
     Answer, Bounded, Code, Context, Error, NextStep, Result, SHOWN, Session, WriteOptions, Writer,
     choose_remote,
 };
-use crate::hint::Hint;
-use crate::id::EntryId;
-use crate::repo::{RefEdit, Repo};
 
 /// A member to remove.
 #[derive(Debug, Clone)]

@@ -4,22 +4,23 @@ use git_quorum_forge::{CheckState, JobLog};
 
 use super::cause::Cause;
 pub(super) use super::ci_state::Ci;
+use git_quorum_audit::evidence_line::{EvidenceLine, NoCi};
+use git_quorum_core::consensus::{ConditionKind, ConditionReport, ProposalReport, head_evidence};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{CheckReport, Statement, limits};
+use git_quorum_repository::backoff::time_between;
+use git_quorum_repository::wording::{and_more, with_commas};
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::messages::notices::needs_person;
+use git_quorum_team::client::changes::state::objection::signed_report;
+
 use super::ci_state::{self, Wait, is_waiver};
 use super::input::Input;
 use super::plan::Planning;
 use super::untrusted;
-use crate::audit::evidence_line::{EvidenceLine, NoCi};
-use crate::backoff::time_between;
-use crate::client::Result;
-use crate::client::changes::messages::notices::needs_person;
-use crate::client::changes::state::objection::signed_report;
-use crate::consensus::{ConditionKind, ConditionReport, ProposalReport, head_evidence};
-use crate::id::Oid;
-use crate::ledger::{CheckReport, Statement, limits};
 use crate::service::forge::requests::settings::{CI_CHECK, CiRule};
 use crate::service::forge::requests::view::SeenRequest;
 use crate::service::state::request::CiHold;
-use crate::wording::{and_more, with_commas};
 use crate::workflows::Versions;
 
 /// How many runs a report names as passed, and as skipped.

@@ -1,15 +1,15 @@
 //! Compares what the forge reports for a head with what is expected (`ledger-spec/forge-ci.md`).
 
+use git_quorum_audit::evidence_line::{MaintainerAct, NoCi};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::head_of_report;
+use git_quorum_core::ledger::{CheckReport, Entry, Statement};
 use git_quorum_forge::ci::{self, Policy, Reports, Verdict};
 use git_quorum_forge::{CheckState, JobLog};
+use git_quorum_repository::backoff::time_between;
 
 use super::cure::Cure;
 use super::input::Input;
-use crate::audit::evidence_line::{MaintainerAct, NoCi};
-use crate::backoff::time_between;
-use crate::charter::MemberName;
-use crate::consensus::head_of_report;
-use crate::ledger::{CheckReport, Entry, Statement};
 use crate::service::forge::requests::settings::{CI_CHECK, CiRule, OutsideCi, STATUS};
 use crate::service::forge::requests::view::SeenCi;
 use crate::service::state::request::CiHold;

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::{EntryId, Oid};
+
 use super::cause::Cause;
 use super::checks::Ci;
 use super::input::{HeadFacts, Input};
@@ -11,7 +13,6 @@ use super::maintainers::Maintainers;
 use super::people::People;
 use super::plan::{Candidate, CheckedHead, LiveProposal, LiveVersion, Planning};
 use super::{checks, live, local, merging, revoking, status, tips, witness};
-use crate::id::{EntryId, Oid};
 use crate::service::forge::requests::view::SeenRequest;
 use crate::service::state::request::HeadState;
 

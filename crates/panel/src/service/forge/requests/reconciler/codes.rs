@@ -3,14 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::input::Input;
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::request_versions::{
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::changes::reviewing::request_versions::{
     SignedReview, equal_proposals, reviews_of_version,
 };
-use crate::client::session::witnesses::Witnesses;
-use crate::id::{Digest, EntryId, Oid};
-use crate::ledger::Verdict;
+use git_quorum_team::client::session::witnesses::Witnesses;
+
+use super::input::Input;
 
 /// How many hexadecimal digits a code has.
 const DIGITS: usize = 8;

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_core::consensus::{Period, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Head, Receipt};
 use git_quorum_forge::Request;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::forge::attendance::Attendance;
 
-use crate::charter::{Charter, MemberName};
-use crate::client::Result;
-use crate::client::changes::forge::attendance::Attendance;
-use crate::consensus::{Period, Tally};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Head, Receipt};
 use crate::service::forge::requests::settings::RequestSettings;
 use crate::service::forge::requests::view::{ForgeView, SeenRequest};
 use crate::service::forge::requests::waits::Waits;

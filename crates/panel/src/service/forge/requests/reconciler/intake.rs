@@ -1,6 +1,9 @@
 //! Which requests the panel takes, and their proposals.
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Receipt, Statement, Withdraw};
 use git_quorum_forge::Answer;
+use git_quorum_team::client::Result;
 
 use super::cause::Cause;
 use super::input::{HeadFacts, Input};
@@ -8,9 +11,6 @@ use super::live::{self, Liveness};
 use super::machines::{speaker, waiting};
 use super::plan::{Action, NewProposal, Planning};
 use super::untrusted;
-use crate::client::Result;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Receipt, Statement, Withdraw};
 use crate::service::forge::requests::view::SeenRequest;
 use crate::service::state::request::HeadState;
 

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ProposalReport, State};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::forge::inherited::unanswered_by_owners;
+
 use super::cause::Cause;
 use super::input::{HeadFacts, Input};
 use super::plan::Planning;
-use crate::charter::MemberName;
-use crate::client::Result;
-use crate::client::changes::forge::inherited::unanswered_by_owners;
-use crate::consensus::{ProposalReport, State};
-use crate::id::{EntryId, Oid};
-use crate::ledger::Verdict;
 use crate::service::forge::requests::view::SeenRequest;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

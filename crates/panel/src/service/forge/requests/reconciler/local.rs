@@ -1,6 +1,9 @@
 //! Local changes: the panel opens a request for each one that its reviewers approve.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::limits;
 use git_quorum_forge::{NewRequest, text};
+use git_quorum_team::client::Result;
 
 use super::cause::Cause;
 use super::input::HeadFacts;
@@ -8,9 +11,6 @@ use super::live::{self, Liveness};
 use super::machines::waiting;
 use super::plan::{Action, CheckedHead, LiveProposal, Planning};
 use super::{checks, untrusted};
-use crate::client::Result;
-use crate::id::EntryId;
-use crate::ledger::limits;
 use crate::service::forge::requests::view::{OWN_BRANCH, SeenRequest};
 
 /// Takes the local changes without an open request a step further, and deletes their old branches.

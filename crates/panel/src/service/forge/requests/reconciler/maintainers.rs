@@ -2,15 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::evidence_line::{MaintainerAct, Source};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ConditionReport, ProposalReport};
 use git_quorum_forge::Account;
+use git_quorum_team::client::changes::reviewing::request_versions::{
+    SignedReview, rejections_of_version,
+};
 
 use super::codes::{self, FindingsCode};
 use super::people::People;
 use super::untrusted;
-use crate::audit::evidence_line::{MaintainerAct, Source};
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::request_versions::{SignedReview, rejections_of_version};
-use crate::consensus::{ConditionReport, ProposalReport};
 use crate::service::forge::requests::command::{Command, Place};
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::settings::{CI_CHECK, MAINTAINER_REQUIREMENT};

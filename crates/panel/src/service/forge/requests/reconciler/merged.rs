@@ -1,14 +1,15 @@
 //! What follows a merge: receipts, revocations and follow-ups
 //! (`ledger-spec/pull-requests.md`, "After a merge").
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Receipt;
+use git_quorum_team::client::Result;
+
 use super::cause::Cause;
 use super::input::Input;
 use super::machines::waiting;
 use super::plan::{CheckedHead, LiveProposal, Planning};
 use super::{checks, intake, live, receipts, revoking};
-use crate::client::Result;
-use crate::id::{EntryId, Oid};
-use crate::ledger::Receipt;
 use crate::service::forge::requests::view::SeenRequest;
 
 /// Records the merge of a request that left the branch at `after`.

@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{Answer, MergeMethod};
+use git_quorum_repository::backoff::time_between;
+use git_quorum_repository::repo::lock_command;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::changes::forge::inherited::last_without_history;
+use git_quorum_team::client::changes::messages::notices::needs_person;
 
 use super::input::Input;
 use super::people::People;
 use super::plan::{Action, Candidate, Planning};
 use super::{status, untrusted};
-use crate::backoff::time_between;
-use crate::client::Result;
-use crate::client::changes::forge::inherited::last_without_history;
-use crate::client::changes::messages::notices::needs_person;
-use crate::id::EntryId;
-use crate::ledger::Verdict;
-use crate::repo::lock_command;
 use crate::service::forge::requests::view::{Refusal, SeenCi, SeenRequest};
 use crate::service::forge::requests::waits::Awaited;
 use crate::service::state::request::{HeadState, NotMerged};

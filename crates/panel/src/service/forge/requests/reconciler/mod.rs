@@ -38,8 +38,9 @@ pub(crate) use page::{layout, markdown};
 pub(crate) use plan::{Action, NewProposal, PageWrite, Plan};
 pub(crate) use plan::{CheckedHead, LiveProposal};
 
+use git_quorum_team::client::Result;
+
 use super::view::SeenRequest;
-use crate::client::Result;
 use crate::service::state::request::HeadState;
 use cause::Cause;
 use machines::{speaker, waiting};

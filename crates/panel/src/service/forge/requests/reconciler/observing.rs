@@ -1,11 +1,11 @@
 //! Signs the observation of a merged request (`ledger-spec/records.md`, section 1).
 
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::Account;
+use git_quorum_team::client::changes::messages::notice_format::Observation;
 
 use super::plan::Planning;
 use super::untrusted;
-use crate::client::changes::messages::notice_format::Observation;
-use crate::id::{EntryId, Oid};
 use crate::service::forge::requests::view::SeenRequest;
 
 /// Plans the observation of a request whose merge left the branch at `commit`, unless it has one.

@@ -1,11 +1,12 @@
 //! Takes an open request a step further.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::Result;
+
 use super::input::{HeadFacts, Input};
 use super::live::{self, Liveness};
 use super::plan::{LiveVersion, Planning};
 use super::{clearing, intake, local, revoking};
-use crate::client::Result;
-use crate::id::EntryId;
 use crate::service::forge::requests::view::SeenRequest;
 use crate::service::state::request::HeadState;
 

@@ -1,10 +1,10 @@
 //! Who has written a version of a request, and who has approved it on the forge
 //! (`ledger-spec/request-page.md`, "One version" and "Somebody else").
 
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::{Account, Kind, Push};
 
 use super::input::Input;
-use crate::id::{EntryId, Oid};
 use crate::service::forge::requests::conversation::{Conversation, PersonsReview};
 use crate::service::forge::requests::view::SeenRequest;
 

@@ -3,19 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Period, ProposalReport};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{ForgeStatement, PullRequest, Receipt, Statement};
 use git_quorum_forge::{MergeMethod, NewRequest, NewReview, Post, Status};
+use git_quorum_team::client::Error;
+use git_quorum_team::client::changes::messages::notice_format::{CallReason, Notice};
+use git_quorum_team::client::changes::messages::notices::{may_ask_for_person, needs_person};
 
 use super::cause::Cause;
 use super::ci_state::Ci;
 use super::input::{HeadFacts, Input};
 use super::maintainers::Maintainers;
-use crate::charter::MemberName;
-use crate::client::Error;
-use crate::client::changes::messages::notice_format::{CallReason, Notice};
-use crate::client::changes::messages::notices::{may_ask_for_person, needs_person};
-use crate::consensus::{Period, ProposalReport};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{ForgeStatement, PullRequest, Receipt, Statement};
 use crate::service::forge::requests::view::{Intent, SeenRequest};
 use crate::service::forge::requests::waits::Awaited;
 use crate::service::state::request::{HeadState, OpenRequest};

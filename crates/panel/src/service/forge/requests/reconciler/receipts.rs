@@ -4,11 +4,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Receipt;
+use git_quorum_team::client::Result;
+
 use super::input::Input;
 use super::plan::Planning;
-use crate::client::Result;
-use crate::id::{EntryId, Oid};
-use crate::ledger::Receipt;
 use crate::service::forge::requests::view::SeenRequest;
 
 /// How many of the newest gaps are searched. Each can cost one merge for each clearance.

@@ -1,19 +1,19 @@
 //! Ends proposals: withdrawals and revocations (`ledger-spec/pull-requests.md`, "Revoking").
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Revoke, Withdraw};
 use git_quorum_forge::{CheckState, Status};
+use git_quorum_repository::store::supported_heads;
 
 use super::cause::Cause;
 use super::input::Input;
 use super::live;
 use super::machines::{speaker, waiting};
 use super::plan::{Action, Planning};
-use crate::charter::MemberName;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Revoke, Withdraw};
 use crate::service::forge::requests::settings::STATUS;
 use crate::service::forge::requests::view::{Intent, SeenRequest};
 use crate::service::state::request::HeadState;
-use crate::store::supported_heads;
 
 /// Notes that a proposal is no longer live, and withdraws it if it is the panel's.
 pub(super) fn end(planning: &mut Planning<'_>, id: EntryId, cause: Cause) {

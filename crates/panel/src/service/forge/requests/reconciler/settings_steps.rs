@@ -1,8 +1,9 @@
 //! Says how an owner changes a setting. Each text completes "The owner can".
 
+use git_quorum_repository::quote;
+use git_quorum_team::client::session::machines::witnesses;
+
 use super::input::Input;
-use crate::client::session::machines::witnesses;
-use crate::quote;
 
 pub(super) fn expect_no_ci(input: &Input<'_>) -> String {
     run_with(input, "--expect ''")

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::{CheckState, Status};
 
 use super::input::Input;
 use super::plan::{Action, Planning};
-use crate::id::Oid;
 use crate::service::forge::requests::settings::STATUS;
 use crate::service::forge::requests::view::SeenRequest;
 

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ConditionKind, ProposalReport, State};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{CheckState, MergeMethod, Status, text};
+use git_quorum_team::client::changes::messages::notices::{is_disputed, needs_person};
+use git_quorum_team::client::changes::reviewing::request_versions::carried_rejections;
 
 use super::checks::{self, Ci};
 use super::input::{HeadFacts, Input};
 use super::plan::{Action, LiveVersion, Planning};
 use super::{live, untrusted};
-use crate::charter::MemberName;
-use crate::client::changes::messages::notices::{is_disputed, needs_person};
-use crate::client::changes::reviewing::request_versions::carried_rejections;
-use crate::consensus::{ConditionKind, ProposalReport, State};
-use crate::id::EntryId;
-use crate::ledger::Verdict;
 use crate::service::forge::requests::settings::{MAINTAINER_REQUIREMENT, STATUS};
 use crate::service::forge::requests::view::SeenRequest;
 use crate::service::state::request::{CiHold, Decision, HeadState, OpenRequest, UnprovableMerge};

@@ -1,10 +1,11 @@
 //! The tips that voters sign (`ledger-spec/pull-requests.md`, "Tips and the commit status").
 
+use git_quorum_core::consensus::Signed;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Head, Tip};
+
 use super::input::Input;
 use super::plan::Planning;
-use crate::consensus::Signed;
-use crate::id::EntryId;
-use crate::ledger::{Head, Tip};
 use crate::service::forge::requests::view::Intent;
 
 /// Has the voters sign the value of the branch, unless it is seen.

@@ -3,12 +3,13 @@
 //! Somebody may have merged with Git. Gitea can also move the branch and leave the request open, if
 //! a panel dies during its call.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::store::supported_heads;
+
 use super::plan::{Action, Planning};
 use super::{merging, receipts, revoking, status};
-use crate::id::EntryId;
 use crate::service::forge::requests::view::{Intent, SeenRequest};
 use crate::service::state::request::HeadState;
-use crate::store::supported_heads;
 
 /// Records such merges of a request's proposals. Returns whether its present head is merged.
 pub(super) fn advance(

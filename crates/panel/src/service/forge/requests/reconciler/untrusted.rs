@@ -1,11 +1,10 @@
 //! Fits what people write on the forge into the limits of an entry.
 
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{PullRequest, limits};
 use git_quorum_forge::Request;
-
-use crate::client::excerpt::clipped;
-use crate::client::{Code, Error, Result};
-use crate::id::EntryId;
-use crate::ledger::{PullRequest, limits};
+use git_quorum_team::client::excerpt::clipped;
+use git_quorum_team::client::{Code, Error, Result};
 
 /// The longest text that is taken from the forge, in bytes. It leaves room for our own words.
 const TEXT_BYTES: usize = limits::TEXT_BYTES / 2;

@@ -1,26 +1,29 @@
 //! Makes the ledger say what maintainers have done (`ledger-spec/request-page.md`, "Acts of
 //! maintainers").
 
+use git_quorum_audit::evidence_line::{EvidenceKind, EvidenceLine, MaintainerAct};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ConditionKind, ProposalReport, head_evidence};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Review, Verdict, limits};
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::forge::relayed::REASON;
+use git_quorum_team::client::changes::reviewing::finding_state::{
+    Mark, findings_without_maintainers,
+};
+use git_quorum_team::client::changes::reviewing::findings::latest_reviews;
+use git_quorum_team::client::changes::reviewing::request_versions::{
+    SignedReview, is_answered_by_maintainer,
+};
+use git_quorum_team::client::excerpt::clipped;
+
 use super::cause::Cause;
 use super::ci_state::is_waiver;
 use super::input::Input;
 use super::maintainers::{Maintainers, Ruling};
 use super::plan::Planning;
 use super::{checks, revoking, untrusted};
-use crate::audit::evidence_line::{EvidenceKind, EvidenceLine, MaintainerAct};
-use crate::charter::MemberName;
-use crate::client::changes::forge::relayed::REASON;
-use crate::client::changes::reviewing::finding_state::{Mark, findings_without_maintainers};
-use crate::client::changes::reviewing::findings::latest_reviews;
-use crate::client::changes::reviewing::request_versions::{
-    SignedReview, is_answered_by_maintainer,
-};
-use crate::client::excerpt::clipped;
-use crate::consensus::{ConditionKind, ProposalReport, head_evidence};
-use crate::id::EntryId;
-use crate::ledger::{Review, Verdict, limits};
 use crate::service::forge::requests::verb::Verb;
-use crate::wording::with_and;
 
 /// How many marks of one review name the maintainers. Hundreds of such marks would not fit.
 const FULL_MARKS: usize = 20;

@@ -1,14 +1,14 @@
 //! Entries with which a faulty machine tries to clear a request, to hold it, or to get another
 //! machine convicted. Its panel is off, and its entries go straight to the gate of an honest one.
 
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::Pending;
+use git_quorum_team::client::changes::messages::notice_format::{CallReason, Notice};
 
 use super::super::super::liar::request_statement;
 use super::super::super::world::World;
 use super::{MACHINES, WAIT, WITNESSES, four_machines};
-use crate::client::changes::messages::notice_format::{CallReason, Notice};
-use crate::id::{EntryId, Oid};
-use crate::ledger::Verdict;
 use crate::simulator::panel::{minutes, review};
 
 /// The machine that gets the entries.

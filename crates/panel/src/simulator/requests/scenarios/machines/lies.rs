@@ -2,18 +2,18 @@
 
 use std::time::Duration;
 
+use git_quorum_audit::evidence_line::{EvidenceLine, MaintainerAct, Source};
+use git_quorum_core::consensus::head_evidence;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{CheckReport, Review, Statement, Verdict};
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 use git_quorum_forge::Status;
+use git_quorum_team::client::changes::messages::notice_format::Notice;
 
 use super::super::super::liar::request_statement;
 use super::super::super::panel::BUG;
 use super::super::super::world::World;
 use super::{MACHINES, WAIT, WITNESSES, four_machines, with_one_critic};
-use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, Source};
-use crate::client::changes::messages::notice_format::Notice;
-use crate::consensus::head_evidence;
-use crate::id::{EntryId, Oid};
-use crate::ledger::{CheckReport, Review, Statement, Verdict};
 use crate::service::forge::requests::CI_CHECK;
 use crate::simulator::forge::site::account;
 use crate::simulator::panel::{Habit, minutes, name};

@@ -12,16 +12,16 @@ mod truth;
 
 use std::time::Duration;
 
+use git_quorum_core::charter::{Charter, Member, MemberKind};
+use git_quorum_core::id::EntryId;
 use git_quorum_forge::CheckState;
+use git_quorum_team::client::changes::forge::attendance::Attendance;
+use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
+use git_quorum_team::client::session::machines::MACHINE_ROLE;
 
 use super::super::panel::Panel;
 use super::super::world::{MAINTAINERS, Setup, World};
 use super::world_with;
-use crate::charter::{Charter, Member, MemberKind};
-use crate::client::changes::forge::attendance::Attendance;
-use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
-use crate::client::session::machines::MACHINE_ROLE;
-use crate::id::EntryId;
 use crate::simulator::forge::page::offered_in;
 use crate::simulator::forge::site::account;
 use crate::simulator::panel::{Habit, member, minutes, name};

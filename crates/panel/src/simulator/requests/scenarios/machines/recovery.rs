@@ -1,15 +1,15 @@
 //! Two owners at once, and a new ledger after the loss of machines.
 
+use git_quorum_core::charter::{Holders, MemberKind};
 use git_quorum_forge::CheckState::Failure;
+use git_quorum_team::client::changes::attention::lost_settings;
+use git_quorum_team::client::changes::messages::notice_format::{Notice, TeamSettings};
+use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::client::evidence::consent::Consent;
 
 use super::super::super::panel::BUG;
 use super::super::super::world::{AUTHOR, World};
 use super::{one_machine, with_one_critic};
-use crate::charter::{Holders, MemberKind};
-use crate::client::changes::attention::lost_settings;
-use crate::client::changes::messages::notice_format::{Notice, TeamSettings};
-use crate::client::charter::edit::CharterEdit;
-use crate::client::evidence::consent::Consent;
 use crate::simulator::panel::{OWNER, member, name};
 
 #[test]

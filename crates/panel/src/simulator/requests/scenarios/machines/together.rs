@@ -2,11 +2,11 @@
 
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::{MergeMethod, ReviewState};
+use git_quorum_team::client::changes::forge::clearance::merge_of;
 
 use super::super::super::panel::BUG;
 use super::super::super::world::World;
 use super::{WAIT, four_machines, one_machine};
-use crate::client::changes::forge::clearance::merge_of;
 use crate::simulator::panel::minutes;
 
 #[test]

@@ -1,18 +1,18 @@
 //! Compares the records of pull requests with what really happened, on one machine and on four.
 
+use git_quorum_audit::walk::CommitResult;
 use git_quorum_forge::{CheckState, MergeMethod};
+use git_quorum_team::client::changes::messages::notice_format::{Notice, Observation};
+use git_quorum_team::client::evidence::merges::cause::GapCause;
+use git_quorum_team::client::evidence::merges::commits::{GapView, MergeView};
+use git_quorum_team::client::evidence::records::history::{BranchFacts, LedgerFacts};
+use git_quorum_team::client::evidence::records::record::ForgeCommit;
+use git_quorum_team::client::evidence::unexplained::MoveContent;
 
 use super::super::super::panel::BUG;
 use super::super::super::world::{LIAR, Setup, VOTERS, World};
 use super::super::world_with;
 use super::{MACHINES, WITNESSES, with_one_critic};
-use crate::audit::walk::CommitResult;
-use crate::client::changes::messages::notice_format::{Notice, Observation};
-use crate::client::evidence::merges::cause::GapCause;
-use crate::client::evidence::merges::commits::{GapView, MergeView};
-use crate::client::evidence::records::history::{BranchFacts, LedgerFacts};
-use crate::client::evidence::records::record::ForgeCommit;
-use crate::client::evidence::unexplained::MoveContent;
 use crate::simulator::forge::site::account;
 use crate::simulator::panel::{Dice, Habit, name};
 use crate::simulator::truth::{Contents, Log, PUSHER, Trial, audit, in_turn, judge, slander};

@@ -1,5 +1,7 @@
 //! What a [`Report`] shows by itself, without records of changes and accounts of commits.
 
+use git_quorum_core::consensus::Subject;
+
 use super::report::{Question, Report};
 use crate::client::evidence::facts::{CheckFact, ProposalFacts};
 use crate::client::evidence::findings::kind::FindingKind;
@@ -9,7 +11,6 @@ use crate::client::evidence::records::checks::AuthorsPass;
 use crate::client::evidence::register::model::ListedDecision;
 use crate::client::evidence::violation::Failure;
 use crate::client::evidence::wording::phrases::{content_lines, outcome};
-use crate::consensus::Subject;
 
 /// The questions that stand in for the findings about changes and charters.
 const EXCEPTIONS: [Question; 8] = [

@@ -9,8 +9,9 @@ mod row;
 pub use crate::client::evidence::register::Audit;
 use crate::client::evidence::register::{Scope, audit_with_merges};
 pub use crate::client::evidence::wording::limits::REVIEWERS_NOT_SHOWN;
+use git_quorum_repository::repo::Repo;
+
 use crate::client::{Answer, Context, Result};
-use crate::repo::Repo;
 use report::Report;
 
 /// Makes the report. A violation is a part of the report, not a negative result. The open gaps of a

@@ -6,10 +6,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 pub use super::row::{DecisionRow, changes};
-use crate::analysis::flow::FlowStep;
-use crate::analysis::reviewers::Reviewer;
-use crate::audit::RefAudit;
-use crate::charter::{MemberName, RefName};
+use git_quorum_audit::RefAudit;
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_repository::analysis::flow::FlowStep;
+use git_quorum_repository::analysis::reviewers::Reviewer;
+
 use crate::client::evidence::compat::violations::{ViolationView, violations};
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::fault_view::FaultView;
@@ -20,8 +21,9 @@ pub use crate::client::evidence::register::model::{
 use crate::client::evidence::register::model::{ListedDecision, Register};
 use crate::client::evidence::register::questions::approvers_of;
 pub use crate::client::evidence::unexplained::UnexplainedMove;
+use git_quorum_core::id::EntryId;
+
 use crate::client::evidence::wording::limits::not_shown;
-use crate::id::EntryId;
 
 /// What this clone knows about the decisions of a period.
 ///

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::client::changes::reviewing::merged::MergeFact;
 use crate::client::evidence::compat::decision_record::{Dossier, Signer};
 use crate::client::evidence::register::model::{ListedDecision, Question};
-use crate::id::EntryId;
 
 /// A decision, or a part of a decided batch.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,15 +1,16 @@
 //! Which members are other machines, and what a panel believes of them (section 2).
 
-use crate::charter::MemberName;
-use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::messages::notice_format::OverrulingReason;
-use crate::client::changes::reviewing::request_versions::{
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ConditionKind, ProposalReport, State};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_team::client::changes::forge::relayed::Relayed;
+use git_quorum_team::client::changes::messages::notice_format::OverrulingReason;
+use git_quorum_team::client::changes::reviewing::request_versions::{
     equal_proposals, rejections_of_version, standing_verdict,
 };
-use crate::client::session::machines::Machine;
-use crate::client::session::witnesses::Witnesses;
-use crate::consensus::{ConditionKind, ProposalReport, State};
-use crate::id::{EntryId, Oid};
+use git_quorum_team::client::session::machines::Machine;
+use git_quorum_team::client::session::witnesses::Witnesses;
+
 use crate::service::forge::requests::reconciler::input::Input;
 
 /// How many equal proposals another machine may make under one charter.

@@ -2,16 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use super::waiting::{self, Verdicts};
-use crate::charter::MemberName;
-use crate::client::changes::forge::relayed::{Relayed, RelayedAct};
-use crate::client::changes::messages::notice_format::{Notice, OverrulingReason};
-use crate::client::changes::reviewing::findings::latest_reviews;
-use crate::client::changes::reviewing::request_versions::{
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Overrule, Review, Statement, Verdict};
+use git_quorum_team::client::changes::forge::relayed::{Relayed, RelayedAct};
+use git_quorum_team::client::changes::messages::notice_format::{Notice, OverrulingReason};
+use git_quorum_team::client::changes::reviewing::findings::latest_reviews;
+use git_quorum_team::client::changes::reviewing::request_versions::{
     carried_rejections, rejections_of_version,
 };
-use crate::id::EntryId;
-use crate::ledger::{Overrule, Review, Statement, Verdict};
+
+use super::waiting::{self, Verdicts};
 use crate::service::forge::requests::reconciler::input::Input;
 use crate::service::forge::requests::reconciler::maintainers::{Maintainers, Ruling};
 use crate::service::forge::requests::reconciler::plan::Planning;

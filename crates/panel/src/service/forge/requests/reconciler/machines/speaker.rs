@@ -1,10 +1,10 @@
 //! Leaves proposals and posts to one machine, and replaces it if it falls behind (section 5).
 
+use git_quorum_core::id::Oid;
 use git_quorum_forge::Status;
+use git_quorum_team::client::changes::messages::notice_format::Notice;
 
 use super::waiting;
-use crate::client::changes::messages::notice_format::Notice;
-use crate::id::Oid;
 use crate::service::forge::requests::reconciler::input::Input;
 use crate::service::forge::requests::reconciler::plan::{Action, PageWrite, Planning};
 use crate::service::forge::requests::waits::Awaited;

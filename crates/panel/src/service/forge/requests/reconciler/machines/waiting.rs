@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::charter::MemberName;
-use crate::client::changes::messages::notice_format::Notice;
-use crate::client::changes::messages::pause::paused_reviewers;
-use crate::client::changes::reviewing::request_versions::standing_verdict;
-use crate::client::session::machines::Machine;
-use crate::id::{EntryId, Oid};
-use crate::ledger::Statement;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Statement;
+use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::client::changes::messages::pause::paused_reviewers;
+use git_quorum_team::client::changes::reviewing::request_versions::standing_verdict;
+use git_quorum_team::client::session::machines::Machine;
+
 use crate::service::forge::requests::reconciler::input::Input;
 use crate::service::forge::requests::reconciler::plan::Planning;
 use crate::service::forge::requests::waits::{Awaited, Version};

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::evidence_line::{MaintainerAct, Source};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Comment;
 use git_quorum_forge::Answer;
+use git_quorum_team::client::changes::reviewing::findings::latest_reviews;
+use git_quorum_team::client::changes::reviewing::request_versions::rejections_of_version;
+use git_quorum_team::client::changes::state::objection::signed_report;
 
 use super::context::Page;
 use super::markdown;
-use crate::audit::evidence_line::{MaintainerAct, Source};
-use crate::client::changes::reviewing::findings::latest_reviews;
-use crate::client::changes::reviewing::request_versions::rejections_of_version;
-use crate::client::changes::state::objection::signed_report;
-use crate::id::EntryId;
-use crate::ledger::Comment;
 use crate::service::forge::requests::command::{Command, Place};
 use crate::service::forge::requests::conversation::Conversation;
 use crate::service::forge::requests::marker::{Marker, Purpose};

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::provenance::is_for_maintainer;
+use git_quorum_team::client::changes::reviewing::findings::latest_reviews;
+
 use super::context::Page;
 use super::markdown;
-use crate::audit::provenance::is_for_maintainer;
-use crate::client::changes::reviewing::findings::latest_reviews;
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::reconciler::plan::PageWrite;
 use crate::service::state::request::{Actor, CiHold, Decision, HeadState};

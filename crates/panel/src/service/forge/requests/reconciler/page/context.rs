@@ -1,12 +1,12 @@
 //! What all posts on one request are made from.
 
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::RequestState;
+use git_quorum_team::client::changes::reviewing::finding_state::{TrackedFinding, findings_of};
+use git_quorum_team::client::changes::reviewing::findings::Finding;
 
 use super::layout;
 use super::problems::{self, Fate, Problem};
-use crate::client::changes::reviewing::finding_state::{TrackedFinding, findings_of};
-use crate::client::changes::reviewing::findings::Finding;
-use crate::id::{EntryId, Oid};
 use crate::service::forge::requests::conversation::Conversation;
 use crate::service::forge::requests::marker::{Marker, Purpose};
 use crate::service::forge::requests::reconciler::input::Input;

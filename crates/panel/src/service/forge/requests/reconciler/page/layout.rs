@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{Kind, Request, text};
+use git_quorum_repository::wording::{counted, with_and};
+use git_quorum_team::client::changes::reviewing::findings::Finding;
 
 use super::markdown::{self, folded, limited, prose};
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::findings::Finding;
-use crate::id::Oid;
-use crate::ledger::Verdict;
-use crate::wording::{counted, with_and};
 
 /// The most bytes of the open problems, and of each of the five other lists. With the next step,
 /// they stay below the 65,536 characters that GitHub allows.

@@ -1,9 +1,8 @@
 //! The pieces of Markdown that the panel's posts are made of.
 
 use git_quorum_forge::text;
-
-use crate::client::changes::reviewing::findings::Finding;
-use crate::wording::and_more;
+use git_quorum_repository::wording::and_more;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
 
 /// The longest name or path, and the longest text by a model or a person, in bytes.
 const NAME_BYTES: usize = 200;

@@ -2,18 +2,19 @@
 
 use std::time::Duration;
 
+use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_forge::text;
+use git_quorum_repository::backoff::time_between;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::messages::notices::is_disputed;
+use git_quorum_team::client::changes::reviewing::request_versions::{
+    VERSIONS, rejected_versions, rejections_of_version,
+};
+use git_quorum_team::client::changes::state::objection::signed_report;
 
 use super::context::Page;
 use super::markdown::{paragraphs, prose, some_of};
 use super::problems::Fate;
-use crate::backoff::time_between;
-use crate::client::changes::messages::notices::is_disputed;
-use crate::client::changes::reviewing::request_versions::{
-    VERSIONS, rejected_versions, rejections_of_version,
-};
-use crate::client::changes::state::objection::signed_report;
-use crate::consensus::{ConditionKind, ConditionReport};
 use crate::service::forge::requests::reconciler::checks::{self, Ci};
 use crate::service::forge::requests::reconciler::plan::LiveVersion;
 use crate::service::forge::requests::reconciler::{cure, live};
@@ -21,7 +22,6 @@ use crate::service::forge::requests::settings::{CI_CHECK, MAINTAINER_REQUIREMENT
 use crate::service::forge::requests::verb::Verb;
 use crate::service::forge::requests::view::Refusal;
 use crate::service::state::request::{CiHold, Decision, HeadState, OpenRequest};
-use crate::wording::with_and;
 
 /// How many files, requirements and maintainers a sentence names.
 const NAMED: usize = 5;

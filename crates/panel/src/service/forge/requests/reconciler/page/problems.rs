@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use super::layout::{is_one_problem, shares_line};
-use crate::charter::MemberName;
-use crate::client::changes::reviewing::finding_likeness::{is_same, repeats};
-use crate::client::changes::reviewing::finding_state::{
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_team::client::changes::reviewing::finding_likeness::{is_same, repeats};
+use git_quorum_team::client::changes::reviewing::finding_state::{
     FindingState, TrackedFinding, findings_of, findings_without_maintainers,
 };
-use crate::client::changes::reviewing::findings::Finding;
-use crate::id::EntryId;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+
+use super::layout::{is_one_problem, shares_line};
 use crate::service::forge::requests::reconciler::input::Input;
 
 /// How many proposals back the findings are followed.

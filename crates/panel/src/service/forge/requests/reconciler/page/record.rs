@@ -2,26 +2,27 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_audit::evidence_line::MaintainerAct;
+use git_quorum_audit::provenance::{Provenance, is_for_maintainer};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::head_of_report;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Review, Verdict};
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::forge::inherited::unanswered_inherited;
+use git_quorum_team::client::changes::forge::relayed::{Relayed, reason_in};
+use git_quorum_team::client::changes::messages::notice_format::{Notice, OverrulingReason};
+use git_quorum_team::client::changes::reviewing::findings::{Finding, latest_reviews};
+use git_quorum_team::client::changes::reviewing::request_versions::{
+    comments_of_version, reviews_of_version,
+};
+use git_quorum_team::client::changes::state::objection::signed_report;
+use git_quorum_team::client::reviewer_answer::is_cut;
+
 use super::answers::{ignores_some, parse_dispute};
 use super::context::Page;
 use super::layout;
 use super::markdown::prose;
-use crate::audit::evidence_line::MaintainerAct;
-use crate::audit::provenance::{Provenance, is_for_maintainer};
-use crate::charter::MemberName;
-use crate::client::changes::forge::inherited::unanswered_inherited;
-use crate::client::changes::forge::relayed::{Relayed, reason_in};
-use crate::client::changes::messages::notice_format::{Notice, OverrulingReason};
-use crate::client::changes::reviewing::findings::{Finding, latest_reviews};
-use crate::client::changes::reviewing::request_versions::{
-    comments_of_version, reviews_of_version,
-};
-use crate::client::changes::state::objection::signed_report;
-use crate::client::reviewer_answer::is_cut;
-use crate::consensus::head_of_report;
-use crate::id::EntryId;
-use crate::ledger::{Review, Verdict};
-use crate::wording::with_and;
 
 /// A reviewer's own verdict, whatever it has signed for a maintainer since.
 pub(super) struct Reading<'a> {

@@ -1,17 +1,17 @@
 //! The one comment that stays current. It begins with the result and the next step.
 
 use git_quorum_forge::{CheckState, RequestState};
+use git_quorum_repository::wording::{counted, with_and};
+use git_quorum_team::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
 
 use super::context::Page;
 use super::layout::{self, LIST_BYTES, PROBLEM_BYTES, Reported, with_details};
 use super::markdown::{self, folded, limited, paragraphs, prose, some_of};
 use super::problems::{Fate, Problem};
 use super::{next_step, record, threads};
-use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::reconciler::checks::Ci;
 use crate::service::state::request::{CiHold, Decision, HeadState};
-use crate::wording::{counted, with_and};
 
 /// How many judgements of one problem are shown.
 const JUDGEMENTS: usize = 4;

@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 
 use git_quorum_forge::{LineComment, NewReview};
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::client::changes::reviewing::request_versions::{
+    VERSIONS, rejected_versions, rejections_of_version,
+};
 
 use super::context::Page;
 use super::markdown::{self, paragraphs};
 use super::problems::{Fate, Problem};
-use crate::client::changes::reviewing::request_versions::{
-    VERSIONS, rejected_versions, rejections_of_version,
-};
 use crate::service::forge::requests::conversation::OwnThread;
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::reconciler::plan::PageWrite;
-use crate::wording::with_and;
 
 /// How many open problems get a thread. Each takes a write, and notifies people.
 pub(super) const MOST: usize = 20;

@@ -1,0 +1,53 @@
+//! Audits provenance: whether protected refs hold decided values, and which decisions lead to them.
+//! Returns typed findings. Reads entries, refs and objects. Does not know how findings are worded
+//! or printed.
+//!
+//! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
+#![allow(
+    missing_docs,
+    reason = "most items are public only for our other crates"
+)]
+
+pub mod account;
+pub mod approval_changes;
+mod arrivals;
+pub mod attestation;
+mod backing;
+pub mod certificate;
+pub mod checkpoint;
+pub mod cherry_picks;
+mod comparison;
+mod decisions;
+pub mod dsse;
+pub mod evidence_line;
+pub mod grounds;
+mod in_parts;
+pub mod judgements;
+mod known_values;
+pub mod left_out;
+pub mod notice_kind;
+pub mod people_changes;
+pub mod persons;
+pub mod proof;
+pub mod provenance;
+pub mod reverts;
+pub mod review_records;
+pub mod sample;
+mod set_back;
+pub mod uri;
+mod verification;
+pub mod walk;
+pub mod weakening;
+
+pub use arrivals::{Arrival, Arrivals, RefHistory, arrivals, commits_let_in, decisions_about};
+pub use backing::{Backing, Location, RefAudit, audit_ref};
+pub use comparison::{ForkEntry, LaneComparison, LaneFork, Relation, compare_lanes};
+pub use decisions::DECISIONS_AT_ONCE;
+pub use decisions::{DecisionAudit, ObjectCheck, audit_decisions};
+pub use in_parts::in_parts;
+pub use known_values::{ProtectedValue, known_values, missing_entry, values_of};
+pub use set_back::{Holder, set_back_from};
+pub use verification::{Strictness, Verification, Violation, verify};
+
+// The released names.
+pub use {Location as Place, RefHistory as History, Strictness as Policy};
