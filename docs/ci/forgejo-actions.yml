@@ -11,6 +11,8 @@
 #    secret.
 #  - Write a label of your runner into `runs-on`. A runner of Gitea has "ubuntu-latest", unless it
 #    was registered with other labels. A job waits for ever if no runner has its label.
+#  - Add "git-quorum" to `container.valid_volumes` in the runner's settings. That volume keeps the
+#    program, and without it each run builds the program again.
 #  - Protect main and require the check "quorum / decided*", for administrators too.
 #  - Allow only fast-forward-only merges, or land with `git quorum land`. A renewed change and a
 #    batch are no head of a request, so only `git quorum land` lands them. Let members push for that.
@@ -27,6 +29,7 @@ jobs:
     runs-on: docker
     container:
       image: rust:1-bookworm
+      volumes: ["git-quorum:/opt/git-quorum"]
     env:
       LEDGER: "0000000000000000000000000000000000000000000000000000000000000000"
       # The commit to check, and a ref that holds it.
@@ -34,7 +37,7 @@ jobs:
       REF: ${{ github.event.pull_request.number && format('refs/pull/{0}/head', github.event.pull_request.number) || github.ref }}
     steps:
       # Install before the proposer's files are here, and in another folder. One of their files
-      # could make cargo run something else.
+      # could make cargo run something else. Cargo builds nothing if it finds this revision.
       - name: Install git-quorum
         env:
           # git-quorum is not on crates.io yet. Name your copy of the source, at a commit that you
@@ -43,7 +46,9 @@ jobs:
           REVISION: "0000000000000000000000000000000000000000"
         run: |
           cd /
-          cargo install --locked --git "$SOURCE" --rev "$REVISION" git-quorum
+          export CARGO_INSTALL_ROOT="/opt/git-quorum/$REVISION"
+          cargo install --locked --no-default-features --git "$SOURCE" --rev "$REVISION" git-quorum
+          echo "$CARGO_INSTALL_ROOT/bin" >>"$GITHUB_PATH"
 
       # This uses plain git instead of an action, so it needs no code of others and no node in the
       # image. It fetches the whole history: a shallow or partial clone certifies nothing. `clone`

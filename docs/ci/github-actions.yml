@@ -26,17 +26,26 @@ jobs:
     env:
       LEDGER: "0000000000000000000000000000000000000000000000000000000000000000"
       COMMIT: ${{ github.sha }}
+      # git-quorum is not on crates.io yet. Name your copy of the source, at a commit that you have
+      # read.
+      SOURCE: https://git.example.org/git-quorum.git
+      REVISION: "0000000000000000000000000000000000000000"
     steps:
+      - name: Keep the program between runs
+        uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with:
+          key: git-quorum-${{ env.REVISION }}
+          path: ${{ runner.temp }}/git-quorum
+
       # Install before the proposer's files are here, and in another folder. One of their files
-      # could make cargo run something else.
+      # could make cargo run something else. Cargo builds nothing if it finds this revision.
       - name: Install git-quorum
         working-directory: ${{ runner.temp }}
         env:
-          # git-quorum is not on crates.io yet. Name your copy of the source, at a commit that you
-          # have read.
-          SOURCE: https://git.example.org/git-quorum.git
-          REVISION: "0000000000000000000000000000000000000000"
-        run: cargo install --locked --git "$SOURCE" --rev "$REVISION" git-quorum
+          CARGO_INSTALL_ROOT: ${{ runner.temp }}/git-quorum
+        run: |
+          cargo install --locked --no-default-features --git "$SOURCE" --rev "$REVISION" git-quorum
+          echo "$CARGO_INSTALL_ROOT/bin" >>"$GITHUB_PATH"
 
       - name: Get the whole history
         uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1

@@ -27,9 +27,17 @@ decided:
     # read.
     SOURCE: https://git.example.org/git-quorum.git
     REVISION: "0000000000000000000000000000000000000000"
+  cache:
+    key: git-quorum-$REVISION
+    paths: [.git-quorum]
+    when: always
   script:
+    # GitLab keeps only files inside the project, where the proposer could put another program.
+    - test -z "$(git ls-files .git-quorum)" || rm -rf .git-quorum
+    - export CARGO_INSTALL_ROOT="$PWD/.git-quorum" PATH="$PWD/.git-quorum/bin:$PATH"
     # Install in another folder: one of the proposer's files could make cargo run something else.
-    - (cd / && cargo install --locked --git "$SOURCE" --rev "$REVISION" git-quorum)
+    # Cargo builds nothing if it finds this revision.
+    - (cd / && cargo install --locked --no-default-features --git "$SOURCE" --rev "$REVISION" git-quorum)
     - git quorum join --genesis "$LEDGER"
     # Add one such line for each protected ref. In a pipeline for merged results, the first variable
     # is the commit of the source branch, and the second is a merge that nobody decided.

@@ -97,6 +97,11 @@ impl Run<'_> {
                         .map(|place| PathBuf::from(self.value(place)));
                     self.shell(&place.unwrap_or_else(|| self.dir.clone()), script)?;
                 }
+                (Value::Null, Value::String(action)) if action.starts_with("actions/cache@") => {
+                    assert_eq!(action.len(), 54, "{action} by its commit");
+                    assert_eq!(step["with"]["key"], "git-quorum-${{ env.REVISION }}");
+                    assert!(self.vars.contains_key("REVISION"));
+                }
                 (Value::Null, Value::String(action)) => {
                     assert!(
                         action.starts_with("actions/checkout@") && action.len() == 57,
@@ -206,6 +211,7 @@ impl Run<'_> {
             .envs(&self.vars)
             .env("PATH", path)
             .env("WORKSPACE", &self.dir)
+            .env("GITHUB_PATH", "/dev/null")
             .args(["-e", "-o", "pipefail", "-c", script])
             .output()
             .unwrap();
@@ -226,7 +232,7 @@ fn site() -> (Team, String) {
 fn site_in(world: Arc<World>) -> (Team, String) {
     let team = Team::within(world, &MEMBERS, MEMBERS.len());
     std::fs::create_dir(team.world.path("stubs")).unwrap();
-    let install = "install --locked --git https://git.example.org/git-quorum.git --rev 0000000000000000000000000000000000000000 git-quorum";
+    let install = "install --locked --no-default-features --git https://git.example.org/git-quorum.git --rev 0000000000000000000000000000000000000000 git-quorum";
     // The program must not run in a directory with files of the proposer, because they could tell
     // it what to do.
     team.world.script(
