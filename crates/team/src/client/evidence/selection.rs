@@ -165,7 +165,8 @@ impl<'a> Selection<'a> {
         };
         let is_later = !self.has_term(accepted.entry, None);
         let may_be_inside = parse_date(&record.time).is_none_or(|(time, _)| self.has_time(time));
-        !self.has_entry(accepted.entry) && !(is_later && may_be_inside)
+        let was_open_in_period = is_later && may_be_inside;
+        !self.has_entry(accepted.entry) && !was_open_in_period
     }
 
     /// Gaps belong to every period.

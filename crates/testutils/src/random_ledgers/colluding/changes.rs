@@ -102,7 +102,7 @@ impl Team {
     }
 
     pub(super) fn land(&mut self) {
-        let first = self.to_land();
+        let first = self.draw_change();
         self.land_change(first);
     }
 
@@ -135,7 +135,7 @@ impl Team {
     }
 
     /// Returns mostly a change whose turn may have come, and sometimes any other.
-    fn to_land(&mut self) -> EntryId {
+    fn draw_change(&mut self) -> EntryId {
         let tally = &self.lab.tally;
         let mut next = self.branch.changes.clone();
         next.retain(|id| !tally.was_decided(*id) && tally.undecided_below(*id).next().is_none());
@@ -155,7 +155,7 @@ impl Team {
             to,
             ..self.lab.tally.ref_change(first).unwrap().clone()
         };
-        let other = self.to_land();
+        let other = self.draw_change();
         if other == first || self.rng.chance(40) {
             carrying.renews = Some(first);
         } else {
