@@ -1,6 +1,12 @@
 //! Audits provenance: whether protected refs hold decided values, and which decisions lead to them.
-//! Returns typed findings. Reads entries, refs and objects. Does not know how findings are worded
-//! or printed.
+//! Reads entries, refs and objects, and returns facts.
+//!
+//! - [`verify`] checks a whole ledger, and [`account`] accounts for each commit of a branch.
+//! - [`provenance`] finds the decision that let a commit in, and [`grounds`] says who approved it.
+//! - [`certificate`], [`proof`] and [`attestation`] are evidence that others can check.
+//!
+//! The report is made of these facts. `client/evidence/` in `git-quorum-team` turns them into findings,
+//! and `src/cli/report/` in `git-quorum` writes those as text, HTML or CSV.
 //!
 //! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
 #![allow(
