@@ -16,7 +16,7 @@ pub type Row = (&'static str, &'static str);
 /// The commands that `-h` shows, under what they are used for.
 const SUMMARY: &[(&str, &[&str])] = &[
     (
-        "Install hooks that refuse what no quorum approved",
+        "Install hooks that refuse what was not approved",
         &["team", "install", "doctor", "demo"],
     ),
     (

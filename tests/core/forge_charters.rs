@@ -144,10 +144,7 @@ fn only_a_forge_branch_or_the_option_leads_to_version_4() {
     alice.ok(&["install"]);
     alice.git(&["config", "--unset-all", "remote.origin.fetch", "lane4"]);
     let plain = alice.no(6, "NOTHING_TO_PROPOSE", &["charter", "upgrade"]);
-    assert!(
-        !plain["hint"].as_str().unwrap().contains("upgrade"),
-        "{plain}"
-    );
+    assert_eq!(plain["next"], "git quorum charter upgrade --format 5");
     alice.sync();
     let refspecs = || alice.git(&["config", "--get-all", "remote.origin.fetch"]);
     assert!(!refspecs().contains("/lane4/*"));

@@ -71,6 +71,7 @@ fn example_of(word: String) -> String {
     match word.as_str() {
         "ID" => "7".repeat(64),
         "BYTES" => "1000000".to_owned(),
+        "N" => "1".to_owned(),
         "COMMAND" => "status".to_owned(),
         "KIND" => "agent".to_owned(),
         _ => word,

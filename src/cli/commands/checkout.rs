@@ -37,7 +37,8 @@ fn text_of(view: &Switched) -> String {
     };
     format!(
         "HEAD is at {}, the commit of {}{saved}\n\
-         read it, or commit on it to stack your change; the step below leads back",
+         to stack your change on it: commit here, and run `git quorum propose`\n\
+         if you only read it, go back afterwards",
         view.commit,
         view.change_id.short()
     )

@@ -223,7 +223,7 @@ fn recorded_text(view: &DesignRecorded) -> Text {
 
 fn list_text(list: &DesignList) -> Text {
     let mut lines = vec![Text::from(if list.decisions.shown.is_empty() {
-        "No design decision yet. Record your whole design as one: git quorum decide TOPIC CHOICE"
+        "No design decision yet. If you need one, record your whole design: git quorum decide TOPIC CHOICE"
     } else {
         "Design decisions:"
     })];

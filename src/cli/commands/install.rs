@@ -15,7 +15,7 @@ use crate::cli::reply::{never, reply, warn_of_debug_build};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, presentation, shell};
 
-/// Install hooks that refuse what no quorum has approved.
+/// Install hooks that refuse what was not approved.
 ///
 /// On a server (--server, in a bare repository), these hooks are the gate: only a quorum can move a
 /// protected ref, and nobody can remove entries from the ledger. In a clone, they catch mistakes

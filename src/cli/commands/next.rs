@@ -122,9 +122,9 @@ pub struct Listed {
     /// What became of changes meanwhile. Absent without --wait.
     #[serde(flatten)]
     news: Option<News>,
-    /// Whether this command or a watcher has fetched, so that nobody is told to.
+    /// Whether this command, a watcher or the next step fetches, so that nobody is told to.
     #[serde(skip)]
-    is_synced: bool,
+    pub is_synced: bool,
 }
 
 /// A change that waits for another one.
@@ -380,10 +380,10 @@ fn wait(args: NextArgs) -> CommandResult {
     listed.add_requests(&waited.requests);
     let mut text = inbox_text(&listed);
     let mut next_line = NextLine::Command;
-    // An idle member gets this output again and again, so it has one line.
-    if listed.tasks.shown.is_empty()
-        && let Some(step) = &found.next
-    {
+    if !listed.tasks.shown.is_empty() {
+        text.push_str("\ndo that first, and then wait for further tasks");
+    } else if let Some(step) = &found.next {
+        // An idle member gets this output again and again, so it has one line.
         text.push_str(&format!("; next: {}", hints::step(step).text));
         next_line = NextLine::InText;
     }

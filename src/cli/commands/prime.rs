@@ -115,8 +115,9 @@ pub fn run(args: PrimeArgs) -> CommandResult {
     if let Some(agenda) = agenda {
         let requests = session.requests_of(&agenda)?;
         let outvotable = session.outvotable_among(&agenda.tasks.shown)?;
-        due.insert(Listed::of(agenda, &outvotable))
-            .add_requests(&requests);
+        let listed = due.insert(Listed::of(agenda, &outvotable));
+        listed.add_requests(&requests);
+        listed.is_synced = step.is_some();
     }
     let protected = charter.protected().iter().map(ToString::to_string);
     let threshold = charter.approval_of_changes();

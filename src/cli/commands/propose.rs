@@ -19,6 +19,8 @@ use git_quorum_team::client::changes::proposing::propose_branch::{NewCommits, pr
 use git_quorum_team::client::changes::state::origins::Origins;
 use git_quorum_team::client::changes::state::pending::record_owed;
 use git_quorum_team::client::changes::state::progress::Stage;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::client::changes::state::status::Blocker;
 use git_quorum_team::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
@@ -294,11 +296,8 @@ fn run_and_wait(
         }
         if must_explain && so_far.stage == Stage::Pending && started.elapsed() >= EXPLAIN_AFTER {
             must_explain = false;
-            presentation.explain_wait(format!(
-                "{summary}\nStill waiting. If nothing happens, ask the members to review it \
-                 (`git quorum next`), and to keep `git quorum team watch` running. If a tester is \
-                 away, the next one takes over, by default after a minute."
-            ));
+            let advice = advice_on_waiting(&so_far.proposal);
+            presentation.explain_wait(format!("{summary}\nStill waiting. {advice}"));
         }
         progress::say(&summary);
         let vital = presentation.vital_panel(panel.as_deref());
@@ -327,6 +326,19 @@ fn run_and_wait(
         |it| texts::progress::summary(&it.view.progress, it.panel.as_deref()),
     );
     with_hint(result, repair).map_err(|failure| failure.with_notes(notes).shown_as_result())
+}
+
+fn advice_on_waiting(change: &ProposalView) -> &'static str {
+    match change.status.blocker {
+        Some(Blocker::Reviews) => {
+            "If nothing happens, ask the members to review it (`git quorum next`)."
+        }
+        Some(Blocker::Checks) => {
+            "If nothing happens, ask the testers to keep `git quorum team watch` running. If one \
+             is away, the next one takes over, by default after a minute."
+        }
+        _ => "If nothing happens, ask the voters to keep `git quorum team watch` running.",
+    }
 }
 
 /// A change is not pending if its panel does not run, or fails and works on nothing. Waiting again

@@ -4,6 +4,7 @@ use std::num::NonZeroUsize;
 
 use git_quorum_core::charter::RefName;
 use git_quorum_repository::hint::Rank;
+use git_quorum_repository::store::charter_in_force;
 use git_quorum_repository::wording::{and_more, counted, describe_threshold, duration};
 use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::client::changes::forge::roster::MachineRoster;
@@ -140,8 +141,22 @@ pub fn run(args: StatusArgs) -> CommandResult {
     };
     lines.extend(dormant.map(texts::proposal::dormant));
     lines.extend(texts::request::branch_lines(&branches));
+    if panel.is_none() && has_no_vote(&session)? {
+        lines.push(Text::from(
+            "this is what your last sync found; to fetch what is new: git quorum sync",
+        ));
+    }
     let answer = answer.map(|overview| WithDormant { overview, dormant });
     reply_with_panel(&session, panel, answer, owed, branches, lines, args.all)
+}
+
+/// Returns whether this clone's member has no vote, and so no watcher that fetches for her.
+fn has_no_vote(session: &Session) -> Result<bool> {
+    let member = session.member()?;
+    let charter = charter_in_force(&session.loaded.tally);
+    Ok(member
+        .zip(charter)
+        .is_some_and(|(member, charter)| !charter.votes(&member)))
 }
 
 /// Adds who keeps changes waiting. Without `all`, a wait is worth a line only after a minute.

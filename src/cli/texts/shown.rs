@@ -169,7 +169,7 @@ fn add_commits(page: &mut Page, material: &ReviewMaterial, said_above: Option<&s
         let name = format!("{kind} {}", commit.commit.short());
         let message = commit.message.trim_end();
         if !page.is_full && Some(message) == said_above.map(str::trim_end) {
-            page.line(Role::Id, format!("{name} has this message"));
+            page.line(Role::Id, format!("{name} has the message shown above"));
             continue;
         }
         page.line(Role::Id, name);
@@ -312,7 +312,10 @@ fn add_comparison(
     for file in &material.not_repeated {
         page.line(
             Role::Pending,
-            format!("leaves out earlier edits of {}", patch::file_line(file)),
+            format!(
+                "does not show again the earlier edits of {}",
+                patch::file_line(file)
+            ),
         );
     }
 }

@@ -50,6 +50,23 @@ fn why_says_that_the_checked_out_file_differs() {
 }
 
 #[test]
+fn why_explains_a_line_that_an_old_checkout_lacks() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    alice.commit("pay", CHECK);
+    land(alice, &[]);
+    alice.commit("pay", &format!("{CHECK}{PAY}"));
+    let change = land(alice, &[]);
+    alice.git(&["switch", "-q", "--detach", "HEAD~"]);
+
+    assert_eq!(
+        alice.ok(&["why", "pay:3"])["records"][0]["proposal"],
+        change
+    );
+    alice.no(6, "NO_DECISION", &["why", "pay:4"]);
+}
+
+#[test]
 fn a_tag_has_its_own_decision_and_hides_no_bypass_below_it() {
     let (team, _) = team();
     let alice = &team.seats[0];

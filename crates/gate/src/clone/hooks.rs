@@ -266,8 +266,7 @@ fn for_a_clone(
                 .then("git quorum sync")
         }
         (RefusalCode::NoProposal, Some(commit)) => {
-            let help =
-                "if a quorum has approved this commit, `git quorum sync` fetches the approvals";
+            let help = "if this commit has been approved, `git quorum sync` fetches the approvals";
             with_proposal(repo, scene, refusal.with_help(help), name, *commit, stopped)?
         }
         _ => refusal,

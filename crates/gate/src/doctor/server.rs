@@ -479,7 +479,7 @@ impl ServerTests<'_> {
     /// was installed, or by a way around it.
     fn examine_values(&self, findings: &mut Findings) {
         let tally = &self.loaded.tally;
-        let mut holds = "each protected ref points to a commit that a quorum approved";
+        let mut holds = "each protected ref points to a commit that a quorum decided on";
         let mut names = Vec::new();
         for (name, value) in &self.refs {
             if let Ok(name) = name.parse::<RefName>()
@@ -499,7 +499,7 @@ impl ServerTests<'_> {
         }
         let wording = Wording {
             holds,
-            missing: "these protected refs point to commits that no quorum approved",
+            missing: "these protected refs point to commits that no quorum decided on",
         };
         let verify = self.repo.as_user_names_it("git quorum verify");
         let mend = format!("see how to keep or undo those commits: {verify}");

@@ -31,11 +31,9 @@ pub fn discount_reason(reason: DiscountReason) -> &'static str {
         Code::NotASuccessor => "the proposed charter cannot follow the one in force",
         Code::UnknownProposal => "no such proposal among the entry's ancestors",
         Code::NotTheProposer => "only its proposer withdraws a proposal",
-        Code::NotAVoter => {
-            "the member does not vote under this charter, or its rule asks others to approve"
-        }
+        Code::NotAVoter => "the charter asks other members to approve or vote",
         Code::OwnApproval => {
-            "the charter does not count approvals from the proposer's own fault domain"
+            "the charter asks for somebody other than the author and the author's fault domain"
         }
         Code::NotAReporter => "the charter has no such check on which the member may report",
         Code::NoApproval => "no approval of the proposal comes before it in its entry",

@@ -160,7 +160,7 @@ fn split(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
 fn wait_for_the_silent(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
     play.step(
         "silence",
-        "dave's vote could still make it 3, and nobody can tell a silent agent from a slow one. So the tools wait, here for 100 ms. Then they start another round of votes. In it, all follow one member, the guide.",
+        "dave's vote could still make it 3, and nobody can tell a silent agent from a slow one. So the tools wait, here for 100 ms. Then they start another round of votes. In it, all follow one member, the leader.",
     )?;
     std::thread::sleep(std::time::Duration::from_millis(100));
     play.show(&Cue::quorum("carol", &["sync"]).may_print(&["waits up to…round 1"]))?;

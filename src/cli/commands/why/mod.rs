@@ -29,8 +29,9 @@ use text::Story;
 /// For a branch in pull-request mode, it names the pull request, or says that the commit is a gap.
 /// It also shows each known defect at its line: a blocking finding that came in without a fix.
 ///
-/// Line numbers are those of the file that is checked out here. Without such a file they are those
-/// of the protected ref. Times are claims of whoever signed, and so are the authors of commits.
+/// Line numbers are those of the file that is checked out here. If it is missing or too short, they
+/// are those of the protected ref. Times are claims of whoever signed, and so are the authors of
+/// commits.
 ///
 /// Exit status 6 means that some part has no decision behind it. That part is older than the first
 /// decision, not in the protected ref, or came there without a decision.

@@ -76,6 +76,20 @@ fn each_row_of_the_table_is_written_and_says_what_the_team_trusts() {
 }
 
 #[test]
+fn people_are_told_whose_absence_matters_and_that_nobody_fetches_for_them() {
+    let team = People::new();
+    let rules = team.ann.run(&["charter", "show"]).out;
+    let absences =
+        "If one of those who approve is away, some changes must wait. 1 of them may lose";
+    assert!(rules.contains(absences), "{rules}");
+    assert!(!rules.contains("No member may be away"), "{rules}");
+
+    let advice = "to fetch what is new: git quorum sync";
+    assert!(team.ann.run(&["status"]).out.contains(advice));
+    assert!(!team.tester.run(&["status"]).out.contains(advice));
+}
+
+#[test]
 fn a_team_that_cannot_be_made_is_refused_with_its_cause() {
     let app = app();
     for (arguments, code, cause) in [

@@ -142,7 +142,10 @@ fn after_a_comment_next_and_show_name_what_is_new_since_that_version() {
     let new_part = bob.works(&command);
     assert_in_order(
         &new_part,
-        &["leaves out earlier edits of old", "+the explanation"],
+        &[
+            "does not show again the earlier edits of old",
+            "+the explanation",
+        ],
     );
     assert!(!new_part.contains("already read"), "{new_part}");
     // A comment does not say that she has read everything, so the plain view stays whole.

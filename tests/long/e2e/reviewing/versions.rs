@@ -70,7 +70,12 @@ fn a_revision_is_shortened_only_for_who_has_judged_and_names_what_a_rejecter_may
     alice.ok(&["propose", "--replaces", &old]);
     let found = [bob, carol, dave].map(|seat| {
         let view = first_task(seat);
-        ["| +more", "leaves out earlier edits of data", "| +data"].map(|it| view.contains(it))
+        [
+            "| +more",
+            "does not show again the earlier edits of data",
+            "| +data",
+        ]
+        .map(|it| view.contains(it))
     });
     assert_eq!(
         found,

@@ -33,6 +33,7 @@ pub fn describe_absences(charter: &Charter) -> String {
         0 => "No member may be away".to_owned(),
         _ => format!("{} may be away", counted(away, "member")),
     };
+    let has_approval_rule = !charter.policy().approval.is_quorum();
     let mut tightest = None;
     let mut narrower = Vec::new();
     for condition in charter.rules().conditions() {
@@ -49,6 +50,8 @@ pub fn describe_absences(charter: &Charter) -> String {
         Some(name) if fewest_to_block_quorum(charter) > away + 1 => {
             text += &format!(", because so few can satisfy `{name}`.");
         }
+        // That would also seem to be about members who only propose.
+        _ if away == 0 && has_approval_rule => text.clear(),
         _ => text += " without holding up changes.",
     }
     if !narrower.is_empty() {
@@ -56,23 +59,23 @@ pub fn describe_absences(charter: &Charter) -> String {
         narrower.truncate(NAMED);
         text += &format!(" Some changes allow fewer: {}{more}.", narrower.join("; "));
     }
-    if !charter.policy().approval.is_quorum() {
+    if has_approval_rule {
         text += &format!(" {}", describe_absences_of_holders(charter));
     }
-    text
+    text.trim_start().to_owned()
 }
 
 fn describe_absences_of_holders(charter: &Charter) -> String {
-    let spare = |threshold| match fewest_to_block_approval(charter, threshold).saturating_sub(1) {
-        0 => "none".to_owned(),
-        count => count.to_string(),
+    let spare = |threshold| fewest_to_block_approval(charter, threshold).saturating_sub(1);
+    let away = match spare(charter.approval_of_changes()) {
+        0 => "If one of those who approve is away, some changes must wait.".to_owned(),
+        count => format!("{count} of those who approve may be away."),
     };
-    format!(
-        "Of those who approve, {} may be away without holding up anybody, and {} may lose a key \
-         without a recovery.",
-        spare(charter.approval_of_changes()),
-        spare(charter.approval_of_charters())
-    )
+    let keys = match spare(charter.approval_of_charters()) {
+        0 => "If one of them loses a key, the team needs a recovery.".to_owned(),
+        count => format!("{count} of them may lose a key without a recovery."),
+    };
+    format!("{away} {keys}")
 }
 
 /// Says which machines must run. They are also needed after their members have approved.

@@ -164,7 +164,7 @@ fn note_on_rule(charter: &Charter, is_about_charter: bool) -> Option<Note> {
     }
     Some(Note::ToDo(format!(
         "These signatures are automatic votes. The charter asks for the approval of {}, which the \
-         certificate does not prove. `git quorum why` shows who approved.",
+         certificate does not prove. `git quorum why COMMIT` shows who approved.",
         required_approvers(threshold)
     )))
 }

@@ -46,7 +46,9 @@ impl Output {
                 if line.contains("not shown") {
                     output.cut.insert(new.clone());
                 }
-            } else if let Some(names) = line.strip_prefix("leaves out earlier edits of ") {
+            } else if let Some(names) =
+                line.strip_prefix("does not show again the earlier edits of ")
+            {
                 output.cut.extend(names.split(' ').map(str::to_owned));
             } else if let Some(text) = line.strip_prefix("| +") {
                 output.printed.added.insert((new.clone(), text.to_owned()));

@@ -35,8 +35,8 @@ impl Session {
         let mut sentences = Vec::new();
         for (id, at) in self.conflicts_with(new, &self.edits_of(ids), NAMED)? {
             sentences.push(format!(
-                "It conflicts with the open change {}, in {}. The one that comes second goes back \
-                 to its author.",
+                "It conflicts with the open change {}, in {}. When one of them lands, the other goes \
+                 back to its author.",
                 self.describe_change(id),
                 location(&at.path, at.line)
             ));

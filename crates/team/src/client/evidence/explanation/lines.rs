@@ -8,7 +8,7 @@ use git_quorum_audit::RefHistory;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::{BlamedLine, FileLines};
+use git_quorum_repository::repo::{BlamedLine, FileLines, LineMap};
 
 use super::model::{LineRange, Source};
 use crate::client::evidence::records::defects::{KnownDefect, LineNow};
@@ -28,8 +28,8 @@ pub(super) struct Lines<'a> {
 }
 
 impl<'a> Lines<'a> {
-    /// Line numbers are those of the file that is checked out here. Without such a file, and without
-    /// line numbers, the file of the protected ref is meant.
+    /// Line numbers are those of the file that is checked out here. Without such a file or such
+    /// lines in it, and without line numbers, the file of the protected ref is meant.
     pub fn new(
         session: &'a Session,
         value: Oid,
@@ -73,7 +73,8 @@ impl<'a> Lines<'a> {
                 };
                 return Err(Error::new(Code::NotFound, message));
             }
-            found => found.unwrap_or_default(),
+            Some(here) if !ends_before(&here, count, ranges) => here,
+            _ => LineMap::default(),
         };
         // A range can be huge, so the file's length limits the work.
         let asked = ranges
@@ -97,7 +98,7 @@ impl<'a> Lines<'a> {
             return Ok(false);
         }
         let here = self.session.repo.lines_here(self.value, self.path)?;
-        Ok(here.is_some_and(|it| it != Default::default()))
+        Ok(here.is_some_and(|it| it != LineMap::default()))
     }
 
     fn bounds(&self) -> Option<(usize, usize)> {
@@ -200,6 +201,14 @@ impl<'a> Lines<'a> {
         }
         Ok(found)
     }
+}
+
+/// Returns whether the checked-out file ends before all ranges, as it may in a checkout that is behind.
+/// `count` is the number of lines in the protected ref.
+fn ends_before(here: &LineMap, count: usize, ranges: &[LineRange]) -> bool {
+    ranges
+        .iter()
+        .all(|it| here.in_commit(it.first).is_some_and(|line| line > count))
 }
 
 /// Runs `git blame`, and reads the history of decisions meanwhile. A slow blame means old lines,

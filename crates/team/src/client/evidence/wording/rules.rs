@@ -34,7 +34,7 @@ pub fn summary(charter: &Charter) -> String {
         parts.push("its author's own approval counts".to_owned());
     }
     if charter.policy().objections {
-        parts.push("one rejection stops it".to_owned());
+        parts.push("one rejection stops it unless it is overruled".to_owned());
     }
     let checks = rules.checks.iter().map(|it| check(charter, it));
     let requirements = rules.requirements.iter().map(|it| requirement(charter, it));
