@@ -4,7 +4,7 @@ url=git@127.0.0.1:/home/git/project
 
 # readme WORDS: prints the README's command that has these words.
 readme() {
-    sed -nE '/^## Give each member/,/^## Let/ s/^[a-z]+\$ +([^#]*).*/\1/p' README.md | grep -F -- "$1"
+    sed -nE '/^## Give each member/,/^## Ask/ s/^[a-z]+\$ +([^#]*).*/\1/p' README.md | grep -F -- "$1"
 }
 
 # eventually USER LINE: waits until the line succeeds, for two minutes at most.
