@@ -42,7 +42,9 @@ pub use deprecated::{Train, make_train, meets_later_change, push};
 pub use read::budget::Budget;
 pub use read::incoming::load_with_incoming;
 pub use read::inherited::inherited_entries;
-pub use read::load::{LoadError, Refreshed, find_ledgers, load, load_from_genesis, load_from_tips};
+pub use read::load::{
+    LoadError, Refreshed, find_ledgers, has_newer_ledger, load, load_from_genesis, load_from_tips,
+};
 pub use read::loaded::{BadEntry, LaneProblem, Loaded};
 pub use read::loaded::{OWNER_MEMBER, charter_in_force, is_ledger_of_start};
 pub use read::other_copy::{OtherCopy, read_other_copy};

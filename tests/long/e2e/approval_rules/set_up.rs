@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use testutils::fixtures::team::{app, has_landed, soon};
 use testutils::world::{Seat, id};
 
-use super::people::{People, words};
+use super::people::{People, new_machine, words};
 
 fn by_approvers(count: usize, not_author: bool) -> Value {
     json!({"by": {"role": "approver"}, "count": count, "not_author": not_author})
@@ -87,6 +87,25 @@ fn people_are_told_whose_absence_matters_and_that_nobody_fetches_for_them() {
     let advice = "to fetch what is new: git quorum sync";
     assert!(team.ann.run(&["status"]).out.contains(advice));
     assert!(!team.tester.run(&["status"]).out.contains(advice));
+}
+
+#[test]
+fn a_newcomer_is_told_to_update_if_the_ledger_began_in_a_later_format() {
+    let app = app();
+    app.ok(&words("team new a b"));
+    let ledger = app.git(&["config", "quorum.ledger"]);
+    let server = app.at(app.world.path("server.git"));
+    server.works(
+        r#"genesis=$(git for-each-ref --format='%(refname)' 'refs/quorum/*/genesis')
+        later=$(git cat-file commit $genesis | sed 's/"v":5/"v":999/g' | git hash-object -wt commit --stdin)
+        git update-ref $genesis $later"#,
+    );
+
+    let newcomer = new_machine(&app, "newcomer");
+    for command in [vec!["join"], vec!["join", "--genesis", &ledger]] {
+        let run = newcomer.run(&command);
+        assert!(run.err.contains("install a newer git-quorum"), "{run:?}");
+    }
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use git_quorum_core::consensus::{Tally, leads_to};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_core::ledger::{EntryIndex, LedgerRefs, parse};
+use git_quorum_core::ledger::{EntryIndex, LedgerRefs, ParsedEntry, Reject, RejectReason, parse};
 
 use super::budget::{Budget, Measure};
 use super::loaded::{LaneProblem, Loaded};
@@ -67,18 +67,36 @@ pub enum Refreshed {
 
 /// Returns the ids of the ledgers whose genesis is in this repository.
 pub fn find_ledgers(repo: &Repo) -> Result<Vec<EntryId>, RepoError> {
+    let mut found = Vec::new();
+    for (name, oid, entry) in genesis_refs(repo)? {
+        if let Ok(entry) = entry
+            && entry.is_genesis()
+            && entry.check_format(oid.format()).is_ok()
+            && LedgerRefs::of(entry.id).genesis() == name
+        {
+            found.push(entry.id);
+        }
+    }
+    Ok(found)
+}
+
+/// Returns whether [`find_ledgers`] leaves out a genesis because it has an unknown format version.
+#[doc(hidden)]
+pub fn has_newer_ledger(repo: &Repo) -> Result<bool, RepoError> {
+    let mut rejects = genesis_refs(repo)?.into_iter().filter_map(|it| it.2.err());
+    Ok(rejects.any(|it| it.reason == RejectReason::UnknownVersion))
+}
+
+/// The name and the value of a ref, with the entry that it points to.
+type GenesisRef = (String, Oid, Result<ParsedEntry, Reject>);
+
+fn genesis_refs(repo: &Repo) -> Result<Vec<GenesisRef>, RepoError> {
     let objects = repo.objects()?;
     let mut found = Vec::new();
     for (name, oid) in repo.list(&["refs/quorum/"])? {
-        if !name.ends_with("/genesis") {
-            continue;
-        }
-        let Ok(entry) = read_entry(&objects, oid)?.and_then(|raw| parse(&raw)) else {
-            continue;
-        };
-        let is_genesis = entry.is_genesis() && entry.check_format(oid.format()).is_ok();
-        if is_genesis && LedgerRefs::of(entry.id).genesis() == name {
-            found.push(entry.id);
+        if name.ends_with("/genesis") {
+            let entry = read_entry(&objects, oid)?.and_then(|raw| parse(&raw));
+            found.push((name, oid, entry));
         }
     }
     Ok(found)

@@ -7,7 +7,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::signer::Signer;
 use git_quorum_repository::signer::state::has_signed;
-use git_quorum_repository::store::{LoadError, fetch_genesis, find_ledgers};
+use git_quorum_repository::store::{LoadError, fetch_genesis, find_ledgers, has_newer_ledger};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -114,6 +114,23 @@ fn choose_ledger(
         Some(remote) => fetch_genesis(repo, remote)?,
         None => find_ledgers(repo)?,
     };
+    match choose_among(repo, here, asked, remote) {
+        Err(error)
+            if matches!(error.code, Code::NoLedger | Code::NotFound) && has_newer_ledger(repo)? =>
+        {
+            let message = "There is a ledger here, but this program does not know its format.";
+            Err(Error::new(Code::UpgradeNeeded, message))
+        }
+        chosen => chosen,
+    }
+}
+
+fn choose_among(
+    repo: &Repo,
+    here: Vec<EntryId>,
+    asked: Option<&str>,
+    remote: Option<&str>,
+) -> Result<(EntryId, Pinned)> {
     let pin = pinned_ledger(repo)?;
     let typed = match (asked, pin) {
         (Some(typed), _) => typed.to_owned(),
