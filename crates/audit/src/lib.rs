@@ -2,7 +2,7 @@
 //! Reads entries, refs and objects, and returns facts.
 //!
 //! - [`verify`] checks a whole ledger, and [`account`] accounts for each commit of a branch.
-//! - [`provenance`] finds the decision that let a commit in, and [`grounds`] says who approved it.
+//! - [`arrivals()`] finds the decision that let a commit in, and [`grounds`] says who approved it.
 //! - [`certificate`], [`proof`] and [`attestation`] are evidence that others can check.
 //!
 //! The report is made of these facts. `client/evidence/` in `git-quorum-team` turns them into findings,

@@ -152,11 +152,10 @@ pub fn run(args: StatusArgs) -> CommandResult {
 
 /// Returns whether this clone's member has no vote, and so no watcher that fetches for her.
 fn has_no_vote(session: &Session) -> Result<bool> {
-    let member = session.member()?;
-    let charter = charter_in_force(&session.loaded.tally);
-    Ok(member
-        .zip(charter)
-        .is_some_and(|(member, charter)| !charter.votes(&member)))
+    let Some(member) = session.member()? else {
+        return Ok(false);
+    };
+    Ok(charter_in_force(&session.loaded.tally).is_some_and(|it| !it.votes(&member)))
 }
 
 /// Adds who keeps changes waiting. Without `all`, a wait is worth a line only after a minute.

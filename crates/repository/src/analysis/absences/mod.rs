@@ -66,16 +66,20 @@ pub fn describe_absences(charter: &Charter) -> String {
 }
 
 fn describe_absences_of_holders(charter: &Charter) -> String {
-    let spare = |threshold| fewest_to_block_approval(charter, threshold).saturating_sub(1);
-    let away = match spare(charter.approval_of_changes()) {
+    let away = match spare_holders(charter, charter.approval_of_changes()) {
         0 => "If one of those who approve is away, some changes must wait.".to_owned(),
         count => format!("{count} of those who approve may be away."),
     };
-    let keys = match spare(charter.approval_of_charters()) {
+    let keys = match spare_holders(charter, charter.approval_of_charters()) {
         0 => "If one of them loses a key, the team needs a recovery.".to_owned(),
         count => format!("{count} of them may lose a key without a recovery."),
     };
     format!("{away} {keys}")
+}
+
+/// Returns how many holders of a rule may be missing without blocking its approvals.
+fn spare_holders<'a>(charter: &'a Charter, threshold: ApprovalThreshold<'a>) -> usize {
+    fewest_to_block_approval(charter, threshold).saturating_sub(1)
 }
 
 /// Says which machines must run. They are also needed after their members have approved.

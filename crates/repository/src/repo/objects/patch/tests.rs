@@ -301,7 +301,8 @@ fn only_binary_content_is_replaced_by_its_digest() {
     }
     let image = [&binary(2)[..], b"\neval()\n"].concat();
     for content in [&image, &huge] {
-        let (size, digest) = (content.len(), git_quorum_core::id::Digest::of(content));
+        let size = content.len();
+        let digest = git_quorum_core::id::Digest::of(content);
         let shown = with(content).text(TextOptions::up_to(1000)).unwrap();
         assert!(
             shown
