@@ -90,7 +90,7 @@ fn people_are_told_whose_absence_matters_and_that_nobody_fetches_for_them() {
 }
 
 #[test]
-fn a_newcomer_is_told_to_update_if_the_ledger_began_in_a_later_format() {
+fn everybody_is_told_to_update_if_the_ledger_began_in_a_later_format() {
     let app = app();
     app.ok(&words("team new a b"));
     let ledger = app.git(&["config", "quorum.ledger"]);
@@ -102,8 +102,18 @@ fn a_newcomer_is_told_to_update_if_the_ledger_began_in_a_later_format() {
     );
 
     let newcomer = new_machine(&app, "newcomer");
-    for command in [vec!["join"], vec!["join", "--genesis", &ledger]] {
-        let run = newcomer.run(&command);
+    let join_by_id = format!("join --genesis {ledger}");
+    for (seat, command) in [
+        (&newcomer, "join"),
+        (&newcomer, &join_by_id),
+        (&newcomer, "status"),
+        (&newcomer, "verify"),
+        (&newcomer, "install"),
+        (&newcomer, "team new c d"),
+        (&server, "install --server"),
+        (&server, "install --server --shadow"),
+    ] {
+        let run = seat.run(&words(command));
         assert!(run.err.contains("install a newer git-quorum"), "{run:?}");
     }
 }

@@ -628,7 +628,10 @@ fn not_here(pin: EntryId) -> Error {
 fn only_ledger(repo: &Repo, asked: Option<&str>, trust: Trust) -> Result<EntryId> {
     let here = find_ledgers(repo)?;
     match (here.as_slice(), asked) {
-        ([], _) => Err(Session::no_ledger(repo, trust)?),
+        ([], _) => {
+            project::refuse_newer_ledger(repo)?;
+            Err(Session::no_ledger(repo, trust)?)
+        }
         ([one], _) => Ok(*one),
         (several, Some(asked)) => find_id(asked, "ledger", several.iter().copied()),
         (several, None) => Err(LoadError::Several(several.to_vec()).into()),

@@ -8,7 +8,7 @@ use super::remote_choice::usual_remote;
 pub use git_quorum_audit::account::dates::LEDGER_FILE;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::{ObjectKind, Objects, Repo};
-use git_quorum_repository::store::LoadError;
+use git_quorum_repository::store::{LoadError, has_newer_ledger};
 
 use crate::client::{Code, Error, Result};
 
@@ -90,6 +90,16 @@ pub fn named_ledger(repo: &Repo) -> Result<Option<EntryId>> {
         }
     }
     Ok(None)
+}
+
+/// Refuses a repository whose ledger began in a later format. This program does not find such a
+/// ledger, so ask this before you say that there is none.
+pub(crate) fn refuse_newer_ledger(repo: &Repo) -> Result<()> {
+    if has_newer_ledger(repo)? {
+        let message = "There is a ledger here, but this program does not know its format.";
+        return Err(Error::new(Code::UpgradeNeeded, message));
+    }
+    Ok(())
 }
 
 /// Returns the error for a repository without a ledger, with the step that suits its project.

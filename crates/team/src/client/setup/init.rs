@@ -21,6 +21,7 @@ use crate::client::charter::warnings::all_charter_warnings;
 use crate::client::error::{Error, Result};
 use crate::client::session::identity::{agent_signer, check_key_file, file_or_agent_signer};
 use crate::client::session::missing_refs::missing_refs;
+use crate::client::session::project::refuse_newer_ledger;
 use crate::client::session::remote::{PushReply, refuse_old_gate};
 use crate::client::session::{Session, choose_remote};
 use crate::client::{CharterWarning, Code, Context, NextStep, Note};
@@ -125,6 +126,7 @@ pub fn create_ledger(
     let here = find_ledgers(repo)?;
     let ledger = match here.as_slice() {
         [] => {
+            refuse_newer_ledger(repo)?;
             if let Some(remote) = &remote {
                 refuse_second_ledger(repo, remote)?;
             }

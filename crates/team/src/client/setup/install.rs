@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result, path_setting};
-use crate::client::session::project::{CREATE_IN_A_CLONE, no_ledger};
+use crate::client::session::project::{CREATE_IN_A_CLONE, no_ledger, refuse_newer_ledger};
 use crate::client::session::{check_whole, usual_remote};
 use crate::client::{Code, NextStep, Note};
 
@@ -65,7 +65,10 @@ pub fn install(repo: &Repo, request: &Install) -> Result<Answer<Installed>> {
                 remote: configured_remote(with_command_settings, remote.as_deref())?,
             };
             let installed = match install::install_clone(repo, &options) {
-                Err(InstallError::NoLedger) => return Err(no_ledger(repo)),
+                Err(InstallError::NoLedger) => {
+                    refuse_newer_ledger(repo)?;
+                    return Err(no_ledger(repo));
+                }
                 installed => installed?,
             };
             let mut notes: Vec<_> = installed.notes.iter().cloned().map(Note::Install).collect();
@@ -100,6 +103,10 @@ pub fn install_gate(
     path_setting(&options.program)?;
     let installed = match install::install_gate(server, options, form) {
         Err(InstallError::Partial) => return Err(partial_server(server)),
+        Err(error @ (InstallError::NoLedger | InstallError::Unfounded)) => {
+            refuse_newer_ledger(server)?;
+            return Err(error.into());
+        }
         installed => installed?,
     };
     let mut notes = Vec::new();

@@ -7,7 +7,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::signer::Signer;
 use git_quorum_repository::signer::state::has_signed;
-use git_quorum_repository::store::{LoadError, fetch_genesis, find_ledgers, has_newer_ledger};
+use git_quorum_repository::store::{LoadError, fetch_genesis, find_ledgers};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -16,7 +16,7 @@ use crate::client::answer::Answer;
 use crate::client::error::{Error, Result, path_setting};
 use crate::client::session::identity::{Identity, OWNER_KEY_SETTING, OWNER_SETTING};
 use crate::client::session::own_key::{OwnKey, needs_agent};
-use crate::client::session::project::named_ledger;
+use crate::client::session::project::{named_ledger, refuse_newer_ledger};
 use crate::client::session::{Session, choose_remote, find_id, pinned_ledger};
 use crate::client::{Code, Context, NextStep, Note, WriteOptions, public_key};
 
@@ -114,15 +114,13 @@ fn choose_ledger(
         Some(remote) => fetch_genesis(repo, remote)?,
         None => find_ledgers(repo)?,
     };
-    match choose_among(repo, here, asked, remote) {
-        Err(error)
-            if matches!(error.code, Code::NoLedger | Code::NotFound) && has_newer_ledger(repo)? =>
-        {
-            let message = "There is a ledger here, but this program does not know its format.";
-            Err(Error::new(Code::UpgradeNeeded, message))
-        }
-        chosen => chosen,
+    let chosen = choose_among(repo, here, asked, remote);
+    if let Err(error) = &chosen
+        && matches!(error.code, Code::NoLedger | Code::NotFound)
+    {
+        refuse_newer_ledger(repo)?;
     }
+    chosen
 }
 
 fn choose_among(

@@ -32,6 +32,7 @@ use crate::client::charter::first_check::{
 };
 use crate::client::charter::policy::note_on_lists;
 use crate::client::session::own_key::{self, OwnKey};
+use crate::client::session::project::refuse_newer_ledger;
 use crate::client::session::remote::GateTooOld;
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
 use crate::client::setup::init::{
@@ -540,6 +541,7 @@ impl<'a> TeamPlan<'a> {
     /// Refuses to make keys for which an existing ledger has no use.
     fn check_ledger(&self) -> Result<()> {
         if find_ledgers(self.repo)?.is_empty() {
+            refuse_newer_ledger(self.repo)?;
             return match &self.remote {
                 Some(remote) => refuse_second_ledger(self.repo, remote),
                 None => Ok(()),
