@@ -85,6 +85,32 @@ fn the_top_of_the_highest_stack_knows_all_sixteen_changes_below_it() {
 }
 
 #[test]
+fn of_two_decisions_that_bring_a_lower_change_the_lowest_id_gives_the_ground() {
+    let (mut lab, stack) = stack(1);
+    let low = stack[0];
+    let other = lab.say("a", vec![propose(lab.ledger, 2)]);
+    lab.approvals(&["a"], low);
+    decide(&mut lab, other);
+    let renewals = [1001, 1002].map(|number| {
+        let mut renewed = renewal(&lab, low, other);
+        renewed.to = on_top(&lab, other, number).to;
+        sign(&mut lab, renewed)
+    });
+    // The member forks her lane, and decides one renewal on each side.
+    let fork = [lab.tip("a")];
+    for id in renewals {
+        let votes = vec![prevote(id, 0), lab.precommit("a", lab.ledger, id, 0)];
+        lab.entry("a", lab.ledger, &fork, votes);
+        assert!(lab.tally.is_decided(id));
+    }
+
+    let upper = on_top(&lab, low, 3);
+    let upper = sign(&mut lab, upper);
+    let ground = lab.tally.proposal(upper).unwrap().first_slot();
+    assert_eq!(Some(ground.base), renewals.into_iter().min());
+}
+
+#[test]
 fn a_stacked_change_can_be_renewed_for_256_decisions_from_its_ground() {
     let (mut lab, stack) = stack(2);
     let [mut last, upper] = stack[..] else {

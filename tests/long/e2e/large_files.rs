@@ -7,7 +7,12 @@ use testutils::world::{Seat, Team, id};
 
 /// Returns a team behind a gate. Alice has committed a large file on a branch.
 fn team() -> Team {
-    let team = Team::new(&["alice", "bob"]);
+    team_with(&[])
+}
+
+/// The same, with these options of `init`.
+fn team_with(options: &[&str]) -> Team {
+    let team = Team::with_options(&["alice", "bob"], options);
     let alice = &team.seats[0];
     alice.at(team.server.clone()).ok(&["install", "--server"]);
     alice.ok(&["install"]);
@@ -48,6 +53,20 @@ fn a_new_clone_gets_the_files_of_a_landed_change_and_can_propose_its_own() {
     laptop.ok(&["propose", "--local"]);
     laptop.sync();
     assert_uploaded(&laptop);
+}
+
+#[test]
+#[cfg_attr(not(has_git_lfs), ignore = "needs git-lfs")]
+fn each_change_of_a_stack_brings_its_files() {
+    let team = team_with(&["--format=5"]);
+    let alice = &team.seats[0];
+    alice.ok(&["propose", "--local"]);
+    alice.commit("logo.png", "larger");
+    assert_eq!(alice.ok(&["propose", "--local"])["state"], "stacked");
+    alice.sync();
+    assert_uploaded(alice);
+    alice.git(&["switch", "-q", "--detach", "HEAD~"]);
+    assert_uploaded(alice);
 }
 
 #[test]

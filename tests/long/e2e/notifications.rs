@@ -90,6 +90,24 @@ fn a_box_reports_the_other_person_and_then_the_author_whom_she_stops() {
     assert_eq!(new_waits(&app, command), json!([]));
 }
 
+#[test]
+fn an_author_is_told_when_her_stacked_change_returns_to_her() {
+    let team = testutils::world::Team::with_options(&["alice", "bob"], &["--format=5"]);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let lower = alice.propose("lower");
+    alice.commit("upper", "upper");
+    alice.ok(&["propose", "-m", "upper"]);
+    assert_eq!(
+        new_waits(bob, "watch"),
+        json!([["lower", "review", ["bob"]], ["upper", "review", ["bob"]]])
+    );
+    alice.ok(&["withdraw", &lower]);
+    assert_eq!(
+        new_waits(bob, "watch"),
+        json!([["upper", "revision", ["alice"]]])
+    );
+}
+
 /// Returns the script of the guide that has these words.
 fn script_of_guide(words: &str) -> String {
     let guide = page("docs/guides/watcher.md");

@@ -1,5 +1,6 @@
 //! Which renewals and batches of stacked changes match their objects.
 
+use git_quorum::lines::FILE_BYTES;
 use git_quorum::store::fitting_parts;
 
 use super::*;
@@ -71,6 +72,22 @@ fn what_others_do_before_the_lower_change_lands_can_be_a_conflict() {
         stage.decide(renewal);
         assert_eq!(stage.permits(top, upper), can_land, "{upper} {others:?}");
         assert_eq!(stage.fit(top) == Fit::Clean, can_land);
+    }
+}
+
+#[test]
+fn the_comparisons_with_edits_of_others_count_towards_the_limit_of_the_merge() {
+    // The limit is sixteen of the largest files. The merge costs three, and each comparison four.
+    for (others, can_land) in [("VWX", true), ("UVWX", false)] {
+        let tail = "x".repeat(FILE_BYTES - 2 * "abcdefg".len());
+        let mut stage = Stage::with_tail("linear", tail);
+        let low = stage.propose("a1cdefg");
+        let top = stage.stack(low, "a2cdefg");
+        for line in others.chars() {
+            stage.land(&format!("abcde{line}g"));
+        }
+        stage.land_carrying(&[(low, "a1cdeXg")]);
+        assert_eq!(stage.permits(top, "a2cdeXg"), can_land, "{others}");
     }
 }
 

@@ -38,6 +38,8 @@ struct Stage {
     site: Site,
     charter: Charter,
     is_linear: bool,
+    /// The last line of `file`, which no commit changes.
+    tail: String,
     /// The last decision.
     base: EntryId,
     main: Oid,
@@ -45,6 +47,10 @@ struct Stage {
 
 impl Stage {
     fn new(history: &str) -> Self {
+        Self::with_tail(history, String::new())
+    }
+
+    fn with_tail(history: &str, tail: String) -> Self {
         let charter = charter(history);
         let (site, main) = Site::with(charter.clone(), &[]);
         let mut stage = Self {
@@ -52,6 +58,7 @@ impl Stage {
             site,
             charter,
             is_linear: history == "linear",
+            tail,
             main,
         };
         stage.land("abcdefg");
@@ -61,7 +68,7 @@ impl Stage {
     fn commit(&self, parent: Oid, text: &str) -> Oid {
         let mut words = text.split(' ');
         let letters = words.next().unwrap().chars();
-        let lines = String::from_iter(letters.flat_map(|line| [line, '\n']));
+        let lines = String::from_iter(letters.flat_map(|line| [line, '\n'])) + &self.tail;
         let mut files = vec![("file", lines.as_str())];
         files.extend(words.map(|word| word.split_once('=').unwrap()));
         self.site.commit_of(&[parent], &files)
