@@ -156,7 +156,8 @@ check_systemd() {
 
 # The action, with act and Gitea.
 check_action() {
-    tests/action/run
+    build_program
+    GIT_QUORUM_BIN=$program tests/action/run
 }
 
 # Checks with the build tools of other ecosystems give the results of a fresh clone.
