@@ -91,18 +91,21 @@ fn of_two_decisions_that_bring_a_lower_change_the_lowest_id_gives_the_ground() {
     let other = lab.say("a", vec![propose(lab.ledger, 2)]);
     lab.approvals(&["a"], low);
     decide(&mut lab, other);
-    let renewals = [1001, 1002].map(|number| {
-        let mut renewed = renewal(&lab, low, other);
-        renewed.to = on_top(&lab, other, number).to;
-        sign(&mut lab, renewed)
-    });
-    // The member forks her lane, and decides one renewal on each side.
+    // The member forks her lane, and decides another renewal on each side.
     let fork = [lab.tip("a")];
-    for id in renewals {
+    let renewals = [1001, 1002].map(|number| {
+        let renewed = Statement::Propose(RefProposal {
+            base: other,
+            from: lab.tally.ref_change(other).unwrap().to,
+            renews: Some(low),
+            ..on_top(&lab, low, number)
+        });
+        let id = lab.entry("a", lab.ledger, &fork, vec![renewed]);
         let votes = vec![prevote(id, 0), lab.precommit("a", lab.ledger, id, 0)];
-        lab.entry("a", lab.ledger, &fork, votes);
+        lab.entry("a", lab.ledger, &[id], votes);
         assert!(lab.tally.is_decided(id));
-    }
+        id
+    });
 
     let upper = on_top(&lab, low, 3);
     let upper = sign(&mut lab, upper);

@@ -267,8 +267,9 @@ impl Site {
         };
         let files_of_tree: String = files.iter().map(line).collect();
         let tree = self.git(&self.desk(), &["mktree"], files_of_tree.as_bytes());
-        let title = files.last().map_or("empty", |(_, content)| content);
-        let mut args = ["commit-tree", "-m", title, &tree]
+        let content = files.last().map_or("empty", |(_, content)| content);
+        let title = String::from_iter(content.chars().take(1000));
+        let mut args = ["commit-tree", "-m", &title, &tree]
             .map(str::to_owned)
             .to_vec();
         args.extend(

@@ -62,8 +62,9 @@ fn each_change_of_a_stack_brings_its_files() {
     let alice = &team.seats[0];
     alice.ok(&["propose", "--local"]);
     alice.commit("logo.png", "larger");
-    assert_eq!(alice.ok(&["propose", "--local"])["state"], "stacked");
+    let upper = id(&alice.ok(&["propose", "--local"]));
     alice.sync();
+    assert_eq!(alice.state(&upper), "stacked");
     assert_uploaded(alice);
     alice.git(&["switch", "-q", "--detach", "HEAD~"]);
     assert_uploaded(alice);

@@ -95,12 +95,11 @@ fn an_author_is_told_when_her_stacked_change_returns_to_her() {
     let team = testutils::world::Team::with_options(&["alice", "bob"], &["--format=5"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
     let lower = alice.propose("lower");
+    let review = |title| json!([[title, "review", ["bob"]]]);
+    assert_eq!(new_waits(bob, "watch"), review("lower"));
     alice.commit("upper", "upper");
     alice.ok(&["propose", "-m", "upper"]);
-    assert_eq!(
-        new_waits(bob, "watch"),
-        json!([["lower", "review", ["bob"]], ["upper", "review", ["bob"]]])
-    );
+    assert_eq!(new_waits(bob, "watch"), review("upper"));
     alice.ok(&["withdraw", &lower]);
     assert_eq!(
         new_waits(bob, "watch"),
