@@ -60,7 +60,7 @@ fn team_with_a_breakable_branch() -> [Seat; 2] {
         esac
         PATH=${PATH#*:} exec git "$@""#;
     app.world.script("breakable/git", git);
-    let path = format!("{}:{}", directory.display(), std::env::var("PATH").unwrap());
+    let path = format!("{}:{}", directory.display(), app.world.path_with_program());
     [alice, bob.with("PATH", &path)]
 }
 
