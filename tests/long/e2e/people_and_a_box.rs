@@ -1,5 +1,7 @@
 //! The recipe of `docs/getting-started/people-and-a-box.md`, as it is written.
 
+use std::collections::BTreeMap;
+
 use git_quorum_forge::testing::Gitea;
 use serde_json::json;
 use testutils::fixtures::team::{app, soon};
@@ -9,6 +11,12 @@ use testutils::world::Seat;
 use super::watchers::Stop;
 
 const NAMES: [&str; 4] = ["ann", "ben", "coder", "box"];
+
+/// Whether the box tests a change before its approval. It does so only in a full sandbox.
+const TESTS_FIRST: bool = cfg!(has_landlock_sockets);
+
+/// How often each clone has pushed a kind of update.
+type Pushes = BTreeMap<(&'static str, &'static str), usize>;
 
 /// Returns the recipe's commands, each with the name in its prompt.
 fn recipe() -> Vec<(String, String)> {
@@ -29,9 +37,37 @@ fn trace(seat: &Seat) -> std::path::PathBuf {
     file
 }
 
+fn count_pushes(traced: &str) -> Pushes {
+    let mut pushes = Pushes::new();
+    let commands = traced.lines().filter(|it| it.contains(" start "));
+    for line in commands.filter(|it| it.contains(" push ")) {
+        let clone = NAMES.iter().find(|it| line.contains(&format!("/{it} ")));
+        let kind = if line.contains(":refs/heads/main") {
+            "main"
+        } else if line.contains("/lane/") {
+            "lane"
+        } else {
+            assert!(line.contains(" :refs/quorum/"), "{line}");
+            "deletion"
+        };
+        *pushes.entry((clone.expect(line), kind)).or_default() += 1;
+    }
+    pushes
+}
+
+/// Returns the pushes of the proposal, the approval and the box's entries. A box that tests after
+/// the approval sends the result with its votes.
+fn pushes_of_lanes() -> Pushes {
+    Pushes::from([
+        (("coder", "lane"), 1),
+        (("ann", "lane"), 1),
+        (("box", "lane"), if TESTS_FIRST { 2 } else { 1 }),
+    ])
+}
+
 /// Follows the recipe in the clones of [`NAMES`]. `protect` gets the command for a server. Returns
 /// the pushes for the change.
-fn follow(seats: &[Seat; 4], protect: impl Fn(&str)) -> Vec<String> {
+fn follow(seats: &[Seat; 4], protect: impl Fn(&str)) -> Pushes {
     let [ann, _, coder, machine] = seats;
     let _stop = Stop(machine);
     let mut words = vec![("make test".to_owned(), "test -s hello".to_owned())];
@@ -76,6 +112,10 @@ fn follow(seats: &[Seat; 4], protect: impl Fn(&str)) -> Vec<String> {
     std::thread::scope(|scope| {
         let waiting = scope.spawn(|| coder.works(proposal));
         soon(|| log().contains("proposed"), log);
+        if TESTS_FIRST {
+            let has_result = || ann.git(&["ls-remote", "origin"]).contains("/lane/box");
+            soon(has_result, log);
+        }
         ann.works(&approval.replace("CHANGE", &commit));
         let output = waiting.join().unwrap();
         assert!(output.contains("landed as"), "{output}");
@@ -85,11 +125,7 @@ fn follow(seats: &[Seat; 4], protect: impl Fn(&str)) -> Vec<String> {
     ann.works(&verification);
     assert_eq!(ann.git(&["show", "origin/main:hello"]), "Hello");
 
-    let traced = std::fs::read_to_string(trace).unwrap();
-    let pushes = traced
-        .lines()
-        .filter(|it| it.contains(" start ") && it.contains(" push "));
-    Vec::from_iter(pushes.map(str::to_owned))
+    count_pushes(&std::fs::read_to_string(trace).unwrap())
 }
 
 #[test]
@@ -99,7 +135,7 @@ fn the_recipe_lands_a_change_on_a_server_of_ones_own() {
     let server = app.at(app.world.path("server.git"));
     let seats = NAMES.map(|name| app.world.seat(name, server.dir.to_str().unwrap()));
     let pushes = follow(&seats, |command| drop(server.works(command)));
-    assert_eq!(pushes.len(), 4, "{pushes:#?}");
+    assert_eq!(pushes, pushes_of_lanes());
 }
 
 #[test]
@@ -123,9 +159,15 @@ fn the_recipe_lands_a_change_for_an_ordinary_owner_on_gitea() {
         "enable_merge_whitelist": true,
     });
     let rules = project.path("/branch_protections");
-    let pushes = follow(&seats, |_| {
+    let mut pushes = follow(&seats, |_| {
         drop(project.owner.api("POST", &rules, rule.clone()))
     });
     // The agent may try to land its first change, if it sees the decision before the box has landed it.
-    assert!([6, 7].contains(&pushes.len()), "{pushes:#?}");
+    assert!(matches!(pushes.remove(&("coder", "main")), None | Some(1)));
+    assert_eq!(pushes.remove(&("box", "main")), Some(1));
+    // Whoever sees the landing first deletes the proposal's ref, and both may see it at once.
+    let deletions = ["box", "coder"].map(|clone| pushes.remove(&(clone, "deletion")));
+    let each_at_most_once = matches!(deletions, [Some(1), None | Some(1)] | [None, Some(1)]);
+    assert!(each_at_most_once, "{deletions:?}");
+    assert_eq!(pushes, pushes_of_lanes());
 }
