@@ -148,6 +148,20 @@ fn an_empty_fix_gets_the_finding_again_and_its_dispute_reaches_the_owner() {
 }
 
 #[test]
+fn the_dispute_of_an_empty_fix_may_come_before_the_panel_repeats_its_rejection() {
+    let solo = started_after("true");
+    solo.write("code", "bug\n");
+    solo.sh("git quorum propose --wait");
+    solo.works("git commit -q --allow-empty -m Fix");
+    let again = solo.app.ok(&["propose", "--local"]);
+    let id = again["id"].as_str().unwrap();
+    solo.app.ok(&["comment", "--local", id, "-m", "No bug."]);
+    let referred = solo.sh("git quorum propose --wait");
+    assert_eq!(referred.code, 9, "{referred:?}");
+    assert_has(&referred.out, "the author disputes a finding");
+}
+
+#[test]
 fn the_hint_after_a_refused_commit_of_a_resolved_merge_lands_the_resolution() {
     let solo = started_after("true");
     for (name, commit) in [

@@ -57,6 +57,23 @@ fn a_finding_that_all_refute_is_retracted_and_the_change_lands_without_the_owner
 }
 
 #[test]
+fn a_dispute_of_an_unchanged_replacement_counts_before_the_rejection_is_repeated() {
+    let (mut world, first) = rejected(Habit::Mistaken, Quality::Good);
+    let same = world.tally().ref_change(first).unwrap().clone();
+    let again = world.submit("ann", same, Some(first));
+    assert_eq!(dispute(&mut world, again), Fate::Landed);
+}
+
+#[test]
+fn a_comment_on_a_revision_disputes_no_later_rejection() {
+    let (mut world, first) = rejected(Habit::RejectsAll, Quality::Good);
+    let second = world.revise(first, Quality::Good);
+    world.comment("ann", second, "I have fixed it.");
+    assert_eq!(world.settle(second), Fate::Rejected);
+    assert_eq!(hearings(&world), 0);
+}
+
+#[test]
 fn a_retraction_outlasts_a_crash_at_each_write_and_a_new_charter() {
     for writes in 0..12 {
         let (mut world, id) = rejected(Habit::Mistaken, Quality::Good);

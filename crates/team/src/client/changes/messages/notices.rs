@@ -1,15 +1,18 @@
 //! What a panel says about a change beside its verdicts (`ledger-spec/steps.md`, "Panels").
 //! A notice is a comment, which no rule reads.
 
+use std::iter::once;
+
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
-use git_quorum_core::ledger::{Comment, Entry};
+use git_quorum_core::ledger::{Comment, Entry, Verdict};
 
 use super::notice_format::{CallReason, Notice, NoticeKind};
 use crate::client::changes::reviewing::request_versions::{
     carried_rejections, comments_of_version, equal_proposals,
 };
+use crate::client::changes::state::versions::replaced_unchanged;
 use crate::client::excerpt::start_of;
 use crate::client::session::witnesses::Witnesses;
 
@@ -27,9 +30,11 @@ pub fn is_disputed(tally: &Tally, change: EntryId, rejection: EntryId) -> bool {
 /// Returns the texts of these comments. A retry and a witness's records dispute nothing.
 pub fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec<&str> {
     let dag = tally.dag();
-    let (Some(proposal), Some(rejection)) = (tally.proposal(change), dag.find(rejection)) else {
+    let Some(proposal) = tally.proposal(change) else {
         return Vec::new();
     };
+    let answered = once(rejection).chain(repeated_rejections(tally, change, rejection));
+    let answered = Vec::from_iter(answered.filter_map(|it| dag.find(it)));
     comments_of_version(tally, change)
         .into_iter()
         .filter(|(entry, _)| {
@@ -37,7 +42,7 @@ pub fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec<&str> 
         })
         .filter(|(entry, _)| {
             dag.find(entry.id)
-                .is_some_and(|it| dag.reaches(rejection, it))
+                .is_some_and(|comment| answered.iter().any(|it| dag.reaches(*it, comment)))
         })
         .map(|(_, comment)| comment.text.as_str())
         .filter(|text| {
@@ -51,6 +56,20 @@ pub fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec<&str> 
                 )
             )
         })
+        .collect()
+}
+
+/// Returns the entries in which the member of a rejection has rejected the same change before it was
+/// replaced. A failed check repeats nothing.
+fn repeated_rejections(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec<EntryId> {
+    let mut opinions = tally.opinions(change).into_iter();
+    let Some(latest) = opinions.find(|it| it.entry == rejection) else {
+        return Vec::new();
+    };
+    replaced_unchanged(tally, change)
+        .flat_map(|old| tally.opinions(old))
+        .filter(|it| it.member == latest.member && it.verdict == Verdict::Reject)
+        .map(|it| it.entry)
         .collect()
 }
 

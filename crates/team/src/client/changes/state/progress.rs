@@ -1,6 +1,7 @@
 //! How far a change has come, as its author needs to know it: landed, stopped, or still on its way.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::once;
 
 use git_quorum_audit::cherry_picks::tool_commits;
 use git_quorum_audit::provenance::Provenance;
@@ -16,6 +17,7 @@ use super::origins::Origins;
 use super::outvotable::Outvotable;
 use super::proposal::{ProposalState, ProposalView};
 use super::status::{Blocker, Duty};
+use super::versions::replaced_unchanged;
 use crate::client::changes::attention::{NeedKind, need_of_change, owner_of};
 use crate::client::changes::checks::retry::{due_retries, is_retried};
 use crate::client::changes::checks::test_result::{TestResult, test_results};
@@ -394,16 +396,21 @@ fn has_silent_reviewer(session: &Session, view: &ProposalView) -> Result<bool> {
 /// Returns whether the author disputes the rejection of a program, and the owner has not answered.
 fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
     let tally = &session.loaded.tally;
-    let mut opinions = tally.opinions(view.id);
-    opinions.retain(|it| it.verdict == Verdict::Reject);
+    // A panel may not have repeated its rejection of a replaced proposal yet.
+    let proposals = || once(view.id).chain(replaced_unchanged(tally, view.id));
+    let mut opinions = BTreeMap::new();
+    for opinion in proposals().flat_map(|it| tally.opinions(it)) {
+        opinions.entry(opinion.member.clone()).or_insert(opinion);
+    }
+    opinions.retain(|_, it| it.verdict == Verdict::Reject);
     // A rejection by the person is her answer.
     let is_of_person = |member| session.charter().is_ok_and(|it| it.1.may_override(member));
     view.status.blocker == Some(Blocker::Objection)
-        && !opinions.iter().any(|it| is_of_person(&it.member))
+        && !opinions.keys().any(is_of_person)
         && opinions
-            .iter()
+            .values()
             .any(|it| is_disputed(tally, view.change_id, it.entry))
-        && session.is_rejected_by_program(view.id)
+        && proposals().any(|it| session.is_rejected_by_program(it))
 }
 
 /// Returns the change id of `reviewed`, unless it changes the same files in the same way as `id`.

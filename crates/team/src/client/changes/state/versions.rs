@@ -84,6 +84,12 @@ pub fn replaced_changes(tally: &Tally, change: EntryId) -> impl Iterator<Item = 
     chain.skip(1).take(REPLACEMENTS)
 }
 
+/// Returns those of the [replaced changes](replaced_changes) that are the same change.
+pub(crate) fn replaced_unchanged(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
+    let first = tally.first_version(change);
+    replaced_changes(tally, first).filter(move |old| tally.is_same_change(*old, first))
+}
+
 /// Returns the changes that a first version replaces, and the earlier proposals for its request, the
 /// newest first. A request that was reopened, or that another machine proposes, replaces nothing.
 pub(crate) fn earlier_versions(tally: &Tally, first: EntryId) -> Vec<EntryId> {
