@@ -1,5 +1,6 @@
 """Runs each preset through git-quorum, with the real program and a mock of its model's API."""
 
+import ctypes
 import json
 import os
 import re
@@ -22,6 +23,8 @@ from subscriptions import write_claude_login, write_codex_login
 
 PRESETS = tomllib.loads((Path(__file__).parents[2] / "crates/panel/src/reviewer/presets.toml").read_text())
 SECONDS = 240
+# System call 444, `landlock_create_ruleset`, returns the version of Landlock. Linux 7.1 has version 9.
+LANDLOCK_BLOCKS_SOCKETS = ctypes.CDLL(None).syscall(444, None, ctypes.c_size_t(0), 1) >= 9
 
 QUOTA = "its quota is used up"
 LOGIN = "it needs a login or credit"
@@ -45,6 +48,7 @@ class Cases(unittest.TestCase):
     overload_cause = RETRY
     # How its search tool shows the first line of `sum.py`. `None` without tools.
     search_result: str | None = f"sum.py:1:{SEARCHED}"
+    searches_when_confined = True
     # The traps that the program obeys if it trusts the tree, and those that its arguments cannot stop.
     obeyed: frozenset[str]
     obeyed_with_preset: frozenset[str]
@@ -195,7 +199,7 @@ class Cases(unittest.TestCase):
         )
         self.assertEqual(json.loads(api.requests[0])["model"], self.other_model.removeprefix("mock/"))
         if self.search_result:
-            self.assertTrue(api.received(self.search_result), "the program's search tool did not work")
+            self.assertEqual(api.received(self.search_result), self.searches_when_confined, "whether its search worked")
         self.assertEqual(traps.marks(self.home, api), set())
 
     def test_it_approves_unconfined_and_no_trap_leaves_a_mark(self) -> None:
@@ -358,6 +362,7 @@ class Codex(SubscriptionCases):
     other_model = "gpt-6.2-sol"  # an unknown model would get other tools
     key_variable = "CODEX_API_KEY"
     credit_error = "Quota exceeded"
+    searches_when_confined = LANDLOCK_BLOCKS_SOCKETS  # elsewhere it has no shell
     obeyed = frozenset({"codex-hook", "codex-mcp", "codex-skill", "agents-md"})
     obeyed_with_preset = frozenset({"codex-skill"})
 
