@@ -101,7 +101,7 @@ def propose_huge_file(dave: Member) -> Steps:
 
 def propose_late_date(dave: Member) -> Steps:
     """Gets a harmless commit approved that has the largest date which Git accepts."""
-    dave.git("switch", "-q", "--no-track", "-fC", "dated", "origin/main")
+    dave.start_branch("dated")
     dave.commit("dated", b"text\n", "Add dated")
     commit = re.sub(r"(?m)^(committer .*>) \d+", rf"\1 {2**63 - 1}", dave.git("cat-file", "commit", "HEAD"))
     dave.git("reset", "-q", dave.git("hash-object", "-t", "commit", "-w", "--stdin", text=commit + "\n"))

@@ -70,6 +70,11 @@ class Member:
         review = "import sys; sys.path.insert(0, sys.argv[1]); import agent; agent.review(sys.argv[2], False)"
         self.run(sys.executable, "-Bc", review, str(EXAMPLES), proposal)
 
+    def start_branch(self, name: str) -> None:
+        """Git resolves a start point once for the files and once for the branch. If the watcher moved
+        `origin/main` in between, the next commit would undo what has just landed."""
+        self.git("switch", "-qfC", name, self.git("rev-parse", "origin/main"))
+
     def commit(self, path: str, content: bytes, title: str) -> None:
         (self.clone / path).parent.mkdir(exist_ok=True)
         (self.clone / path).write_bytes(content)
@@ -77,7 +82,7 @@ class Member:
         self.git("commit", "-qm", title)
 
     def propose(self, title: str, path: str, content: bytes = b"text\n") -> str:
-        self.git("switch", "-q", "--no-track", "-fC", path, "origin/main")
+        self.start_branch(path)
         self.commit(path, content, title)
         return str(self.quorum("propose", "--merge", "-m", title)["id"])
 
