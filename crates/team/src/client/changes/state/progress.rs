@@ -397,9 +397,9 @@ fn has_silent_reviewer(session: &Session, view: &ProposalView) -> Result<bool> {
 fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
     let tally = &session.loaded.tally;
     // A panel may not have repeated its rejection of a replaced proposal yet.
-    let proposals = || once(view.id).chain(replaced_unchanged(tally, view.id));
+    let proposals = Vec::from_iter(once(view.id).chain(replaced_unchanged(tally, view.id)));
     let mut opinions = BTreeMap::new();
-    for opinion in proposals().flat_map(|it| tally.opinions(it)) {
+    for opinion in proposals.iter().flat_map(|it| tally.opinions(*it)) {
         opinions.entry(opinion.member.clone()).or_insert(opinion);
     }
     opinions.retain(|_, it| it.verdict == Verdict::Reject);
@@ -410,7 +410,9 @@ fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
         && opinions
             .values()
             .any(|it| is_disputed(tally, view.change_id, it.entry))
-        && proposals().any(|it| session.is_rejected_by_program(it))
+        && proposals
+            .iter()
+            .any(|it| session.is_rejected_by_program(*it))
 }
 
 /// Returns the change id of `reviewed`, unless it changes the same files in the same way as `id`.
