@@ -522,7 +522,19 @@ pub fn step(next: &NextStep) -> Hint {
             Hint::command(format!("git quorum pause {reviewer} --as {owner}{option}"))
         }
         NextStep::LogIn(reviewer) => Hint::command(format!("git quorum start --login {reviewer}")),
-        NextStep::Do(text) => Hint::words(text),
+        NextStep::Do(text) => match next.words_and_command() {
+            Some((words, command)) => with_words(words, command),
+            None => Hint::words(text),
+        },
+    }
+}
+
+/// The first line of the words leads to the command, and further lines follow it.
+fn with_words(words: &str, command: &str) -> Hint {
+    match words.split_once('\n') {
+        Some((first, rest)) => Hint::both(format!("{first}: {command}\n{rest}"), command),
+        None if words.is_empty() => Hint::command(command),
+        None => Hint::after(words, command),
     }
 }
 

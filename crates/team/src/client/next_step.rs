@@ -11,6 +11,9 @@ use git_quorum_repository::store::BoundField;
 use super::bypass::Bypass;
 use super::forge_step::ForgeStep;
 
+/// What precedes the command in the text of [`NextStep::Do`].
+const PROMPT: &str = "\n$ ";
+
 /// The next step after an action.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NextStep {
@@ -428,7 +431,7 @@ pub enum NextStep {
         /// A value that works.
         value: String,
     },
-    /// Advice in words. It needs a choice or an edit, so it has no command to run as it is.
+    /// Advice in words. If a command goes with it, that is the last line, which begins with `$ `.
     Do(String),
 }
 
@@ -513,6 +516,19 @@ impl NextStep {
     /// Returns a step that has only words. An error takes a `Hint` instead, which keeps a command.
     pub fn words(text: impl Into<String>) -> Self {
         Self::Do(text.into())
+    }
+
+    /// Returns a step with one line for a shell. The first line of `words` leads to that command.
+    pub fn run(words: &str, command: &str) -> Self {
+        Self::Do(format!("{words}{PROMPT}{command}"))
+    }
+
+    /// Returns the words and the command of a step that [`Self::run`] has made.
+    pub fn words_and_command(&self) -> Option<(&str, &str)> {
+        match self {
+            Self::Do(text) => text.rsplit_once(PROMPT),
+            _ => None,
+        }
     }
 
     /// Returns the same step for an author who stays on one branch, and uses `propose --wait`.
