@@ -12,6 +12,16 @@ use git_quorum_team::client::{
 use super::hints;
 use super::texts::bypass;
 
+/// Adds the notes of a further answer, without those that would be printed twice.
+pub fn add_new(known: &mut Vec<Note>, further: Vec<Note>) {
+    for note in further {
+        let sentence = describe(&note);
+        if known.iter().all(|it| describe(it) != sentence) {
+            known.push(note);
+        }
+    }
+}
+
 /// A note in one or two sentences.
 pub fn describe(note: &Note) -> String {
     without_credentials(&sentences(note))

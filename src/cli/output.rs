@@ -31,6 +31,16 @@ pub struct Reply {
     next: Option<Hint>,
     next_line: NextLine,
     pager: Option<Pager>,
+    receipt: Option<Box<Receipt>>,
+}
+
+/// What a command records once its whole output was written.
+struct Receipt(Box<dyn FnOnce() + Send>);
+
+impl std::fmt::Debug for Receipt {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Receipt")
+    }
 }
 
 /// How the text of a reply shows the next step. JSON names the same step in every case.
@@ -65,6 +75,7 @@ impl Reply {
             next: None,
             next_line: NextLine::Command,
             pager: None,
+            receipt: None,
         }
     }
 
@@ -136,7 +147,7 @@ pub struct Failure {
     pub(super) exit: Exit,
     /// Stable, in UPPER_SNAKE case.
     pub code: &'static str,
-    retry: Retry,
+    pub(super) retry: Retry,
     /// What happened, and why.
     pub message: String,
     /// Whether this program wrote each line of the message.
@@ -153,6 +164,7 @@ pub struct Failure {
     /// What was found, for people. It is printed to standard output.
     text: Text,
     notes: Vec<String>,
+    receipt: Option<Box<Receipt>>,
 }
 
 impl Failure {
@@ -171,6 +183,7 @@ impl Failure {
             data: None,
             text: Text::default(),
             notes: Vec::new(),
+            receipt: None,
         }
     }
 
@@ -268,18 +281,41 @@ pub(super) fn chosen_hint(answer: &mut CommandResult) -> Option<&mut Hint> {
     }
 }
 
+/// Runs `record` after a result was printed. It does not run if the process is killed before, or if
+/// the reader has gone.
+pub(super) fn after_delivery(
+    mut answer: CommandResult,
+    record: impl FnOnce() + Send + 'static,
+) -> CommandResult {
+    *receipt_of(&mut answer) = Some(Box::new(Receipt(Box::new(record))));
+    answer
+}
+
+fn receipt_of(answer: &mut CommandResult) -> &mut Option<Box<Receipt>> {
+    match answer {
+        Ok(reply) => &mut reply.receipt,
+        Err(failure) => &mut failure.receipt,
+    }
+}
+
 /// Prints a result and returns the exit status.
-pub fn render(command: &str, answer: CommandResult, as_json: bool) -> ExitCode {
+pub fn render(command: &str, mut answer: CommandResult, as_json: bool) -> ExitCode {
     let code = match &answer {
         Ok(_) => ExitCode::SUCCESS,
         Err(failure) => ExitCode::from(failure.exit.number()),
     };
     progress::clear();
+    let receipt = receipt_of(&mut answer).take();
     let written = match (answer, as_json) {
         (Ok(reply), _) => print_one(command, &reply, as_json),
         (Err(failure), true) => print_json(&failure.notes, &failure_envelope(command, &failure)),
         (Err(failure), false) => print_failure(&failure),
     };
+    if written.is_ok()
+        && let Some(receipt) = receipt
+    {
+        (receipt.0)();
+    }
     // A reader that went away (`| head`) is no failure of the command.
     match written {
         Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
@@ -404,7 +440,7 @@ fn print_notes(notes: &[String]) -> std::io::Result<()> {
 
 fn print_failure(failure: &Failure) -> std::io::Result<()> {
     if !failure.text.is_empty() {
-        print_line(failure.text.clone().trimmed())?;
+        print_text(&failure.text)?;
     }
     print_notes(&failure.notes)?;
     if failure.is_result {

@@ -100,7 +100,15 @@ pub fn is_json() -> bool {
 
 /// Returns whether a person reads the output. She can scroll, so no patch needs to be cut for her.
 pub fn is_read_on_terminal() -> bool {
-    io::stdout().is_terminal() && !is_json()
+    // Under `git -p`, Git has put its pager between this program and the terminal.
+    let is_paged = std::env::var_os("GIT_PAGER_IN_USE").is_some_and(|it| it == "true");
+    (io::stdout().is_terminal() || is_paged) && !is_json()
+}
+
+/// Returns the columns of the terminal that shows the output. `None` if a program reads it.
+pub fn terminal_width() -> Option<usize> {
+    let (width, _) = terminal_size::terminal_size_of(io::stdout())?;
+    Some(usize::from(width.0))
 }
 
 /// The repository that git would use: the one that `git --git-dir` names, or the one of the working

@@ -39,27 +39,44 @@ pub fn text_input(flag: Option<String>, file: Option<&Path>) -> Result<String, F
     let Some(path) = file else {
         return Ok(flag.unwrap_or_default());
     };
-    let read = if path == Path::new("-") {
-        read_stdin(INPUT_BYTES)
-    } else {
-        read_text(path, INPUT_BYTES)
-    };
-    let text = match read {
-        Ok(text) => plain_text(&text).trim_end().to_owned(),
-        Err(ReadError::TooLarge { .. }) => return Err(too_long(path)),
-        Err(error) => return Err(Error::input(error, Code::BadInput).into()),
-    };
+    let text = read_plain(path)?;
     if text.len() > TEXT_BYTES {
         return Err(too_long(path));
     }
     Ok(text)
 }
 
+/// Reads a file or standard input as plain text, in whatever encoding and with whatever line ends.
+pub fn read_plain(path: &Path) -> Result<String, Failure> {
+    let read = if is_standard_input(path) {
+        read_stdin(INPUT_BYTES)
+    } else {
+        read_text(path, INPUT_BYTES)
+    };
+    match read {
+        Ok(text) => Ok(plain_text(&text).trim_end().to_owned()),
+        Err(ReadError::TooLarge { .. }) => Err(too_long(path)),
+        Err(error) => Err(Error::input(error, Code::BadInput).into()),
+    }
+}
+
+pub fn is_standard_input(path: &Path) -> bool {
+    path == Path::new("-")
+}
+
+/// Returns what messages call an input.
+pub fn name_of(path: &Path) -> String {
+    if is_standard_input(path) {
+        return "standard input".to_owned();
+    }
+    path.display().to_string()
+}
+
 fn too_long(path: &Path) -> Failure {
-    let name = if path == Path::new("-") {
+    let name = if is_standard_input(path) {
         "Standard input".to_owned()
     } else {
-        path.display().to_string()
+        name_of(path)
     };
     let message = format!("{name} is too long: a text in an entry has at most {TEXT_BYTES} bytes.");
     Failure::of_code(Code::BadInput, message)

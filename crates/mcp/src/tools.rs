@@ -51,6 +51,11 @@ impl Tool {
 
 const ID: Parameter = required("id", Operand, "The proposal's id, or its first digits");
 const PAGE: Parameter = optional("page", PageNumber, "Which page of a long result");
+const REMARK: Parameter = optional(
+    "remark",
+    Texts,
+    "Each 'FILE:LINE: text'. LINE can be 7-9, a removed line -7, or absent",
+);
 const EVIDENCE: Parameter = optional("evidence", Texts, "Commands that you ran, links, digests");
 
 pub const TOOLS: &[Tool] = &[
@@ -149,6 +154,7 @@ pub const TOOLS: &[Tool] = &[
                 "Your judgement",
             ),
             required("message", Text, "What you checked, or what to fix"),
+            REMARK,
             EVIDENCE,
             optional("seen", Text, "For a charter: the digest of its changes"),
             optional(
@@ -167,7 +173,7 @@ pub const TOOLS: &[Tool] = &[
         name: "comment",
         description: "Ask or reply about a proposal, without a verdict.",
         effect: Effect::Appends,
-        parameters: &[ID, required("message", Text, "The comment")],
+        parameters: &[ID, optional("message", Text, "The comment"), REMARK],
     },
     Tool {
         name: "check",

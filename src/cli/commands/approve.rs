@@ -6,15 +6,19 @@ use super::review::{ApprovalArgs, JudgementArgs, Reviewed, judge};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
 
-/// Approve a proposal, and push.
+/// Approve one proposal or several, and push.
 ///
-/// Short for `git quorum review ID --approve`.
+/// Short for `git quorum review ID --approve`. Several proposals take one passphrase and one push.
+/// If one of them cannot be approved, nothing is signed.
 ///
 /// If its author has withdrawn or replaced the proposal, nothing is signed, and the exit status
 /// is 6. The same holds if you have retracted your approval twice, and if a member objects: then
 /// the output shows the objection.
 #[derive(Debug, clap::Args)]
 pub struct ApproveArgs {
+    /// The ids of the proposals; the first digits are enough.
+    #[arg(value_name = "ID", required = true)]
+    ids: Vec<String>,
     #[command(flatten)]
     approval: ApprovalArgs,
     #[command(flatten)]
@@ -27,6 +31,10 @@ pub const EXAMPLES: Examples = &[
         "Approve what you have checked, and say why.",
     ),
     (
+        "git quorum approve 1f3a 77c0 9e41",
+        "Approve three levels of a stack at once.",
+    ),
+    (
         "git quorum approve 1f3a --overrule dave -m 'The list is never empty: see line 12.'",
         "Approve it, and overrule an objection that you have checked.",
     ),
@@ -35,5 +43,5 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<Reviewed>();
 
 pub fn run(args: ApproveArgs) -> CommandResult {
-    judge(args.judgement, Verdict::Approve, args.approval)
+    judge(&args.ids, args.judgement, Verdict::Approve, args.approval)
 }

@@ -6,12 +6,17 @@ use git_quorum_core::ledger::Comment;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_team::client::NextStep;
 use git_quorum_team::client::Writer;
-use git_quorum_team::client::changes::reviewing::cited_lines::Location;
-use git_quorum_team::client::changes::reviewing::comment::comment;
+use git_quorum_team::client::approver::only_proposes;
+use git_quorum_team::client::changes::reviewing::comment::comment_with_remarks;
+use git_quorum_team::client::changes::reviewing::remark::Place;
+use git_quorum_team::client::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::next_task::{NextInLoop, waits_for_others};
 use crate::cli::CommandResult;
+use crate::cli::remark_args::{RemarkArgs, check_text_at, echo};
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
@@ -20,10 +25,10 @@ use crate::cli::text_input::{parse_text, text_input};
 
 /// Comment on a proposal without a verdict, and push.
 ///
-/// While the proposal is open, `git quorum next` shows the comment to its author. A comment of the
-/// author goes to those who reviewed or commented. Needs a ledger of format version 2.
+/// The comment ends the author's wait, and `git quorum next` shows it to her. A comment of the author
+/// goes to those who reviewed or commented. Needs a ledger of format version 2.
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("words").required(true).args(["text", "file"]))]
+#[command(group = clap::ArgGroup::new("words").required(true).multiple(true).args(["text", "file", "remark", "remarks"]))]
 pub struct CommentArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
@@ -31,11 +36,13 @@ pub struct CommentArgs {
     #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
     text: Option<String>,
     /// Read the comment from a file, or from standard input if it is -.
-    #[arg(short = 'F', long, value_name = "FILE")]
+    #[arg(short = 'F', long, value_name = "FILE", conflicts_with = "text")]
     file: Option<PathBuf>,
-    /// Point at a line of the proposed commit. The path starts at the top of the repository.
+    /// Point the comment at a place, which is written as for --remark.
     #[arg(long, value_name = "FILE:LINE")]
-    at: Option<Location>,
+    at: Option<Place>,
+    #[command(flatten)]
+    remarks: RemarkArgs,
     #[command(flatten)]
     write: WriteArgs,
 }
@@ -49,33 +56,59 @@ pub const EXAMPLES: Examples = &[
         "git quorum comment 1f3a --at src/main.rs:12 -m 'Can this be empty?'",
         "The same about one line.",
     ),
+    (
+        "git quorum comment 1f3a --remarks notes.txt",
+        "Send all your remarks at once.",
+    ),
 ];
 
-pub const DATA: Data = Data::of::<ProposalAnswer>();
+pub const DATA: Data = Data::of::<Commented>();
+
+/// What came of a comment.
+#[derive(Debug, Serialize, JsonSchema)]
+struct Commented {
+    #[serde(flatten)]
+    answer: ProposalAnswer,
+    /// The remarks, with the lines at which they point. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    remarks: Vec<CheckedRemark>,
+}
 
 pub fn run(args: CommentArgs) -> CommandResult {
-    let words = text_input(args.text, args.file.as_deref())?;
+    let typed = args.remarks.read(args.file.as_ref())?;
+    let mut text = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
     let proposal = writer.session().change(&args.id)?;
-    let text = match &args.at {
-        Some(location) => location.text_for(writer.session(), proposal, &words)?,
-        None => words,
-    };
-    let answer = comment(&mut writer, Comment { proposal, text })?;
-    // Whoever has asked the author waits for the reply, and does not read the change again.
-    let in_loop = match answer.next.as_ref() {
-        step if waits_for_others(step) || matches!(step, Some(NextStep::Review(_))) => {
-            NextInLoop::of(writer.session(), writer.member())
-        }
-        _ => NextInLoop::default(),
-    };
-    Ok(in_loop.end(reply(answer, commented_text, never)?))
+    let mut remarks = check_remarks(writer.session(), proposal, &typed)?;
+    if let Some(place) = args.at {
+        let words = std::mem::take(&mut text);
+        remarks.extend(check_text_at(writer.session(), proposal, place, words)?);
+    }
+    let comment = Comment { proposal, text };
+    let mut answer = comment_with_remarks(&mut writer, comment, remarks.clone())?;
+    let (session, member) = (writer.session(), writer.member());
+    let mut in_loop = NextInLoop::default();
+    let waits = waits_for_others(answer.next.as_ref());
+    let is_own = answer.view.proposal.proposer == *member;
+    if waits && is_own && only_proposes(session.charter()?.1, member) {
+        answer.next = Some(NextStep::ProposeAndWait);
+    } else if waits || matches!(answer.next, Some(NextStep::Review(_))) {
+        // Whoever has asked the author waits for the reply, and does not read the change again.
+        in_loop = NextInLoop::of(session, member);
+    }
+    let commented = answer.map(|answer| Commented { answer, remarks });
+    Ok(in_loop.end(reply(commented, commented_text, never)?))
 }
 
-fn commented_text(answer: &ProposalAnswer) -> Text {
-    let id = answer.proposal.change_id.short();
-    let title = Untrusted(&answer.proposal.title).quoted();
-    Text::from(format!("commented on {id} {title}"))
+fn commented_text(commented: &Commented) -> Text {
+    let proposal = &commented.answer.proposal;
+    let title = Untrusted(&proposal.title).quoted();
+    let mut text = Text::from(format!(
+        "commented on {} {title}",
+        proposal.change_id.short()
+    ));
+    text.append(echo(&commented.remarks));
+    text
 }

@@ -14,6 +14,7 @@ use git_quorum_repository::wording::counted;
 use git_quorum_team::client::changes::attention::{NeedKind, needs_in_ledger};
 use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::client::changes::forge::request::{RequestView, Requests};
+use git_quorum_team::client::changes::reviewing::feedback::Feedback;
 use git_quorum_team::client::changes::reviewing::show::charter_difference;
 use git_quorum_team::client::changes::state::next::{
     Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of,
@@ -33,14 +34,17 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
-use crate::cli::{CommandResult, Failure, hints, shell, texts};
+use crate::cli::{CommandResult, Failure, feedback, hints, shell, texts};
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings or the charter of its first task.
 pub const ROOM: usize = 400;
 
-/// The longest title in a line, in characters.
+/// The longest title in a line, in characters, unless a terminal has room for more.
 const TITLE_CHARS: usize = 30;
+
+/// How many characters the line about a landing has beside its title.
+const LANDED_CHARS: usize = 40;
 
 /// The longest reason in a line, in characters.
 const REASON_CHARS: usize = 60;
@@ -122,6 +126,8 @@ pub struct Listed {
     /// What became of changes meanwhile. Absent without --wait.
     #[serde(flatten)]
     news: Option<News>,
+    #[serde(flatten)]
+    feedback: Feedback,
     /// Whether this command, a watcher or the next step fetches, so that nobody is told to.
     #[serde(skip)]
     pub is_synced: bool,
@@ -182,6 +188,7 @@ impl Listed {
             forge_branches: Vec::new(),
             state: None,
             news: None,
+            feedback: Feedback::default(),
             is_synced: false,
         }
     }
@@ -295,10 +302,12 @@ pub fn run(args: NextArgs) -> CommandResult {
     {
         panel.dismiss_notices(&session)?;
     }
-    let (limit, room) = if args.all {
-        (usize::MAX, usize::MAX)
+    let limit = if args.all { usize::MAX } else { TASKS_SHOWN };
+    // An agent pays for each character, and a person does not.
+    let room = if args.all || is_on_terminal {
+        usize::MAX
     } else {
-        (TASKS_SHOWN, ROOM)
+        ROOM
     };
     let member = match (args.member, &owner) {
         // The clone on a server has no member of its own.
@@ -375,10 +384,15 @@ fn wait(args: NextArgs) -> CommandResult {
     let mut listed = Listed {
         state: Some(found.view.state),
         news: Some(waited.news),
+        feedback: waited.feedback.clone(),
         ..Listed::of(found.view.agenda, &waited.outvotable)
     };
     listed.add_requests(&waited.requests);
-    let mut text = inbox_text(&listed);
+    let mut text = String::new();
+    for message in feedback::lines(&listed.feedback) {
+        text += &format!("{}\n", message.plain());
+    }
+    text += &inbox_text(&listed);
     let mut next_line = NextLine::Command;
     if !listed.tasks.shown.is_empty() {
         text.push_str("\ndo that first, and then wait for further tasks");
@@ -388,7 +402,8 @@ fn wait(args: NextArgs) -> CommandResult {
         next_line = NextLine::InText;
     }
     let answer = Answer::yes(listed).next(found.next).notes(found.notes);
-    Ok(reply(answer, |_| Text::from(text), never)?.showing_next(next_line))
+    let result = reply(answer, |_| Text::from(text), never)?.showing_next(next_line);
+    feedback::delivering(Ok(result), waited.feedback, &repo)
 }
 
 /// What landed and what failed, the new tasks, and a line about all others.
@@ -398,7 +413,7 @@ fn inbox_text(listed: &Listed) -> String {
     let no_news = News::default();
     let news = listed.news.as_ref().unwrap_or(&no_news);
     for change in &news.landed {
-        let title = quoted_title(&change.title);
+        let title = quoted_title(&change.title, title_chars(LANDED_CHARS));
         lines.push(format!(
             "your change {} {title} has landed",
             change.change_id.short()
@@ -419,7 +434,11 @@ fn inbox_text(listed: &Listed) -> String {
             ));
         }
     }
-    lines.extend(listed.tasks.shown.iter().map(|task| line(task, usize::MAX)));
+    for mut shown in listed.tasks.shown.iter().cloned() {
+        let findings = &mut shown.task.findings;
+        findings.retain(|it| !listed.feedback.has_finding(it));
+        lines.push(line(&shown, usize::MAX));
+    }
     if listed.tasks.shown.is_empty() {
         let what = if rest.is_empty() { "due" } else { "new" };
         rest.insert(0, format!("nothing {what}"));
@@ -508,8 +527,14 @@ fn tasks_text(listed: &Listed, room: usize) -> Text {
 }
 
 /// The start of a title in quotation marks, which it cannot close.
-fn quoted_title(title: &str) -> String {
-    Untrusted(&start_of(title, TITLE_CHARS)).quoted()
+fn quoted_title(title: &str, longest: usize) -> String {
+    Untrusted(&start_of(title, longest)).quoted()
+}
+
+/// Returns how long a title may be in a line that has so many other characters.
+fn title_chars(others: usize) -> usize {
+    let width = shell::terminal_width().unwrap_or(0);
+    width.saturating_sub(others).max(TITLE_CHARS)
 }
 
 /// A task in one line: what, why, and the command. Its findings or its charter follow.
@@ -524,8 +549,14 @@ fn line(listed: &ListedTask, longest_reason: usize) -> String {
 
 /// What a task is, and why it is due.
 pub fn summary(listed: &ListedTask, longest_reason: usize) -> String {
+    let untitled = summary_with(listed, longest_reason, "\"\"".to_owned());
+    let others = format!("{untitled}: {}", advice(listed)).chars().count();
+    let title = quoted_title(&listed.task.title, title_chars(others));
+    summary_with(listed, longest_reason, title)
+}
+
+fn summary_with(listed: &ListedTask, longest_reason: usize, mut title: String) -> String {
     let task = &listed.task;
-    let mut title = quoted_title(&task.title);
     let mut author = task.proposer.to_string();
     if let Some(request) = &listed.request {
         title = format!("#{} {title}", request.number);

@@ -3,7 +3,7 @@
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::describe_approvals;
-use git_quorum_team::client::approver::only_proposes;
+use git_quorum_team::client::approver::{approvers, only_proposes};
 use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::client::changes::state::next::{TASKS_SHOWN, next};
 use git_quorum_team::client::setup::install::configured_remote;
@@ -41,6 +41,12 @@ const OBJECTIONS: &str = "
 One rejection stops a change here. Reject only for a fault that you can name; approving ends your objection.
 If approve shows another's objection, check it. Right: reject too. Wrong:
   git quorum approve ID --overrule MEMBER -m WHY
+";
+
+/// What both guides add if a change can wait for a person.
+const PEOPLE: &str = "\
+If only people are missing, tell your user once. Then keep one long wait running (--timeout 3600),
+in the background if you can.
 ";
 
 /// What both guides add if a forge merges a protected branch.
@@ -108,6 +114,10 @@ pub fn run(args: PrimeArgs) -> CommandResult {
         Some(_) => (full_guide(charter), Some(NextStep::AwaitTasks(None))),
         None => (full_guide(charter), Some(NextStep::Join)),
     };
+    let people = approvers(charter);
+    if !people.is_empty() && member.as_ref().is_none_or(|it| !people.contains(&it)) {
+        guide.push_str(PEOPLE);
+    }
     if !charter.forge().branches.is_empty() {
         guide.push_str(PULL_REQUESTS);
     }

@@ -28,6 +28,7 @@ use git_quorum_team::client::session::author::with_proposer;
 use git_quorum_team::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions};
 
 use super::next_task::waits_for_others;
+use crate::cli::feedback;
 use crate::cli::output::note_if_possible;
 use crate::cli::panel::{self, Panel};
 use crate::cli::panel_health::WithPanel;
@@ -320,12 +321,18 @@ fn run_and_wait(
     }
     // Only the panel knows which checks fail on a protected branch itself.
     let notes = panel.as_deref().map_or_else(Vec::new, Panel::red_checks);
+    let feedback = answer.view.feedback.clone();
+    if answer.view.progress.stage == Stage::Pending {
+        repair = repair.or(feedback::reply_step(&feedback));
+    }
     let result = reply(
         WithPanel::answer(answer, panel),
         |it| texts::progress::awaited(&it.view, it.panel.as_deref(), delivery),
         |it| texts::progress::summary(&it.view.progress, it.panel.as_deref()),
     );
-    with_hint(result, repair).map_err(|failure| failure.with_notes(notes).shown_as_result())
+    let result =
+        with_hint(result, repair).map_err(|failure| failure.with_notes(notes).shown_as_result());
+    feedback::delivering(result, feedback, repo)
 }
 
 fn advice_on_waiting(change: &ProposalView) -> &'static str {

@@ -2,7 +2,7 @@
 
 pub use super::approve::DATA;
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::client::changes::reviewing::cited_lines::Location;
+use git_quorum_team::client::changes::reviewing::remark::Place;
 
 use super::review::{ApprovalArgs, JudgementArgs, judge};
 use crate::cli::CommandResult;
@@ -19,20 +19,29 @@ use crate::cli::table::Examples;
 // Only an approval of a charter reads this flag. A rejection takes it, and does not offer it.
 #[command(mut_arg("seen", |seen| seen.hide(true)))]
 pub struct RejectArgs {
+    /// The proposal's id; the first digits are enough.
+    id: String,
     #[command(flatten)]
     judgement: JudgementArgs,
-    /// Point at a line of the proposed commit. The path starts at the top of the repository.
+    /// Point the reasons at a place, which is written as for --remark.
     #[arg(long, value_name = "FILE:LINE")]
-    at: Option<Location>,
+    at: Option<Place>,
 }
 
-pub const EXAMPLES: Examples = &[(
-    "git quorum reject 1f3a -m 'It panics without arguments.'",
-    "Reject it, and say why.",
-)];
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum reject 1f3a -m 'It panics without arguments.'",
+        "Reject it, and say why.",
+    ),
+    (
+        "git quorum reject 1f3a -m 'See my remarks.' --remarks notes.txt",
+        "Add remarks from a file with lines such as 'src/main.rs:12: Can this be empty?'.",
+    ),
+];
 
 pub fn run(args: RejectArgs) -> CommandResult {
     judge(
+        &[args.id],
         args.judgement.pointing_at(args.at),
         Verdict::Reject,
         ApprovalArgs::default(),

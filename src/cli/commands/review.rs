@@ -1,27 +1,32 @@
 //! `git quorum review`: signs a judgement on a proposal.
 
+use git_quorum_core::charter::MemberName;
 use git_quorum_core::charter::limits::COMMAND_BYTES;
+use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Verdict};
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::client::changes::reviewing::cited_lines::Location;
 use git_quorum_team::client::changes::reviewing::earlier_changes::note_on_unseen_rejection;
+use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
+use git_quorum_team::client::changes::reviewing::remark::Place;
+use git_quorum_team::client::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
-use git_quorum_team::client::changes::reviewing::review::{
-    ReviewOptions, note_on_renewal, review_with,
-};
+use git_quorum_team::client::changes::reviewing::review::{ReviewOptions, note_on_renewal};
 use git_quorum_team::client::changes::reviewing::shown_commits::check_names_what_was_shown;
+use git_quorum_team::client::changes::reviewing::whole_review::{WholeReview, sign_reviews};
 use git_quorum_team::client::charter::workflow::parse_names;
 use git_quorum_team::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
-use git_quorum_team::client::{Writer, check_may_judge};
+use git_quorum_team::client::{Answer, Code, Error, Note, Session, Writer, check_may_judge};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::next::ListedTask;
 use super::next_task::NextInLoop;
 use super::trial::TrialArgs;
-use crate::cli::notes::describe;
+use crate::cli::notes::{add_new, describe};
+use crate::cli::output::note_if_possible;
 use crate::cli::panel::{self, ProgramReview};
 use crate::cli::quoted_output::QuotedOutput;
+use crate::cli::remark_args::{RemarkArgs, check_text_at, echo};
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::{Role, Text};
@@ -42,6 +47,8 @@ use crate::cli::{CommandResult, Failure, Reply, texts};
 #[command(group = clap::ArgGroup::new("verdict").args(["approve", "reject", "abstain"]))]
 #[command(group = clap::ArgGroup::new("word").required(true).multiple(true).args(["approve", "reject", "abstain", "run", "with"]))]
 pub struct ReviewArgs {
+    /// The proposal's id; the first digits are enough.
+    id: String,
     /// The change is good.
     #[arg(long)]
     approve: bool,
@@ -78,7 +85,7 @@ pub struct ApprovalArgs {
 
 /// The program that judges in the member's place.
 #[derive(Debug, clap::Args)]
-#[group(requires = "with", conflicts_with_all = ["verdict", "anyway", "overrule", "overrides", "run", "text", "file", "evidence", "seen"])]
+#[group(requires = "with", conflicts_with_all = ["verdict", "anyway", "overrule", "overrides", "run", "text", "file", "evidence", "seen", "remark", "remarks"])]
 struct ProgramArgs {
     /// Let a reviewer program judge, and sign its verdict: a preset such as claude, or NAME=COMMAND.
     #[arg(long, value_name = "REVIEWER")]
@@ -106,22 +113,28 @@ struct DryRun {
 pub struct Reviewed {
     #[serde(flatten)]
     answer: ProposalAnswer,
+    /// The same for each further proposal that was named. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    others: Vec<ProposalAnswer>,
+    /// The remarks, with the lines at which they point. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    remarks: Vec<CheckedRemark>,
     /// The member's next task. Absent if nothing needs her now.
     #[serde(skip_serializing_if = "Option::is_none")]
     next_task: Option<ListedTask>,
 }
 
-/// The proposal, the reasons, and who judges.
+/// The reasons, the remarks, and who judges.
 #[derive(Debug, clap::Args)]
 pub struct JudgementArgs {
-    /// The proposal's id; the first digits are enough.
-    id: String,
     /// The reasons, at most 16384 bytes.
     #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
     text: Option<String>,
     /// Read the reasons from a file, or from standard input if it is -.
     #[arg(short = 'F', long, value_name = "FILE", conflicts_with = "text")]
     file: Option<std::path::PathBuf>,
+    #[command(flatten)]
+    remarks: RemarkArgs,
     /// Evidence for the judgement: a command that was run, a link, a digest. Repeat for each: at
     /// most 16, of at most 1024 bytes each.
     #[arg(long, value_name = "LINE", value_parser = parse_line)]
@@ -138,14 +151,14 @@ pub struct JudgementArgs {
     trial: TrialArgs,
     #[command(flatten)]
     write: WriteArgs,
-    /// The line that the reasons are about.
+    /// The place that the reasons are about.
     #[arg(skip)]
-    location: Option<Location>,
+    place: Option<Place>,
 }
 
 impl JudgementArgs {
-    pub fn pointing_at(self, location: Option<Location>) -> Self {
-        Self { location, ..self }
+    pub fn pointing_at(self, place: Option<Place>) -> Self {
+        Self { place, ..self }
     }
 }
 
@@ -172,7 +185,7 @@ pub const DATA: Data = Data::either::<Reviewed, DryRun>();
 
 pub fn run(args: ReviewArgs) -> CommandResult {
     if let Some(reviewer) = &args.program.with {
-        return judge_by_program(reviewer, &args.program, args.judgement);
+        return judge_by_program(reviewer, &args.id, &args.program, args.judgement);
     }
     let verdict = if args.abstain {
         Verdict::Abstain
@@ -181,16 +194,21 @@ pub fn run(args: ReviewArgs) -> CommandResult {
     } else {
         Verdict::Approve
     };
-    judge(args.judgement, verdict, args.approval)
+    judge(&[args.id], args.judgement, verdict, args.approval)
 }
 
-fn judge_by_program(reviewer: &str, program: &ProgramArgs, args: JudgementArgs) -> CommandResult {
+fn judge_by_program(
+    reviewer: &str,
+    id: &str,
+    program: &ProgramArgs,
+    args: JudgementArgs,
+) -> CommandResult {
     let request = ProgramReview {
         reviewer,
         settings: program.panel.as_deref(),
         is_unconfined: program.unconfined,
         write: args.write.into(),
-        proposal: &args.id,
+        proposal: id,
     };
     if program.dry_run {
         let prompt = panel::prompt(request)?;
@@ -203,42 +221,79 @@ fn judge_by_program(reviewer: &str, program: &ProgramArgs, args: JudgementArgs) 
     reply(answer, text, never)
 }
 
-/// Signs a review.
-pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> CommandResult {
+/// Signs one verdict for each of these proposals.
+pub fn judge(
+    ids: &[String],
+    args: JudgementArgs,
+    verdict: Verdict,
+    approval: ApprovalArgs,
+) -> CommandResult {
     let mut said = ReviewOptions::default();
     said.seen = args.seen;
     said.anyway = approval.anyway;
     said.overrules = parse_names(&approval.overrule)?;
     said.overrides = approval.overrides;
+    let typed_remarks = args.remarks.read(args.file.as_ref())?;
+    if ids.len() > 1 && (args.run.is_some() || !typed_remarks.is_empty()) {
+        let message = "Remarks and --run are about one change, and several were named.";
+        let hint = "judge that change by itself, and then the others together";
+        return Err(Failure::of_code(Code::Usage, message).hint(hint));
+    }
     let text = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let options = args.write.into();
     let mut writer = Writer::open(session, &context, &options)?;
-    check_may_judge(writer.session(), writer.member())?;
-    if verdict == Verdict::Approve {
-        check_names_what_was_shown(writer.session(), writer.member(), &args.id)?;
-    }
-    let mut notes = Vec::from_iter(note_on_renewal(writer.session(), &args.id)?);
-    let mut request = Review {
-        evidence: args.evidence,
-        proposal: writer.session().current_proposal(&args.id)?,
-        text,
-        verdict,
-    };
-    if args.run.is_some() {
-        request.proposal = writer.session().change(&args.id)?;
-    }
-    if let Some(location) = &args.location {
-        request.text = location.text_for(writer.session(), request.proposal, &request.text)?;
-    }
     let member = writer.member().clone();
-    let (answer, session) = match &args.run {
-        Some(line) => {
+    let session = writer.session();
+    check_may_judge(session, &member)?;
+    let mut notes = Vec::new();
+    let mut reviews: Vec<WholeReview> = Vec::new();
+    let mut remarks = Vec::new();
+    for typed in ids {
+        let proposal = match args.run {
+            Some(_) => session.change(typed)?,
+            None => session.current_proposal(typed)?,
+        };
+        if verdict == Verdict::Approve {
+            check_names_what_was_shown(session, &member, typed)?;
+            say_if_no_review_is_needed(session, proposal, Some(&member))?;
+        }
+        notes.extend(note_on_renewal(session, typed)?);
+        let mut review = WholeReview {
+            proposal,
+            verdict: Some(verdict),
+            summary: text.clone(),
+            evidence: args.evidence.clone(),
+            remarks: check_remarks(session, proposal, &typed_remarks)?,
+        };
+        remarks.clone_from(&review.remarks);
+        if let Some(place) = &args.place {
+            for pointing in check_text_at(session, proposal, place.clone(), text.clone())? {
+                review.summary.clone_from(&pointing.text);
+                remarks.push(pointing);
+            }
+        }
+        if reviews.iter().all(|it| it.proposal != proposal) {
+            reviews.push(review);
+        }
+    }
+    let (answers, session) = match (&args.run, reviews.as_slice()) {
+        (Some(line), [only]) => {
             let trial = args.trial.of(shell_command(line));
+            let request = Review {
+                evidence: args.evidence,
+                proposal: only.proposal,
+                text: only.summary.clone(),
+                verdict,
+            };
             let mut tried = TriedReview::new(request, line, trial.options.clone());
-            (tried.trial, tried.seen, tried.anyway) = (trial, said.seen, said.anyway);
-            (tried.overrules, tried.overrides) = (said.overrules, said.overrides);
+            tried.trial = trial;
+            tried.seen = said.seen;
+            tried.anyway = said.anyway;
+            tried.overrules = said.overrules;
+            tried.overrides = said.overrides;
+            tried.remarks.clone_from(&only.remarks);
             let mut output = QuotedOutput::default();
             let print = &mut |piece: &[u8]| output.print(piece);
             let answer = review_after_trial(writer, (&context, &options), tried, print, &mut notes)
@@ -247,24 +302,79 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
                         .or_obstacle(notes.iter().find_map(|it| it.file_obstacle()))
                         .with_notes(notes.iter().map(describe))
                 })?;
-            (answer, shell::open_session(&context)?)
+            (vec![answer], shell::open_session(&context)?)
         }
-        None => (
-            review_with(&mut writer, request, &said)?,
+        _ => (
+            sign_reviews(&mut writer, reviews, &said)?,
             writer.into_session(),
         ),
     };
     if verdict == Verdict::Approve {
-        if member != answer.view.proposal.proposer {
-            notes.extend(note_on_unseen_rejection(&session, answer.view.id, &member));
+        for answer in &answers {
+            notes.extend(notes_on_approval(&session, &answer.view, &member));
         }
-        notes.extend(session.note_on_machine(&member, answer.view.id));
     }
     let in_loop = NextInLoop::of(&session, &member);
-    let next_task = in_loop.task.clone();
-    let text = text_of(&answer.view);
-    let reviewed = answer.map(|answer| Reviewed { answer, next_task });
-    Ok(in_loop.end(reply(reviewed.notes(notes), |_| text, never)?))
+    let reviewed = Reviewed::of(answers, remarks, in_loop.task.clone())?;
+    Ok(in_loop.end(reply(reviewed.notes(notes), Reviewed::text, never)?))
+}
+
+/// Says so before any work begins, if a change has landed, is rejected, or has its approvals.
+pub fn say_if_no_review_is_needed(
+    session: &Session,
+    proposal: EntryId,
+    member: Option<&MemberName>,
+) -> Result<(), Failure> {
+    if let Some(sentence) = why_no_review(session, &session.view(proposal)?, member) {
+        note_if_possible(sentence);
+    }
+    Ok(())
+}
+
+/// Returns what a member should know about an approval that she has just signed.
+pub fn notes_on_approval(
+    session: &Session,
+    approved: &ProposalAnswer,
+    member: &MemberName,
+) -> Vec<Note> {
+    let mut notes = Vec::new();
+    if *member != approved.proposal.proposer {
+        notes.extend(note_on_unseen_rejection(session, approved.id, member));
+    }
+    notes.extend(session.note_on_machine(member, approved.id));
+    notes
+}
+
+impl Reviewed {
+    /// Joins the answers about several proposals. The next step is that of the first one.
+    fn of(
+        answers: Vec<Answer<ProposalAnswer>>,
+        remarks: Vec<CheckedRemark>,
+        next_task: Option<ListedTask>,
+    ) -> Result<Answer<Self>, Error> {
+        let mut answers = answers.into_iter();
+        let Some(first) = answers.next() else {
+            return Err(Error::internal("No proposal was named."));
+        };
+        let mut joined = first.map(|answer| Self {
+            answer,
+            others: Vec::new(),
+            remarks,
+            next_task,
+        });
+        for other in answers {
+            add_new(&mut joined.notes, other.notes);
+            joined.view.others.push(other.view);
+        }
+        Ok(joined)
+    }
+
+    fn text(&self) -> Text {
+        let all = std::iter::once(&self.answer).chain(&self.others);
+        let mut text = Text::lines(all.map(text_of));
+        text.append(echo(&self.remarks));
+        text
+    }
 }
 
 /// Refuses a command that cannot be a line of evidence. An empty command would always pass.

@@ -1,35 +1,43 @@
 //! `git quorum show`: all that the review of a proposal needs, or an entry.
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_repository::hint::Hint;
 use git_quorum_team::client::changes::reviewing::change_view::{
     ChangeView, Extent, PatchView, Reader, change_view,
 };
+use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
 use git_quorum_team::client::changes::reviewing::since::{Since, since_up_to};
-use git_quorum_team::client::{Session, parse_name};
+use git_quorum_team::client::changes::reviewing::unchanged_levels::is_unchanged;
+use git_quorum_team::client::{Code, Session, parse_name};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::next_task::{NextInLoop, waits_for_others};
+use crate::cli::notes::add_new;
 use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
+use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
 use crate::cli::texts::shown::shown_text;
-use crate::cli::{CommandResult, shell};
+use crate::cli::{CommandResult, Failure, shell};
 
 /// Show all that you need to review a proposal, or show an entry.
 ///
 /// The output has the description and the commit messages, earlier rejections of the same content
 /// with their replies, the reviews and comments, warnings, the checks, the lines that enter only the
 /// history, and the patch. A bar stands before what others wrote. On a terminal, it goes through
-/// Git's pager, and nothing is cut.
+/// Git's pager, nothing is cut, and the lines of the patch have the numbers that remarks use.
 ///
 /// If you have approved or rejected an earlier version, the patch has only what is new. If you wrote,
 /// approved or rejected this version, it is left out. Your approval names the earlier rejections that
 /// you were shown here.
 #[derive(Debug, clap::Args)]
 pub struct ShowArgs {
-    /// The id of a proposal, of its commit, or of an entry; the first digits are enough.
-    id: String,
+    /// The id of a proposal, of its commit, or of an entry; the first digits are enough. Several are
+    /// shown one after another.
+    #[arg(value_name = "ID", required = true)]
+    ids: Vec<String>,
     /// Show only what is new in the patch since this earlier proposal.
     #[arg(long, value_name = "ID")]
     since: Option<String>,
@@ -50,6 +58,16 @@ struct Revision {
     change: ChangeView,
 }
 
+/// A change, and the further ones that were named.
+#[derive(Debug, Serialize, JsonSchema)]
+struct Changes {
+    #[serde(flatten)]
+    first: ChangeView,
+    /// The same for each further id. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    others: Vec<ChangeView>,
+}
+
 pub const EXAMPLES: Examples = &[
     ("git quorum show 1f3a", "Read a change before you judge it."),
     (
@@ -58,11 +76,13 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<ChangeView, Revision>();
+pub const DATA: Data = Data::either::<Changes, Revision>();
 
 pub fn run(args: ShowArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
-    shell::fetch_if_unknown(&mut session, &args.id)?;
+    for id in &args.ids {
+        shell::fetch_if_unknown(&mut session, id)?;
+    }
     let member = match args.member.as_deref() {
         None | Some("") => session.member()?,
         Some(name) => Some(parse_name(name)?),
@@ -76,27 +96,85 @@ pub fn run(args: ShowArgs) -> CommandResult {
         },
         since: None,
     };
-    let reply = match &args.since {
-        Some(old) => show_revision(&session, &args.id, old, reader)?,
-        None => show_change(&session, &args.id, reader)?,
+    let reply = match (args.ids.as_slice(), &args.since) {
+        ([id], Some(old)) => show_revision(&session, id, old, reader)?,
+        ([first, others @ ..], None) => show_changes(&session, first, others, reader)?,
+        _ => {
+            let message = "--since compares one change with one earlier proposal.";
+            return Err(Failure::of_code(Code::Usage, message).hint("name one change"));
+        }
     };
     Ok(reply.with_pager(Pager::of(&session.repo)?))
 }
 
-fn show_change(session: &Session, typed: &str, reader: Reader<'_>) -> CommandResult {
-    let answer = change_view(session, typed, reader)?;
+fn show_changes(
+    session: &Session,
+    first: &str,
+    others: &[String],
+    reader: Reader<'_>,
+) -> CommandResult {
+    let mut answer = change_view(session, first, reader)?.map(|first| Changes {
+        first,
+        others: Vec::new(),
+    });
+    for typed in others {
+        let other = change_view(session, typed, reader)?;
+        add_new(&mut answer.notes, other.notes);
+        answer.view.others.push(other.view);
+    }
+    let views = Vec::from_iter(std::iter::once(&answer.view.first).chain(&answer.view.others));
+    let mut text = Text::default();
+    let mut warnings = Vec::new();
+    for view in &views {
+        let patch = view.material.as_ref().and_then(|it| it.patch.as_ref());
+        warnings.extend(patch.map_or(Vec::new(), |it| patch::warnings(&it.stat)));
+        if !text.is_empty() {
+            text.push_str("\n\n");
+        }
+        text.append(text_of(session, view, patch, reader));
+    }
+    let approval = reader
+        .member
+        .and_then(|it| approval_of_all(session, &views, it));
     let in_loop = match reader.member {
         Some(member) if waits_for_others(answer.next.as_ref()) => NextInLoop::of(session, member),
         _ => NextInLoop::default(),
     };
-    let patch = answer
-        .view
-        .material
-        .as_ref()
-        .and_then(|it| it.patch.as_ref());
-    let warnings = patch.map_or(Vec::new(), |it| patch::warnings(&it.stat));
-    let text = shown_text(&answer.view, patch, reader.extent);
-    Ok(in_loop.end(reply(answer, |_| text, never)?.with_notes(warnings)))
+    let shown = reply(answer, |_| text, never)?.with_notes(warnings);
+    Ok(in_loop.end(shown.with_next(approval)))
+}
+
+/// Returns the step that approves several changes again. `None` if one of them has anything new.
+fn approval_of_all(session: &Session, views: &[&ChangeView], member: &MemberName) -> Option<Hint> {
+    if views.len() < 2 {
+        return None;
+    }
+    let mut ids = Vec::new();
+    for view in views {
+        let change = &view.shown.about.as_ref()?.proposal;
+        if !is_unchanged(session, change, member) {
+            return None;
+        }
+        ids.push(change.change_id.short());
+    }
+    let command = format!("git quorum approve {}", ids.join(" "));
+    Some(Hint::after("if they are still right", command))
+}
+
+fn text_of(
+    session: &Session,
+    view: &ChangeView,
+    patch: Option<&PatchView>,
+    reader: Reader<'_>,
+) -> Text {
+    let about = view.shown.about.as_ref();
+    let first = about.and_then(|it| why_no_review(session, &it.proposal, reader.member));
+    let warning = first.map(|sentence| Text::of(Role::Pending, sentence));
+    Text::lines(
+        warning
+            .into_iter()
+            .chain([shown_text(view, patch, reader.extent)]),
+    )
 }
 
 fn show_revision(session: &Session, typed: &str, old: &str, reader: Reader<'_>) -> CommandResult {
@@ -104,7 +182,7 @@ fn show_revision(session: &Session, typed: &str, old: &str, reader: Reader<'_>) 
     let since = Some(answer.view.since);
     let shown = change_view(session, typed, Reader { since, ..reader })?;
     let patch = patch_of(&answer.view);
-    let text = shown_text(&shown.view, Some(&patch), reader.extent);
+    let text = text_of(session, &shown.view, Some(&patch), reader);
     answer.notes = shown.notes;
     let change = shown.view;
     let revision = answer.map(|since| Revision { since, change });

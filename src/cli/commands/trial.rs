@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use git_quorum_repository::quote;
 use git_quorum_team::client::runtime::jobs::{Trial, Tried, try_confined, try_proposal};
 
+use super::review::say_if_no_review_is_needed;
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::reply;
 use crate::cli::run_options::{TIMEOUT, check_options, host, trial_options};
@@ -66,6 +67,7 @@ pub const DATA: Data = Data::of::<Tried>();
 pub fn run(args: TryArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
     let (id, mut trial) = (session.change(&args.id)?, args.trial.of(args.run));
+    say_if_no_review_is_needed(&session, id, session.member()?.as_ref())?;
     let mut output = QuotedOutput::default();
     let print = &mut |piece: &[u8]| output.print(piece);
     let host = host(false)?;

@@ -3,10 +3,13 @@
 use std::time::Duration;
 
 use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_team::client::changes::reviewing::feedback::Feedback;
 use git_quorum_team::client::runtime::wait::{Wait, Waited, wait};
+use git_quorum_team::client::{Session, parse_name};
 
 use super::next::outage_line;
 use super::sync::waiting_text;
+use crate::cli::feedback::{self, WithFeedback};
 use crate::cli::reply::reply;
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
@@ -21,7 +24,7 @@ use crate::cli::{CommandResult, progress, texts};
 /// everything that it would bring. 6: it will not be decided, or not in time. Your own change also
 /// ends the wait if a required reviewer rejects it, or if a reviewer program rejects it or leaves it
 /// to the owner. The id may be that of a stacked change. After `start`, a conflict ends the wait only
-/// when its turn has come.
+/// when its turn has come. For your own change, the output has the comments that you have not answered.
 ///
 /// If a forge merges the branch, the wait goes on until the merge, and ends earlier on an objection,
 /// a failed check or a conflict. With '#17', it follows each new version of that pull request.
@@ -41,7 +44,7 @@ pub const EXAMPLES: Examples = &[(
     "Wait ten minutes at most, and vote meanwhile.",
 )];
 
-pub const DATA: Data = Data::of::<Waited>();
+pub const DATA: Data = Data::of::<WithFeedback<Waited>>();
 
 pub fn run(args: WaitArgs) -> CommandResult {
     let context = shell::context();
@@ -50,8 +53,23 @@ pub fn run(args: WaitArgs) -> CommandResult {
         timeout: args.timeout.map(Duration::from_secs),
     };
     let repo = shell::open_repo()?;
-    let answer = wait(&repo, &context, &args.write.into(), &request, show_progress)?;
-    reply(answer, waited_text, not_decided)
+    let options = args.write.into();
+    let answer = wait(&repo, &context, &options, &request, show_progress)?;
+    let session = Session::open(repo.clone(), &context)?;
+    let member = match options.member.as_deref() {
+        Some(name) => Some(parse_name(name)?),
+        None => session.member()?,
+    };
+    let feedback = match &member {
+        Some(member) => Feedback::on(&session, member, &[answer.view.id])?,
+        None => Feedback::default(),
+    };
+    let whole = answer.map(|view| WithFeedback {
+        view,
+        feedback: feedback.clone(),
+    });
+    let result = reply(whole, waited_text, |it| not_decided(&it.view));
+    feedback::delivering(result, feedback, &repo)
 }
 
 fn show_progress(waited: &Waited) {
@@ -94,11 +112,13 @@ fn objection(waited: &Waited) -> String {
     format!(" (objection by {})", Untrusted(&waited.objection).quoted())
 }
 
-fn waited_text(waited: &Waited) -> Text {
+fn waited_text(whole: &WithFeedback<Waited>) -> Text {
+    let waited = &whole.view;
     let waiting = waited.waiting.iter().map(waiting_text).map(Text::from);
     let outage = waited.outage.iter().map(outage_line).map(Text::from);
     let proposal = std::iter::once(texts::proposal::lines(&waited.proposal));
-    Text::lines(proposal.chain(waiting).chain(outage))
+    let messages = feedback::lines(&whole.feedback);
+    Text::lines(proposal.chain(messages).chain(waiting).chain(outage))
 }
 
 fn not_decided(waited: &Waited) -> String {

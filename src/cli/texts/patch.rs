@@ -6,14 +6,17 @@ use git_quorum_repository::wording::{counted, with_commas};
 use git_quorum_team::client::changes::reviewing::background::{Background, ContainedChange};
 
 use super::proposal::ref_value;
+use crate::cli::shell;
 use crate::cli::style::{Role, Text};
 
 /// The mode of an ordinary file.
 const USUAL_MODE: &str = "100644";
 
 /// The lines of a patch, each behind a bar, in Git's colours. Then every file that the patch lacks.
+/// A person also gets the number by which a remark names each line.
 pub fn lines(patch: &str, stat: &[FileStat]) -> Text {
     let mut text = Text::default();
+    let mut numbers = shell::is_read_on_terminal().then(LineNumbers::default);
     let mut is_in_header = false;
     // `str::lines` would drop a carriage return at the end of a line.
     for line in patch.split_terminator('\n') {
@@ -27,7 +30,18 @@ pub fn lines(patch: &str, stat: &[FileStat]) -> Text {
             Some('-') => Role::Bad,
             _ => Role::Plain,
         };
-        text.push_str("\n    | ");
+        match &mut numbers {
+            Some(numbers) => {
+                let number = if is_in_header {
+                    String::new()
+                } else {
+                    numbers.of(line)
+                };
+                text.append(Text::from("\n").with(Role::Faint, format!("{number:>6}")));
+                text.push_str(" | ");
+            }
+            None => text.push_str("\n    | "),
+        }
         text.append(Text::of(role, visible(line)));
     }
     if left_out(stat).next().is_some() {
@@ -42,6 +56,32 @@ pub fn lines(patch: &str, stat: &[FileStat]) -> Text {
         text.push_str(&format!("\n    {part} {}", file_line(file)));
     }
     text
+}
+
+/// The numbers that the next line of a hunk has in the old and in the new file.
+#[derive(Default)]
+struct LineNumbers {
+    old: u64,
+    new: u64,
+}
+
+impl LineNumbers {
+    /// Advances over a line. Returns its new number, or its old one after a minus if it is removed.
+    fn of(&mut self, line: &str) -> String {
+        let number = match line.chars().next() {
+            Some('+' | ' ') => self.new.to_string(),
+            Some('-') => format!("-{}", self.old),
+            _ => String::new(),
+        };
+        self.old += u64::from(line.starts_with(['-', ' ']));
+        self.new += u64::from(line.starts_with(['+', ' ']));
+        if let Some((old, new)) = line.strip_prefix("@@ -").and_then(|it| it.split_once(" +")) {
+            let first = |range: &str| range.split([',', ' ']).next()?.parse().ok();
+            self.old = first(old).unwrap_or(0);
+            self.new = first(new).unwrap_or(0);
+        }
+        number
+    }
 }
 
 /// The line at which a member points. It follows her words, and is the author's text.

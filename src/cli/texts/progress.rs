@@ -16,6 +16,7 @@ use git_quorum_team::client::changes::state::proposal::ProposalView;
 use git_quorum_team::client::changes::state::status::Blocker;
 use git_quorum_team::client::runtime::propose_wait::Awaited;
 
+use crate::cli::feedback;
 use crate::cli::panel::Panel;
 use crate::cli::style::{Role, Text};
 
@@ -37,6 +38,7 @@ pub fn awaited(awaited: &Awaited, panel: Option<&dyn Panel>, delivery: Vec<Text>
     };
     let mut lines = vec![Text::of(role, summary(&awaited.progress, panel))];
     lines.extend(delivery);
+    lines.extend(feedback::lines(&awaited.feedback));
     if let Some(outage) = &awaited.outage {
         lines.push(format!("syncs fail: {}", quote::line(&outage.reason)).into());
     }

@@ -106,7 +106,7 @@ fn a_line_that_the_commit_lacks_is_refused_and_nothing_is_signed() {
                 &[command, &change, "--at", place, "-m", "Why?"],
             );
         }
-        for place in ["sum", "sum:0", "sum:x"] {
+        for place in ["sum:0", "sum:x"] {
             assert_eq!(
                 bob.run(&[command, &change, "--at", place, "-m", "Why?"])
                     .code,

@@ -5,6 +5,8 @@ mod cited_lines;
 mod dates;
 mod dead_ends;
 mod disguises;
+mod feedback;
+mod remarks;
 mod rounds;
 mod shown;
 mod signers;

@@ -5,6 +5,9 @@ use testutils::world::{Team, id, script_args};
 
 use super::assert_in_order;
 
+/// The only line of a patch on a terminal, with its number.
+const NUMBERED: &str = "\u{1b}[2m     1\u{1b}[0m | \u{1b}[32m+one";
+
 #[test]
 fn a_patch_has_the_colours_of_git_and_its_content_chooses_none() {
     let team = Team::new(&["alice", "bob"]);
@@ -48,15 +51,15 @@ fn a_terminal_gets_the_pager_that_git_would_start() {
     bob.git(&["config", "core.pager", "sed \"s/^/$LESS>/\""]);
     for command in ["show", "diff"] {
         let paged = at_terminal("", command);
-        assert_in_order(&paged, &["FRX>    | \u{1b}[32m+one", "FRX>\u{1b}", "next:"]);
+        assert_in_order(&paged, &[&format!("FRX>{NUMBERED}"), "FRX>\u{1b}", "next:"]);
     }
     assert_in_order(
         &at_terminal("--paginate", "show"),
-        &["\nFRX>    | \u{1b}[32m+one"],
+        &[&format!("\nFRX>{NUMBERED}")],
     );
     assert_in_order(
         &at_terminal("-c color.pager=false", "show"),
-        &["FRX>    | +one"],
+        &["FRX>     1 | +one"],
     );
     let interrupted = "-c core.pager='read first; kill -INT $PPID; sleep 0.3; cat'";
     assert_in_order(&at_terminal(interrupted, "show"), &["+one", "next:"]);
@@ -65,7 +68,7 @@ fn a_terminal_gets_the_pager_that_git_would_start() {
         "-c pager.quorum=false",
         "-c core.pager=no-such-pager",
     ] {
-        assert_in_order(&at_terminal(options, "show"), &["\n    | \u{1b}[32m+one"]);
+        assert_in_order(&at_terminal(options, "show"), &[&format!("\n{NUMBERED}")]);
     }
     assert!(
         !bob.run(&["show", &change]).out.contains('>'),
@@ -107,8 +110,38 @@ fn a_terminal_gets_all_that_a_pipe_gets_cut_and_a_command_for_its_own_tool() {
     assert_in_order(&shown, &["git difftool ", &commit]);
     assert!(!shown.contains("--full"), "{shown}");
     assert!(at_terminal("diff").contains("end of the file"));
+    let mut script = bob.world.command("script", &bob.dir);
+    script.env("PATH", bob.world.path_with_program());
+    script.env("GIT_PAGER", "sed s/^//");
+    let line = format!("git --paginate quorum --color=never show {change}");
+    assert_in_order(
+        &finished(script.args(script_args(&line))),
+        &["end of the comment", "  1001 | +end of the file"],
+    );
 
     let piped = bob.run(&["show", &change]).out;
     assert!(ends.iter().all(|end| !piped.contains(end)), "{piped}");
     assert!(!at_terminal("show --json").contains("end of the file"));
+}
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn next_uses_the_width_of_a_terminal_and_lists_a_failed_change_last() {
+    let team = Team::with_options(&["alice", "bob"], &["--check", "true"]);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let failed = alice.propose("failed");
+    bob.ok(&["check", &failed, "--name", "tests", "--fail", "-m", "No."]);
+    let title = "A title that is much longer than thirty characters";
+    let waiting = alice.propose(title);
+    bob.sync();
+    let listed = bob.ok(&["next", "--all"]);
+    let mut reviews = listed["tasks"]["shown"].as_array().unwrap().clone();
+    reviews.retain(|it| it["kind"] == "review");
+    assert_eq!(reviews[0]["change_id"], waiting.as_str());
+    assert!(!bob.run(&["next"]).out.contains(title));
+
+    let mut script = bob.world.command("script", &bob.dir);
+    script.env("PATH", bob.world.path_with_program());
+    let wide = finished(script.args(script_args("stty cols 160 rows 40; git quorum next")));
+    assert!(wide.contains(title), "{wide}");
 }

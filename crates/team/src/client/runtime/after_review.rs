@@ -52,7 +52,7 @@ pub fn after_review(session: &Session, member: &MemberName) -> Result<Option<Aft
             Some(_) => task.kind == TaskKind::Review && behind.contains_key(&task.change_id),
         };
         if !is_skipped {
-            session.describe_reviews(std::slice::from_mut(&mut task));
+            session.describe_reviews(member, std::slice::from_mut(&mut task));
             return Ok(Some(AfterReview::Task(Box::new(task))));
         }
     }

@@ -20,6 +20,7 @@ use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::waiting::following_new_key;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
+use crate::client::changes::reviewing::feedback::Feedback;
 use crate::client::changes::state::next::{Agenda, Task, TaskKind};
 use crate::client::changes::state::outvotable::Outvotable;
 use crate::client::changes::state::pending::record_owed;
@@ -96,6 +97,8 @@ pub struct WaitResult {
     /// The rejections among the tasks that others can outvote.
     pub outvotable: BTreeMap<EntryId, Outvotable>,
     pub news: News,
+    /// What others have written about the member's changes.
+    pub feedback: Feedback,
 }
 
 /// Waits until the member has a new task that needs judgement, until the last of her open changes
@@ -110,15 +113,27 @@ pub fn await_tasks(
     options: &WriteOptions,
     request: &AwaitTasks,
 ) -> Result<Answer<Inbox>> {
-    await_news(repo, context, options, request).map(|found| found.answer)
+    await_until(repo, context, options, request, |_| false).map(|found| found.answer)
 }
 
-/// The same as [`await_tasks`], with all that the wait found.
+/// The same as [`await_tasks`], with all that the wait found. It also ends at a comment that is no
+/// task, so the caller must mark the feedback as shown.
 pub fn await_news(
     repo: &Repo,
     context: &Context,
     options: &WriteOptions,
     request: &AwaitTasks,
+) -> Result<WaitResult> {
+    let has_new_comment = |feedback: &Feedback| feedback.interruption().is_some();
+    await_until(repo, context, options, request, has_new_comment)
+}
+
+fn await_until(
+    repo: &Repo,
+    context: &Context,
+    options: &WriteOptions,
+    request: &AwaitTasks,
+    ends_wait: fn(&Feedback) -> bool,
 ) -> Result<WaitResult> {
     following_new_key(repo, context, options, |repo, spent| {
         let plan = LoopOptions {
@@ -129,7 +144,7 @@ pub fn await_news(
         };
         let member = CloneNode::open_waiting(repo, context, options, plan)?;
         let name = Identity::resolve(repo, options)?.member;
-        until_news(member, name, context, request)
+        until_news(member, name, context, request, ends_wait)
     })
 }
 
@@ -138,6 +153,7 @@ fn until_news(
     name: MemberName,
     context: &Context,
     request: &AwaitTasks,
+    ends_wait: fn(&Feedback) -> bool,
 ) -> Result<WaitResult> {
     let open_at_start = member.session.open_ids()?;
     let mut memory = InboxMemory::read(&member.session, &name);
@@ -163,10 +179,15 @@ fn until_news(
         let has_ended = had_own && own_open == 0;
         had_own = own_open > 0;
         was_idle &= open.is_empty() && step.outage.is_none();
-        if !step.is_last && !has_ended && agenda.tasks.shown.is_empty() {
+        own.extend(memory.changes_since_last_wait(session));
+        own.extend(agenda.tasks.shown.iter().map(|it| it.change_id));
+        let mut feedback = Feedback::on(session, &name, &Vec::from_iter(own))?;
+        if !step.is_last && !has_ended && agenda.tasks.shown.is_empty() && !ends_wait(&feedback) {
             return Ok(ControlFlow::Continue(()));
         }
         let ended = memory.finish_wait(session, &under_way, &answer.view.state.seen);
+        // A comment on an open change stays a task until it has a reply.
+        feedback.repeat_only(&ended);
         let news = News {
             landed: landed_among(session, &ended)?,
             own_open,
@@ -184,6 +205,7 @@ fn until_news(
             answer,
             requests,
             news,
+            feedback,
         }))
     })
 }
@@ -244,7 +266,7 @@ fn new_tasks(
             Some(_) => tasks.more += 1,
         }
     }
-    session.describe_reviews(&mut tasks.shown);
+    session.describe_reviews(member, &mut tasks.shown);
     let state = InboxState {
         seen: seen.to_string(),
         still_due,

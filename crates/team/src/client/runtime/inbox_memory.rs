@@ -53,12 +53,18 @@ impl InboxMemory {
         !own.is_empty()
     }
 
-    /// Saves the end of a wait. Returns the member's changes that have ended since the one before.
-    pub fn finish_wait(&mut self, session: &Session, open: &[EntryId], seen: &str) -> Vec<EntryId> {
+    /// Returns the member's changes that were open at the end of the last wait, or are newer.
+    pub fn changes_since_last_wait(&self, session: &Session) -> BTreeSet<EntryId> {
         let tally = &session.loaded.tally;
         let since = tally.proposals_by(&self.member, self.stored.next_seq);
         let known = self.stored.open.iter().copied();
-        let all = self.own_changes(session, known.chain(since.map(|it| it.id)));
+        self.own_changes(session, known.chain(since.map(|it| it.id)))
+    }
+
+    /// Saves the end of a wait. Returns the member's changes that have ended since the one before.
+    pub fn finish_wait(&mut self, session: &Session, open: &[EntryId], seen: &str) -> Vec<EntryId> {
+        let tally = &session.loaded.tally;
+        let all = self.changes_since_last_wait(session);
         self.stored = Stored {
             seen: seen.to_owned(),
             open: self.own_changes(session, open.iter().copied()),

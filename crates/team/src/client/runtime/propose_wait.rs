@@ -19,6 +19,7 @@ use crate::client::changes::proposing::branch_change::{Head, pin_target, stopped
 use crate::client::changes::proposing::owners_override::OwnersOverride;
 use crate::client::changes::proposing::propose::{Propose, ProposeOptions, submit};
 use crate::client::changes::proposing::propose_branch::{NewCommits, propose_branch};
+use crate::client::changes::reviewing::feedback::Feedback;
 use crate::client::changes::state::progress::{Progress, Stage};
 use crate::client::changes::state::status::{Blocker, open_changes};
 use crate::client::session::author::{Author, with_proposer};
@@ -53,6 +54,8 @@ pub struct Awaited {
     pub id: EntryId,
     #[serde(flatten)]
     pub progress: Progress,
+    #[serde(flatten)]
+    pub feedback: Feedback,
     /// The paths of the working tree that are in no commit, and so in no change.
     pub uncommitted: Bounded<String>,
     /// The commits that the branch got while the command waited, the newest first. They are not in
@@ -314,7 +317,8 @@ fn follow(
             }
             _ => false,
         };
-        let goes_on = progress.stage == Stage::Pending
+        let mut feedback = Feedback::on(session, &progress.proposal.proposer, &[id])?;
+        let goes_on = (progress.stage == Stage::Pending && feedback.interruption().is_none())
             || progress.may_get_findings
             || progress.waits_for_other_agent()
             || lacks_merge;
@@ -343,7 +347,9 @@ fn follow(
             Some(_) => Vec::new(),
             None => session.notes_on_setback(&progress.proposal)?,
         };
+        feedback.leave_out(&progress.complaints);
         let view = Awaited {
+            feedback,
             id: progress.proposal.change_id,
             progress,
             uncommitted: Bounded::default(),

@@ -349,7 +349,7 @@ fn new_tasks(
             tasks.push(task);
         }
     }
-    session.describe_reviews(&mut tasks);
+    session.describe_reviews(member, &mut tasks);
     tasks
 }
 

@@ -127,7 +127,11 @@ struct Merger<'a> {
 
 impl<'a> Merger<'a> {
     fn new(objects: &'a Objects, older: Span, newer: Span) -> Self {
-        let label = |value: Option<Oid>| value.map_or(String::new(), |it| it.to_string());
+        // Otherwise a reader takes the markers for lines that the author has committed.
+        let label = |value: Option<Oid>| {
+            let name = value.map_or(String::new(), |it| it.to_string());
+            format!("{name} (marker made by git-quorum for this comparison)")
+        };
         Self {
             objects,
             labels: [label(newer.from), label(older.to)],

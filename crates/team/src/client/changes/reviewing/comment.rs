@@ -1,9 +1,12 @@
 //! Commenting on a proposal. Unlike a review, a comment has no verdict.
 
-use git_quorum_core::ledger::{Comment, Statement};
+use git_quorum_core::ledger::Comment;
 
 use super::finding_state::dismissed_findings;
+use super::remark_check::CheckedRemark;
 use super::response::ProposalAnswer;
+use super::review::ReviewOptions;
+use super::whole_review::{WholeReview, sign_review};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
@@ -15,26 +18,24 @@ use crate::client::{Code, NextStep, Note};
 /// [`Code::WouldNotCount`] if the format version of the ledger has no comments, and
 /// [`Code::BadInput`] if the text is blank.
 pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalAnswer>> {
-    let comment = writer.masked(comment);
-    let id = comment.proposal;
-    let (_, charter) = writer.session().charter()?;
-    if !charter.version().has_comments {
-        let message = format!(
-            "This ledger has format version {}, which has no comments. Say it in a review, or \
-             propose an upgrade.",
-            charter.version().number
-        );
-        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::ProposeUpgrade));
-    }
-    if comment.text.trim().is_empty() {
-        let next = "give the text with -m";
-        return Err(Error::new(Code::BadInput, "The comment is blank.").hint(next));
-    }
-    if !repeats_last_comment(writer, &comment) {
-        writer.append(vec![Statement::Comment(comment.clone())], None)?;
-    }
-    writer.finish(&[])?;
-    let mut answer = ProposalAnswer::of(writer, id)?;
+    comment_with_remarks(writer, comment, Vec::new())
+}
+
+/// The same as [`comment()`], after remarks. The text may then be blank.
+#[doc(hidden)]
+pub fn comment_with_remarks(
+    writer: &mut Writer,
+    comment: Comment,
+    remarks: Vec<CheckedRemark>,
+) -> Result<Answer<ProposalAnswer>> {
+    let review = WholeReview {
+        proposal: comment.proposal,
+        verdict: None,
+        summary: comment.text.clone(),
+        evidence: Vec::new(),
+        remarks,
+    };
+    let mut answer = sign_review(writer, review, &ReviewOptions::default())?;
     let session = writer.session();
     let mut asked = Vec::new();
     for line in comment.text.lines() {
@@ -57,10 +58,25 @@ pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalA
     Ok(answer)
 }
 
-/// Whether the last comment on the proposal is this one, by this member.
-pub(super) fn repeats_last_comment(writer: &Writer, comment: &Comment) -> bool {
+/// Fails if the format version of the ledger has no comments.
+pub(super) fn check_has_comments(writer: &Writer) -> Result<()> {
+    let version = writer.session().charter()?.1.version();
+    if version.has_comments {
+        return Ok(());
+    }
+    let message = format!(
+        "This ledger has format version {}, which has no comments. Say it in a review, or propose \
+         an upgrade.",
+        version.number
+    );
+    Err(Error::new(Code::WouldNotCount, message).next(NextStep::ProposeUpgrade))
+}
+
+/// Returns whether the member has made this comment, and nobody else has commented since.
+pub(super) fn is_repeated(writer: &Writer, comment: &Comment) -> bool {
     let earlier = writer.session().loaded.tally.comments(comment.proposal);
-    earlier
-        .last()
-        .is_some_and(|(entry, last)| entry.member == *writer.member() && last.text == comment.text)
+    let newest_first = earlier.iter().rev();
+    newest_first
+        .take_while(|(entry, _)| entry.member == *writer.member())
+        .any(|(_, own)| own.text == comment.text)
 }

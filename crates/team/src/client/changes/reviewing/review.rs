@@ -6,16 +6,16 @@ use git_quorum_core::consensus::{ConditionKind, Draft, State, Tally, parents_for
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Comment, Review, Statement, Verdict, Withdraw};
 
-use super::comment::repeats_last_comment;
+use super::comment::is_repeated;
 use super::last_word::check_may_still_count;
 pub use super::overruling::ReviewOptions;
 use super::overruling::amendments;
 use super::response::ProposalAnswer;
 use super::show::charter_difference;
 use super::shown_rejections::ShownRejections;
+use super::whole_review::sign_review;
 use super::withdrawn::check_not_withdrawn;
 use crate::client::answer::Answer;
-use crate::client::changes::forge::rejection::complete_rejection;
 use crate::client::changes::state::stacks::{waits_for_lower, withdrawn_below};
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
@@ -69,43 +69,70 @@ pub fn review_with(
     review: Review,
     options: &ReviewOptions,
 ) -> Result<Answer<ProposalAnswer>> {
-    let mut review = writer.masked(review);
-    let id = review.proposal;
-    let approves = review.verdict == Verdict::Approve;
-    let mut statements = Vec::new();
-    if approves {
-        if !options.anyway {
-            check_not_withdrawn(writer, id)?;
-        }
-        check_may_still_count(writer, id, None)?;
-        statements = amendments(writer, &review, options)?;
-        let session = writer.session();
-        ShownRejections::to(writer.member(), &session.repo)
-            .name_in(&mut review, &session.loaded.tally);
-    }
-    if !statements.is_empty() || !repeats_latest_review(writer, &review)? {
-        statements.insert(0, Statement::Review(review.clone()));
+    sign_review(writer, review.into(), options)
+}
+
+/// A verdict that may be signed.
+pub(super) struct CheckedVerdict {
+    pub review: Review,
+    /// The review and its amendments. Empty if the member has signed them before.
+    statements: Vec<Statement>,
+}
+
+impl CheckedVerdict {
+    /// Fails if the member must not sign this review. Signs nothing.
+    pub fn of(writer: &mut Writer, review: Review, options: &ReviewOptions) -> Result<Self> {
+        let mut review = writer.masked(review);
+        let id = review.proposal;
+        let approves = review.verdict == Verdict::Approve;
+        let mut statements = Vec::new();
         if approves {
-            // An approval of a proposal that lost its slot still counts for its renewal.
-            if !can_be_renewed(writer, id) && !revives(writer, id, &statements) {
-                // An approval of an earlier version counts for its renewal.
-                check_not_superseded(writer, writer.session().latest_version(id))?;
+            if !options.anyway {
+                check_not_withdrawn(writer, id)?;
             }
-            check_objects(writer, id)?;
-            check_seen(writer, id, options.seen.as_deref())?;
+            check_may_still_count(writer, id, None)?;
+            statements = amendments(writer, &review, options)?;
+            let session = writer.session();
+            ShownRejections::to(writer.member(), &session.repo)
+                .name_in(&mut review, &session.loaded.tally);
         }
-        if approves {
-            append_approval(writer, &review, statements)?;
-        } else {
-            writer.append(statements, None)?;
+        if !statements.is_empty() || !repeats_latest_review(writer, &review)? {
+            statements.insert(0, Statement::Review(review.clone()));
+            if approves {
+                // An approval of a proposal that lost its slot still counts for its renewal.
+                if !can_be_renewed(writer, id) && !revives(writer, id, &statements) {
+                    // An approval of an earlier version counts for its renewal.
+                    check_not_superseded(writer, writer.session().latest_version(id))?;
+                }
+                check_objects(writer, id)?;
+                check_seen(writer, id, options.seen.as_deref())?;
+            }
+        }
+        Ok(Self { review, statements })
+    }
+
+    /// Fails if the rules would not count the review.
+    pub fn check_counts(&self, writer: &Writer) -> Result<()> {
+        match self.statements.first() {
+            Some(review)
+                if !is_consent(&writer.session().loaded.tally, writer.member(), review) =>
+            {
+                writer.check_counts(review.clone())
+            }
+            _ => Ok(()),
         }
     }
-    if review.verdict == Verdict::Reject && writer.session().loaded.tally.is_for_forge(id) {
-        let notes = complete_rejection(writer, &review)?;
-        return Ok(ProposalAnswer::of(writer, id)?.notes(notes));
+
+    pub fn append(&self, writer: &mut Writer) -> Result<()> {
+        if self.statements.is_empty() {
+            return Ok(());
+        }
+        if self.review.verdict == Verdict::Approve {
+            return append_approval(writer, &self.review, self.statements.clone());
+        }
+        writer.append(self.statements.clone(), None)?;
+        Ok(())
     }
-    writer.finish(&[])?;
-    ProposalAnswer::of(writer, id)
 }
 
 /// Appends an approval with its amendments. A person signs her consent to a change of people also
@@ -218,7 +245,7 @@ pub fn withdraw_because(
     if !reason.trim().is_empty() {
         if !session.charter()?.1.version().has_comments {
             note = Some(Note::ReasonNotRecorded);
-        } else if !repeats_last_comment(writer, &comment) {
+        } else if !is_repeated(writer, &comment) {
             statements.push(Statement::Comment(comment));
         }
     }

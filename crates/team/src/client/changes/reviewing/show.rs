@@ -236,6 +236,13 @@ fn judgements(tally: &Tally, id: EntryId) -> Vec<JudgementView> {
     views
 }
 
+/// Keeps what the last [`SHOWN`] entries say. One review can have more remarks than that.
+pub(super) fn of_last_entries<T>(texts: Vec<T>, entry: impl Fn(&T) -> EntryId) -> Bounded<T> {
+    let entries = texts.chunk_by(|a, b| entry(a) == entry(b));
+    let count = entries.rev().take(SHOWN).map(<[T]>::len).sum();
+    Bounded::last(texts, count)
+}
+
 fn parts(tally: &Tally, batch: EntryId) -> Vec<PartView> {
     tally
         .parts(batch)
@@ -285,7 +292,7 @@ fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
         proposal,
         rounds: Bounded::last(report.rounds, SHOWN),
         opinions: report.opinions,
-        judgements: Bounded::last(judgements(tally, id), SHOWN),
+        judgements: of_last_entries(judgements(tally, id), |it| it.entry),
         because: cited.filter_map(|id| session.cited_answer(*id)).collect(),
         parts: parts(tally, id),
         files,

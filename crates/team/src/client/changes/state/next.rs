@@ -27,6 +27,7 @@ use crate::client::changes::checks::disputes::disputes;
 use crate::client::changes::reviewing::earlier_rejections::{Link, RejectionSearch};
 use crate::client::changes::reviewing::findings::SignedFinding;
 use crate::client::changes::reviewing::request_versions::standing_reviews;
+use crate::client::changes::reviewing::unchanged_levels::step_to_unchanged_levels;
 use crate::client::error::{Error, Result};
 use crate::client::excerpt::REASON;
 pub use crate::client::excerpt::start_of;
@@ -116,7 +117,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     };
     let open = session.open_proposals(usize::MAX)?.shown;
     let mut agenda = session.agenda(&member, &open, limit)?;
-    session.describe_reviews(&mut agenda.tasks.shown);
+    session.describe_reviews(&member, &mut agenda.tasks.shown);
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     let departure = match replacement(&session.loaded.tally, &member) {
         Some(new) => Some(how_to_go_on(&member, new).text),
@@ -216,10 +217,14 @@ impl Session {
         });
         let behind = self.reviews_behind_approved(member, open)?;
         let mut last = Vec::new();
+        to_review.sort_by_key(|proposal| !proposal.failures.is_empty());
         for proposal in to_review {
-            match behind.get(&proposal.change_id) {
-                None => tasks.push(self.review_task(proposal, member, None)),
-                ahead => last.push(self.review_task(proposal, member, ahead.copied())),
+            let ahead = behind.get(&proposal.change_id).copied();
+            let task = self.review_task(proposal, member, ahead);
+            if ahead.is_some() || !proposal.failures.is_empty() {
+                last.push(task);
+            } else {
+                tasks.push(task);
             }
         }
         tasks.extend(shared_task(TaskKind::Vote, NextStep::Sync, &to_vote));
@@ -295,7 +300,7 @@ impl Session {
 
     /// Adds to each review what only its commits show. That takes time, so it is done only for the
     /// tasks that are shown.
-    pub(crate) fn describe_reviews(&self, tasks: &mut [Task]) {
+    pub(crate) fn describe_reviews(&self, member: &MemberName, tasks: &mut [Task]) {
         let tally = &self.loaded.tally;
         let mut search = RejectionSearch::new(tally, self.loaded.objects());
         for task in tasks.iter_mut().filter(|it| it.kind == TaskKind::Review) {
@@ -310,6 +315,10 @@ impl Session {
                 reasons.push(task.reason.clone());
             }
             task.reason = reasons.join(", ");
+            // If the other levels cannot be read, the step to this one still works.
+            if let Ok(Some(step)) = step_to_unchanged_levels(self, task.proposal, member) {
+                task.step = step;
+            }
         }
     }
 

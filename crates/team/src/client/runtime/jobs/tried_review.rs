@@ -7,8 +7,10 @@ use super::command::{RunOptions, shell_command};
 use super::log::RunLog;
 use super::trial::{Trial, try_proposal};
 use crate::client::answer::Answer;
+use crate::client::changes::reviewing::remark_check::CheckedRemark;
 use crate::client::changes::reviewing::response::ProposalAnswer;
-use crate::client::changes::reviewing::review::{ReviewOptions, review_with};
+use crate::client::changes::reviewing::review::ReviewOptions;
+use crate::client::changes::reviewing::whole_review::{WholeReview, sign_review};
 use crate::client::error::{Error, Result};
 use crate::client::{Code, Context, Note, WriteOptions, Writer};
 
@@ -30,6 +32,9 @@ pub struct TriedReview {
     pub overrules: Vec<MemberName>,
     /// Whether an approval replaces those of a quorum.
     pub overrides: bool,
+    /// The remarks that come with the review.
+    #[doc(hidden)]
+    pub remarks: Vec<CheckedRemark>,
 }
 
 impl TriedReview {
@@ -48,6 +53,7 @@ impl TriedReview {
             anyway: false,
             overrules: Vec::new(),
             overrides: false,
+            remarks: Vec::new(),
         }
     }
 }
@@ -94,5 +100,9 @@ pub fn review_after_trial(
         overrides: request.overrides,
     };
     let mut writer = Writer::open(session, context, options)?;
-    review_with(&mut writer, request.review, &said)
+    let review = WholeReview {
+        remarks: request.remarks,
+        ..request.review.into()
+    };
+    sign_review(&mut writer, review, &said)
 }

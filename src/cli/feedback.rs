@@ -1,0 +1,84 @@
+//! Prints what others have written to an author, at the end of her wait.
+
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::reviewing::feedback::{Feedback, Message};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::CommandResult;
+use super::output::after_delivery;
+use super::style::{Role, Text};
+use super::texts::patch::cited_line;
+
+/// The view of a wait, and what was written to its member.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "{V}")]
+pub struct WithFeedback<V> {
+    #[serde(flatten)]
+    pub view: V,
+    #[serde(flatten)]
+    pub feedback: Feedback,
+}
+
+/// Returns the messages, each below the name of its member. Empty if there are none.
+pub fn lines(feedback: &Feedback) -> Vec<Text> {
+    let messages = &feedback.feedback;
+    let mut lines = Vec::from_iter(messages.shown.iter().map(message_text));
+    if messages.more > 0
+        && let Some(last) = messages.shown.last()
+    {
+        lines.push(Text::from(format!(
+            "and {}: git quorum show {} --full",
+            counted(messages.more, "more comment"),
+            last.present_change().short()
+        )));
+    }
+    lines
+}
+
+fn message_text(message: &Message) -> Text {
+    let (role, verb) = match message.verdict {
+        None => (Role::Heading, "comments on"),
+        Some(Verdict::Approve) => (Role::Good, "approves"),
+        Some(Verdict::Reject) => (Role::Bad, "rejects"),
+        Some(Verdict::Abstain) => (Role::Heading, "abstains on"),
+    };
+    let version = match message.replaced_by {
+        Some(_) => "the earlier version ",
+        None => "",
+    };
+    let id = message.change_id.short();
+    let mut heading = format!("{} {verb} {version}{id}", message.member);
+    if !message.is_new {
+        heading += " (shown before)";
+    }
+    if let Some(place) = &message.place {
+        heading += &format!(" at {place}");
+    }
+    let mut text = Text::of(role, heading).with(Role::Plain, Untrusted(&message.text).barred());
+    if let Some(line) = message.place.as_ref().and_then(|it| it.new_line())
+        && let Some(source) = &message.source
+    {
+        text.push_str(&cited_line(line.get(), source));
+    }
+    text
+}
+
+/// Returns the step after a comment has ended a wait early. `None` if none has.
+pub fn reply_step(feedback: &Feedback) -> Option<Hint> {
+    let id = feedback.interruption()?.present_change().short();
+    Some(Hint::after(
+        "if it asks for a fix, commit that and wait again; otherwise reply",
+        format!("git quorum comment {id} -m TEXT"),
+    ))
+}
+
+/// Makes the clone remember the messages of a result, once that result is printed.
+pub fn delivering(result: CommandResult, feedback: Feedback, repo: &Repo) -> CommandResult {
+    let repo = repo.clone();
+    after_delivery(result, move || feedback.mark_as_shown(&repo))
+}
