@@ -24,6 +24,7 @@ fn opens_whole(team: &Team, expected: &Value) {
         seat.ok(&["status"]);
         seat.ok(&["audit"]);
         let verified = seat.verify();
+        assert!(!verified.to_string().contains("not-compared"), "{verified}");
         assert_eq!(verified["charter"], expected["charter"]);
         assert_eq!(verified["entries"], expected["entries"]);
         let decisions = verified["decisions"]["shown"].as_array().unwrap();
@@ -152,6 +153,12 @@ fn the_teams_of_0_6_0_go_on() {
 fn the_teams_of_0_7_0_go_on() {
     run_check_and_land(&unpack("0.7.0-c6f0bcb9", "team"), "later");
     decide_open_proposal(&unpack("0.7.0-c6f0bcb9", "sha256"));
+}
+
+#[test]
+fn the_teams_of_0_9_0_go_on() {
+    run_check_and_land(&unpack("0.9.0-ddb7ee23", "team"), "later");
+    decide_open_proposal(&unpack("0.9.0-ddb7ee23", "sha256"));
 }
 
 #[test]

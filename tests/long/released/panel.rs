@@ -196,6 +196,12 @@ fn a_panel_of_97135239_goes_on_in_direct_mode() {
     in_namespaces(|| go_on_in_direct_mode("0.8.0-97135239"));
 }
 
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn a_panel_of_0_9_0_goes_on_in_direct_mode() {
+    in_namespaces(|| go_on_in_direct_mode("0.9.0-ddb7ee23"));
+}
+
 fn go_on_in_direct_mode(release: &str) {
     let solo = unpack(release, "panel.tgz");
     start_and_land(&solo, release);

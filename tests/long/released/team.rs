@@ -1,10 +1,10 @@
-//! What `team new` of 0.7.0 and 0.8.0 made goes on, and what scripts did in a new team still succeeds.
+//! What `team new` of 0.7.0 to 0.9.0 made goes on, and what scripts did in a new team still succeeds.
 
 use std::collections::BTreeMap;
 use std::fs;
 
 use serde_json::{Value, json};
-use testutils::fixtures::released::ledgers::{seat, unpack_worktrees};
+use testutils::fixtures::released::ledgers::{seat, unpack_box, unpack_worktrees};
 use testutils::fixtures::released::released;
 use testutils::fixtures::team::{app, watch_until};
 use testutils::world::{Seat, Team, id};
@@ -39,6 +39,46 @@ fn an_old_team_lands_its_open_and_stacked_changes_and_revises_the_rejected_one()
 #[test]
 fn an_old_team_with_an_approver_lands_its_private_stacked_change_and_asks_for_her_approval() {
     land_and_revise("0.8.0-97135239");
+}
+
+#[test]
+fn an_old_team_of_format_5_lands_its_public_stack() {
+    land_and_revise("0.9.0-ddb7ee23");
+}
+
+#[test]
+fn an_old_box_lands_its_open_stack_with_the_approval_of_a_rotated_key() {
+    let release = "0.9.0-ddb7ee23";
+    let team = unpack_box(release);
+    let [tester, ann, ben, _, coder] = &team.seats[..] else {
+        panic!("the team has five members");
+    };
+    let changes = fs::read_to_string(released(release, "box.json")).unwrap();
+    let changes: Value = serde_json::from_str(&changes).unwrap();
+    for (name, change) in changes.as_object().unwrap() {
+        assert_eq!(change["state"], tester.state(&id(change)), "{name}");
+    }
+    ben.sync();
+    assert_eq!(
+        ben.ok(&words("verify --backed origin/main"))["verdict"],
+        "verified"
+    );
+
+    // The story must also pass on a machine that cannot confine tests.
+    tester.works("git config quorum.confine false && git config quorum.unconfined true");
+    ann.approve(&id(&changes["lower"]));
+    watch_until(tester, || main_has(&team, "upper"));
+    let later = coder.propose("later");
+    ben.approve(&later);
+    watch_until(tester, || main_has(&team, "later"));
+
+    ben.sync();
+    assert_eq!(
+        ben.ok(&words("verify --backed origin/main"))["verdict"],
+        "verified"
+    );
+    let upper = ben.ok(&["why", &id(&changes["upper"])]);
+    assert_eq!(upper["records"][0]["other_people"][0]["name"], "ann-2");
 }
 
 /// Lets the team's approver, if it has one, give the last approval that a change needs.

@@ -23,3 +23,9 @@ fn both_verifiers_find_the_decisions_of_0_7_0_and_0_8_0() {
     assert_recorded_decisions("0.8.0-241385de");
     assert_recorded_decisions("0.8.0-97135239");
 }
+
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
+fn both_verifiers_find_the_decisions_of_0_9_0() {
+    assert_recorded_decisions("0.9.0-ddb7ee23");
+}
