@@ -3,16 +3,17 @@
 
     verify.py CLONE [--ledger ID] [--stock]   prints what the ledger in a clone has decided, as one
               [--remote NAME] [--at COMMIT]   JSON object, and walks each forge branch
-              [--accounts]
+              [--accounts] [--compare]
     verify.py --vectors FOLDER...             checks the vectors/ folder, or a folder of ledgers
 
 This file shares no line with the program. It needs the directory second_verifier/ beside it, Python
 3.11, stock git, and PyNaCl (pip install pynacl==1.6.2). With --stock, git and ssh-keygen check every
 entry's signature as well.
 
-For a ref in direct mode, the verifier reads entries only, unless you add --accounts. It never checks
-whether a proposal matches its objects (change.md). For a forge branch, it recomputes each merge from
-the objects (pull-requests.md). It fetches nothing, so fetch the ledger first and the branch afterwards.
+For a ref in direct mode, the verifier reads entries only, unless you add --compare or --accounts. With
+--compare, it checks whether each decision matches its objects (change.md, comparison.md). For a forge
+branch, it always recomputes each merge from the objects (pull-requests.md). It fetches nothing, so
+fetch the ledger with its kept/ and proposal/ refs first, and the branches afterwards.
 
 Comments name the page and section that a rule is from. The file is made to be read: its time grows
 with the square of the votes in a slot, its memory with the square of the statements.
@@ -25,8 +26,12 @@ The printed object has the fields of vectors/README.md, and these:
     no_entries  the commits that refs lead to and that are not entries, with the reasons
     population  for each ref in direct mode, its decisions in the order of their chain
     clearances  the ids of the decided forge proposals, which have no chain
+    comparisons with --compare: "matches", "mismatch" or "unread" for each decision of `population`
+    doubts      with --compare: "open" or "accepted" for each of these decisions that the verifier doubts,
+                given the present values of the protected refs
     accounts    with --accounts: the status of each commit of each ref (accounts.md). Null if a forge
-                has ever merged a branch. It does not change the exit status
+                has ever merged a branch. It does not change the exit status. With --compare too, the
+                commits of a doubted decision are "unknown", also those of an earlier ledger's mismatch
     first_moves with --accounts: the refs whose first moves are proven and open, so that they fail
     classes     with --accounts: "note" or "exception" for each overridden charter, each charter that
                 merges more, each change of people, each author's pass on a batch, each rejection of an
@@ -45,8 +50,8 @@ Exit status:
     2  wrong usage
     3  there is no ledger here
     7  agreement is broken, the clone is shallow or partial, it holds another ledger, the ledger
-       asks for a newer verifier (UPGRADE_NEEDED), nobody named the right ledger, or a forge branch
-       does not pass. With --at, that commit must pass on a forge branch instead
+       asks for a newer verifier (UPGRADE_NEEDED), nobody named the right ledger, a doubt is open,
+       or a forge branch does not pass. With --at, that commit must pass on a forge branch instead
 
 Why PyNaCl: entry.md, section 3, asks for S below the group order, for R and a key that are not of
 small order, and for [S]B = R + [k]A without the cofactor. libsodium refuses everything else.
@@ -82,11 +87,14 @@ from nacl.exceptions import CryptoError
 
 from second_verifier.accounts import Accounts
 from second_verifier.classes import classes
+from second_verifier.comparison import comparisons
+from second_verifier.doubts import doubts, earlier_mismatches
 from second_verifier.first_moves import failing
 from second_verifier.lines import edited_by_both, merge_lines
 from second_verifier.objects import Missing, Objects
 from second_verifier.patterns import covers, covers_ref
 from second_verifier.period import Receipt
+from second_verifier.starts import Book
 from second_verifier.walk import walk
 
 INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 6)
@@ -1385,12 +1393,24 @@ def walk_branches(clone: Clone, ledger: Ledger, remote: str | None, at: str | No
             branches[ref]["passes_at"] = result.passes_at(at)
     return branches
 
-def accounts_of(clone: Clone, ledger: Ledger, remote: str | None) -> dict[str, Any]:
+def present_values(clone: Clone, remote: str | None) -> dict[str, str]:
     refs = dict(line.split(" ") for line in clone.run("for-each-ref", "--format=%(refname) %(objectname)").split("\n"))
     if remote:
         refs = {name.replace(f"refs/remotes/{remote}/", "refs/heads/", 1): oid for name, oid in refs.items() if not name.startswith("refs/heads/")}
+    return refs
+
+def comparisons_of(clone: Clone, ledger: Ledger, remote: str | None) -> dict[str, Any]:
+    objects, book = Objects(ledger.format.name, clone.object), Book(ledger, present_values(clone, remote))
+    results = comparisons(objects, book)
+    return {"comparisons": results, "doubts": doubts(objects, book, results)}
+
+def accounts_of(clone: Clone, ledger: Ledger, remote: str | None, doubted: dict[str, str] | None) -> dict[str, Any]:
+    """Computes the accounts. `doubted` is None if nothing was compared."""
+    refs = present_values(clone, remote)
     try:
         accounts = Accounts(ledger, clone.older, refs, Objects(ledger.format.name, clone.object))
+        if doubted is not None:
+            accounts.doubted = {*doubted, *earlier_mismatches(accounts.objects, accounts.books[:-1])}
         statuses = accounts.report()
         if statuses is None:
             return dict.fromkeys(["accounts", "first_moves", "classes"])
@@ -1400,7 +1420,7 @@ def accounts_of(clone: Clone, ledger: Ledger, remote: str | None) -> dict[str, A
     except Missing as lost:
         raise Stop("INCOMPLETE_CLONE", f"{lost.oid} is missing or damaged, so there are no accounts") from None
 
-def judge_clone(path: str, told: str | None, stock: bool, remote: str | None, at: str | None, accounts: bool) -> int:
+def judge_clone(path: str, told: str | None, stock: bool, remote: str | None, at: str | None, accounts: bool, compare: bool) -> int:
     clone = Clone(path)
     wanted = told or clone.run("config", "quorum.ledger") or None
     ledger = clone.find(wanted)
@@ -1421,12 +1441,15 @@ def judge_clone(path: str, told: str | None, stock: bool, remote: str | None, at
     report["clearances"] = [each["proposal"] for each in report["decisions"] if ledger.proposals[each["proposal"]].for_forge]
     report |= {"ledger": ledger.id, "pinned": wanted is not None, "entries": len(ledger.entries)}
     report["branches"] = walk_branches(clone, ledger, remote, at)
+    if compare:
+        report |= comparisons_of(clone, ledger, remote)
     if accounts:
-        report |= accounts_of(clone, ledger, remote)
+        report |= accounts_of(clone, ledger, remote, report.get("doubts"))
     print(json.dumps(report | {"no_entries": refused}, sort_keys=True, indent=1))
     branches = report["branches"].values()
     passes = any(branch["passes_at"] for branch in branches) if at else all(branch["passes"] for branch in branches)
-    return 0 if wanted and passes and not report["broken"] else 7
+    has_doubts = "open" in report.get("doubts", {}).values()
+    return 0 if wanted and passes and not report["broken"] and not has_doubts else 7
 
 
 # ---- Vectors: vectors/README.md. Each check returns the differences
@@ -1564,6 +1587,7 @@ def main() -> int:
     parser.add_argument("--remote", metavar="NAME", help="take branches from refs/remotes/NAME/, not from refs/heads/")
     parser.add_argument("--at", metavar="COMMIT", help="verify this earlier commit of a forge branch, given by its full id")
     parser.add_argument("--accounts", action="store_true", help="give each commit of the refs in direct mode its status")
+    parser.add_argument("--compare", action="store_true", help="compare each decision in direct mode with its objects")
     parser.add_argument("--vectors", metavar="FOLDER", nargs="+", help="check these vectors, or those below these folders, instead")
     args = parser.parse_args()
     if (args.clone is None) == (args.vectors is None) or not fits(args.ledger, (None, ID)):
@@ -1573,7 +1597,7 @@ def main() -> int:
     try:
         if args.vectors:
             return check_vectors(args.vectors)
-        return judge_clone(args.clone, args.ledger, args.stock, args.remote, args.at, args.accounts)
+        return judge_clone(args.clone, args.ledger, args.stock, args.remote, args.at, args.accounts, args.compare)
     except Stop as why:
         code, message = why.args
     except OSError as why:

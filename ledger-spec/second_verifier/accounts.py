@@ -48,7 +48,7 @@ class Move(NamedTuple):
 class Accounts:
     def __init__(self, ledger: Ledger, older: Callable[[str], Ledger | None], refs: dict[str, str], objects: Objects) -> None:
         self.objects = objects
-        self.parents: dict[str, list[str]] = {}
+        self.doubted: set[str] = set()  # A caller that has compared the decisions fills this before the report.
         # For each commit that a ref got as a bypass: the next decision, and whether it inherits its status.
         self.bypasses: dict[str, dict[str, tuple[str | None, bool]]] = {}
         self.books = [Book(ledger, refs)]
@@ -65,20 +65,10 @@ class Accounts:
         self.refs = {name: refs[name] for name in self.names if name in refs}
 
     def peel(self, value: str) -> str:
-        kind, raw = self.objects.read(value)
-        return self.peel(raw.split()[1].decode()) if kind == "tag" else value
+        return self.objects.peel(value)[0]
 
     def contents(self, value: str | None) -> set[str]:
-        found: set[str] = set()
-        ahead = [self.peel(value)] if value and self.objects.read(self.peel(value))[0] == "commit" else []
-        while ahead:
-            commit = ahead.pop()
-            if commit not in self.parents:
-                self.parents[commit] = self.objects.commit(commit).parents
-            if commit not in found:
-                found.add(commit)
-                ahead += self.parents[commit]
-        return found
+        return set(self.objects.history(value))
 
     def is_missing(self, value: str | None) -> bool:
         return value is not None and self.objects.source(value) is None
@@ -197,6 +187,8 @@ class Accounts:
         return dict.fromkeys(commits, "bypass") | statuses
 
     def decided(self, decision: Decision, commits: set[str]) -> dict[str, str]:
+        if decision.at.entry.id in self.doubted:
+            return dict.fromkeys(commits, "unknown")
         ledger = decision.book.ledger
         statuses: dict[str, str] = {}
         for part in decision.at.said.get("carries") or [ledger.first(decision.at.entry.id)]:
@@ -225,6 +217,7 @@ class Accounts:
                 brought = self.decided(move.decision, has - had) if move.decision else self.undecided(ref, move, has - had)
             inherits = {
                 "approved": move.old is None,
+                "unknown": move.old is None and move.decision is not None and move.decision.at.entry.id in self.doubted,
                 "before-ledger": first.root is not self.charters[0],
                 "bypass": not (move.decision or move.old) and bool(move.before or not (first.start and first.start.value)),
             }

@@ -1,4 +1,4 @@
-"""The change between two commits, and whether a forge proposal matches it: change.md."""
+"""The change between two commits, and what a proposal must say about it: change.md."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
 from .objects import DIRECTORY, GITLINK, LARGEST_OBJECT, Commit, Item, NoDigest, Objects
-from .patterns import covers, covers_ref
+from .patterns import any_covers, covers_ref
 
 if TYPE_CHECKING:
-    from verify import Statement
+    from verify import Charter, Statement
 
 ZEROS = "0" * 64
 
@@ -96,19 +96,43 @@ def content_digest(objects: Objects, file: Item | None) -> str:
     return objects.blob_digest(file.oid)
 
 
-class Change:
-    """The change from one commit, or from none, to another. Raises NoDigest if it has no digest."""
+def file_at(objects: Objects, commit: Commit | None, path: bytes) -> Item | None:
+    *folders, name = path.split(b"/")
+    items = objects.tree(commit.tree) if commit else {}
+    for each in folders:
+        folder = folder_of(items.get(each))
+        items = objects.tree(folder) if folder else {}
+    return file_of(items.get(name))
 
-    def __init__(self, objects: Objects, old: Commit | None, new: Commit) -> None:
-        if not all(commit.has_author() for commit in (old, new) if commit):
-            raise NoDigest
-        if any(commit and len(commit.raw) > LARGEST_OBJECT for commit in (old, new)):
-            raise NoDigest
-        old_tree = old.tree if old else objects.empty_tree
-        self.records: list[Record] = []
-        if old_tree != new.tree:
-            measure(objects, old_tree, new.tree)
-            self.records = sorted(records_below(objects, old_tree, new.tree, b""), key=lambda record: record.path)
+
+def commit_of(objects: Objects, value: str | None) -> Commit | None:
+    """Returns the commit that the value of a ref stands for."""
+    if value is None:
+        return None
+    oid, tags = objects.peel(value)
+    if len(tags) > 7 or any(len(tag) > LARGEST_OBJECT for tag in tags):
+        raise NoDigest
+    return objects.commit(oid)
+
+
+def records_between(objects: Objects, old: Commit | None, new: Commit | None) -> list[Record]:
+    """Lists a change without reading its blobs. None stands for an absent commit."""
+    if not all(commit.has_author() for commit in (old, new) if commit):
+        raise NoDigest
+    if any(commit and len(commit.raw) > LARGEST_OBJECT for commit in (old, new)):
+        raise NoDigest
+    old_tree, new_tree = (commit.tree if commit else objects.empty_tree for commit in (old, new))
+    if old_tree == new_tree:
+        return []
+    measure(objects, old_tree, new_tree)
+    return sorted(records_below(objects, old_tree, new_tree, b""), key=lambda record: record.path)
+
+
+class Change:
+    """The change from one commit to another. Either may be absent. Raises NoDigest if it has no digest."""
+
+    def __init__(self, objects: Objects, old: Commit | None, new: Commit | None) -> None:
+        self.records = records_between(objects, old, new)
         self.paths = [record.path for record in self.records]
         digest = hashlib.sha256()
         for path, *files in self.records:
@@ -118,17 +142,27 @@ class Change:
         self.digest = digest.hexdigest()
 
 
-def touches(proposal: Statement, paths: list[bytes]) -> list[str]:
-    """Returns the names of the requirements and checks that a change touches: charter.md, section 4."""
-    rules = proposal.charter.body["rules"]
+def touches(charter: Charter, ref: str, paths: list[bytes] | None) -> list[str]:
+    """Returns the names of the requirements and checks that a change touches: charter.md, section 4.
+
+    None stands for all paths.
+    """
+    rules = charter.body["rules"]
     names = []
     for step in rules["requirements"] + rules["checks"]:
-        if step["charter"] or (step["refs"] and not covers_ref(step["refs"], proposal.said["ref"])):
+        if step["charter"] or (step["refs"] and not covers_ref(step["refs"], ref)):
             continue
-        covered = (covers(pattern.encode(), path, folds=True) for pattern in step["paths"] for path in paths)
-        if not step["paths"] or any(covered):
+        if paths is None or not step["paths"] or any(any_covers(step["paths"], it, charter.version >= 2) for it in paths):
             names.append(step["name"])
     return sorted(names)
+
+
+def binds(proposal: Statement, change: Change, previous: str, raw: bytes) -> bool:
+    """Checks both digests of a proposal. `previous` and `raw` are those of "State digest"."""
+    said = proposal.said
+    state = hashlib.sha256(f"git-quorum state v1\n{previous}\n{change.digest}\n".encode() + raw)
+    is_renewal = said["renews"] is not None  # which repeats the digest of its first version
+    return bool((is_renewal or said["change"] == change.digest) and said["state"] == state.hexdigest())
 
 
 def is_synthetic(commit: Commit, parent: Commit, title: str) -> bool:
@@ -152,10 +186,8 @@ def matches(objects: Objects, proposal: Statement) -> bool:
         change = Change(objects, old, new)
     except NoDigest:
         return False
-    state = hashlib.sha256(f"git-quorum state v1\n{ZEROS}\n{change.digest}\n".encode() + new.raw)
     return (
-        said["change"] == change.digest
-        and said["state"] == state.hexdigest()
-        and said["touches"] == touches(proposal, change.paths)
+        binds(proposal, change, ZEROS, new.raw)
+        and said["touches"] == touches(proposal.charter, said["ref"], change.paths)
         and (proposal.request is None or is_synthetic(new, old, said["title"]))
     )

@@ -2,18 +2,12 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
-from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import Any
 
 from .accounts import Accounts
+from .acknowledgements import is_acknowledged, notices_with
 from .change import records_below
-from .holders import meet, rule_of
-from .patterns import covers, covers_ref
-
-if TYPE_CHECKING:
-    from verify import Charter, Statement
 
 LABEL = "accepts an undecided move: "
 
@@ -56,32 +50,16 @@ class FirstMove:
         return self.has_start and self.found != self.start and not is_unpushed
 
     def is_acknowledged(self) -> bool:
-        notices = [at for at in self.book.notices() if self.is_named_by(at)]
-        for charter, following in zip(self.book.charters, [*self.book.charters[1:], None], strict=True):
-            signers = {at.member for at in notices if not following or self.book.came_before(at, following.id)}
-            if meet(charter, rule_of(charter, "changes"), signers) and self.meets_requirements(charter, signers):
-                return True
-        return False
+        return is_acknowledged(self.book, notices_with(self.book, LABEL, self.is_named_by), self.ref, self.paths)
 
-    def is_named_by(self, comment: Statement) -> bool:
-        text = comment.said["text"]
-        with suppress(ValueError, TypeError, KeyError, RecursionError):
-            notice = json.loads(text.removeprefix(LABEL))
-            names = (notice["after"], notice["ref"], notice["to"]) == (self.root.id, self.ref, self.found)
-            return bool(text.startswith(LABEL) and names and notice["from"] in (None, self.start))
-        return False
+    def is_named_by(self, notice: dict[str, Any]) -> bool:
+        names = (notice["after"], notice["ref"], notice["to"]) == (self.root.id, self.ref, self.found)
+        return names and notice["from"] in (None, self.start)
 
-    def meets_requirements(self, charter: Charter, signers: set[str]) -> bool:
+    def paths(self) -> list[bytes]:
         objects = self.accounts.objects
         trees = [objects.commit(self.accounts.peel(it)).tree if it else None for it in (self.start, self.found)]
-        for rule in charter.body["rules"]["requirements"]:
-            if rule["charter"] or (rule["refs"] and not covers_ref(rule["refs"], self.ref)):
-                continue
-            paths = (record.path for record in records_below(objects, trees[0], trees[1], b""))
-            is_touched = not rule["paths"] or any(covers(it.encode(), name, folds=True) for name in paths for it in rule["paths"])
-            if is_touched and not meet(charter, rule, signers):
-                return False
-        return True
+        return [record.path for record in records_below(objects, trees[0], trees[1], b"")]
 
     def fails(self) -> bool:
         """Call this after the report of the accounts."""

@@ -1,18 +1,35 @@
-"""A forge proposal merged onto a commit: merging.md, as pull-requests.md, section 6, applies it."""
+"""The tree that a change gives when it is merged onto a commit: merging.md, and stacks.md, section 4."""
 
 import re
 from collections import Counter, defaultdict
+from collections.abc import Iterable
+from typing import NamedTuple
 
-from .change import Change, Record
-from .lines import LARGEST_FILE, is_text, merge_lines, split_lines
+from .change import Change, Record, file_at, records_between
+from .lines import LARGEST_FILE, edited_by_both, is_text, merge_lines, split_lines
 from .objects import DIRECTORY, REGULAR, Commit, Item, NoDigest, Objects
-from .patterns import fold
+from .patterns import any_covers, fold
 
 BLANKS = b"\t\n\x0c\r "
 
 
 class Conflict(Exception):
     """The change cannot be merged."""
+
+
+class Rules(NamedTuple):
+    """What a charter says about merges."""
+
+    version: int
+    lines: list[str]
+    lines_except: list[str]
+    lists: list[str]
+
+    def merges(self, path: bytes) -> bool:
+        return any_covers(self.lines, path, False) and not any_covers(self.lines_except, path, True)
+
+    def is_list(self, path: bytes) -> bool:
+        return any_covers(self.lists, path, False)
 
 
 def folded(path: bytes) -> tuple[bytes, ...]:
@@ -22,7 +39,7 @@ def folded(path: bytes) -> tuple[bytes, ...]:
 class ChangedSince:
     """The paths that changed since, arranged to find those that meet a path."""
 
-    def __init__(self, paths: list[bytes]) -> None:
+    def __init__(self, paths: Iterable[bytes]) -> None:
         self.exactly: dict[tuple[bytes, ...], set[bytes]] = defaultdict(set)
         self.below: dict[tuple[bytes, ...], set[bytes]] = defaultdict(set)
         for path in paths:
@@ -38,11 +55,13 @@ class ChangedSince:
 
 
 class Merge:
-    """One merge. O, N and S are the files at a path in `from`, in `to`, and in the commit to merge onto."""
+    """One merge. `cost` is what the earlier parts of its batch have cost."""
 
-    def __init__(self, objects: Objects) -> None:
+    def __init__(self, objects: Objects, rules: Rules, cost: int = 0) -> None:
         self.objects = objects
-        self.cost = 0
+        self.rules = rules
+        self.cost = cost
+        self.edited: list[Record] = []  # the paths that get another file than they have now
         self.taken: list[Record] = []  # the paths that did not change since
         self.left_out: list[Record] = []
         self.merged: dict[bytes, Item] = {}
@@ -54,35 +73,73 @@ class Merge:
         if self.cost > 2**26:
             raise Conflict
 
-    def add_path(self, record: Record, since: ChangedSince, present: dict[bytes, Item | None]) -> None:
+    def tree(self, old: Commit, new: Commit, since: ChangedSince, states: list[Commit | None], onto: Commit) -> str:
+        """Merges the change from `old` to `new` onto a commit, which has Sk. `states` have the other Si."""
+        records = records_between(self.objects, old, new)
+        changed = [record.path for record in records if since.meeting(record.path) == {record.path}]
+        present = {path: [file_at(self.objects, state, path) for state in [*states, onto]] for path in changed}
+        for record in records:
+            self.add_path(record, since, present)
+        if self.rules.version >= 3:
+            self.check_deletions()
+        root = self.item(b"", *(Item(DIRECTORY, commit.tree) for commit in (old, new, onto)))
+        return root.oid if root else self.objects.empty_tree
+
+    def add_path(self, record: Record, since: ChangedSince, present: dict[bytes, list[Item | None]]) -> None:
         """Takes one path of the change: "Paths"."""
         meeting = since.meeting(record.path)
         if not meeting:
             self.taken.append(record)
+            self.edited.append(record)
         elif meeting != {record.path}:
             raise Conflict
-        elif present[record.path] == record.new:
+        elif self.rules.version >= 3 and present[record.path][-1] == record.new:
             self.left_out.append(record)
         else:
             self.merge_file(record, present[record.path])
 
-    def merge_file(self, record: Record, now: Item | None) -> None:
+    def read_to_merge(self, path: bytes, files: list[Item | None]) -> tuple[list[bytes], list[bytes]]:
+        """Checks `lines` and step 1, and pays for the files. Returns their modes and their contents."""
+        regular = [file for file in files if file and file.mode in REGULAR]
+        if not self.rules.merges(path) or len(regular) < len(files):
+            raise Conflict
+        contents = {oid: self.objects.blob(oid) for oid in {file.oid for file in regular}}
+        self.pay(sum(map(len, contents.values())))
+        if not all(map(is_text, contents.values())):
+            raise Conflict
+        return [file.mode for file in regular], [contents[file.oid] for file in regular]
+
+    def merge_file(self, record: Record, later: list[Item | None]) -> None:
         """Merges the modes and the lines of one path: "The merge"."""
-        path, old, new = record
-        if old is None or new is None or now is None:
+        path = record.path
+        modes, contents = self.read_to_merge(path, [record.old, record.new, *later])
+        old_mode, new_mode, *later_modes = modes
+        if new_mode != old_mode and set(later_modes) != {old_mode}:
             raise Conflict
-        if any(file.mode not in REGULAR for file in (old, new, now)):
-            raise Conflict
-        if new.mode != old.mode and now.mode != old.mode:
-            raise Conflict
-        was, wanted, present = (self.objects.blob(file.oid) for file in (old, new, now))
-        self.pay(sum(map(len, {was, wanted, present})))
-        result = merge_lines(was, wanted, [was, present], version=4, is_list=False)
+        was, wanted, *since = contents
+        result = merge_lines(was, wanted, since, self.rules.version, self.rules.is_list(path))
         if result is None:
             raise Conflict
-        mode = now.mode if new.mode == old.mode else new.mode
+        mode = later_modes[-1] if new_mode == old_mode else new_mode
         self.merged[path] = Item(mode, self.objects.name("blob", result))
-        self.note_lines(was, wanted, present, result)
+        if self.merged[path] != later[-1]:
+            self.edited.append(record)
+        self.note_lines(was, wanted, since[-1], result)
+
+    def check_move(self, move: list[Record]) -> None:
+        """Compares a stacked change, once it is merged, with an earlier move: stacks.md, section 4."""
+        theirs = {record.path: record for record in move}
+        moved = ChangedSince(theirs)
+        for path, old, new in self.edited:
+            meeting = moved.meeting(path)
+            if not meeting:
+                continue
+            if meeting != {path}:
+                raise Conflict
+            modes, contents = self.read_to_merge(path, [old, new, theirs[path].old, theirs[path].new])
+            both_change_modes = modes[0] != modes[1] and modes[2] != modes[3]
+            if both_change_modes or edited_by_both(contents, self.rules.is_list(path)):
+                raise Conflict
 
     def note_lines(self, *contents: bytes) -> None:
         """Notes the dropped and the added lines of one path, from O, N, S and the result."""
@@ -140,16 +197,9 @@ class Merge:
 
 
 def merged_tree(objects: Objects, old: Commit, new: Commit, onto: Commit) -> str | None:
-    """Returns the id of the tree of `onto` with the change from `old` to `new`, or None for a conflict."""
-    merge = Merge(objects)
+    """Merges a forge proposal onto a commit, or returns None for a conflict: pull-requests.md, section 6."""
+    merge = Merge(objects, Rules(version=4, lines=["**"], lines_except=[], lists=[]))
     try:
-        meanwhile = Change(objects, old, onto)
-        since = ChangedSince(meanwhile.paths)
-        present = {record.path: record.new for record in meanwhile.records}
-        for record in Change(objects, old, new).records:
-            merge.add_path(record, since, present)
-        merge.check_deletions()
-        root = merge.item(b"", *(Item(DIRECTORY, commit.tree) for commit in (old, new, onto)))
+        return merge.tree(old, new, ChangedSince(Change(objects, old, onto).paths), [old], onto)
     except (Conflict, NoDigest):
         return None
-    return root.oid if root else objects.empty_tree

@@ -2,7 +2,8 @@
 
 import hashlib
 import re
-from collections.abc import Callable
+from collections import deque
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 from typing import NamedTuple
@@ -20,6 +21,10 @@ class Missing(Exception):
     def __init__(self, oid: str) -> None:
         super().__init__(oid)
         self.oid = oid
+
+
+class Malformed(Missing):
+    """An object is here, but is not the commit or tag that it should be. Only a comparison tells the two apart."""
 
 
 class NoDigest(Exception):
@@ -80,6 +85,7 @@ class Objects:
         self.empty_tree = self.name("tree", b"")
         self.trees: dict[str, dict[bytes, Item]] = {}
         self.blob_digests: dict[str, str] = {}
+        self.parents: dict[str, list[str]] = {}
 
     def name(self, kind: str, raw: bytes) -> str:
         return hashlib.new(self.algorithm, f"{kind} {len(raw)}\0".encode() + raw).hexdigest()
@@ -98,16 +104,49 @@ class Objects:
         first, *lines = raw.partition(b"\n\n")[0].split(b"\n")
         tree = re.fullmatch(b"tree " + an_id, first)
         if kind != "commit" or tree is None:
-            raise Missing(oid)
+            raise Malformed(oid)
         parents = []
         for line in lines:
             if not line.startswith(b"parent "):
                 break
             parent = re.fullmatch(b"parent " + an_id, line)
             if parent is None:
-                raise Missing(oid)
+                raise Malformed(oid)
             parents.append(parent[1].decode())
         return Commit(oid, raw, tree[1].decode(), parents)
+
+    def peel(self, value: str) -> tuple[str, list[bytes]]:
+        """Returns the object that a value stands for, and the bytes of the tags on the way to it."""
+        tags = []
+        while (found := self.read(value))[0] == "tag":
+            tagged = re.match(b"object ([0-9a-f]{%d})\n" % (2 * self.id_size), found[1])
+            if tagged is None:
+                raise Malformed(value)
+            tags.append(found[1])
+            value = tagged[1].decode()
+        return value, tags
+
+    def history(self, value: str | None) -> Iterator[str]:
+        """Yields the commits that a value contains, the nearest first. Raises Missing after the last that it can find."""
+        if value is None:
+            return
+        tip, _ = self.peel(value)
+        ahead = deque([tip] if self.read(tip)[0] == "commit" else [])
+        seen = {tip}
+        lost = None
+        while ahead:
+            oid = ahead.popleft()
+            yield oid
+            try:
+                if oid not in self.parents:
+                    self.parents[oid] = self.commit(oid).parents
+            except Missing:
+                lost = oid
+                continue
+            ahead += [parent for parent in self.parents[oid] if parent not in seen]
+            seen.update(self.parents[oid])
+        if lost:
+            raise Missing(lost)
 
     def blob(self, oid: str) -> bytes:
         kind, raw = self.read(oid)

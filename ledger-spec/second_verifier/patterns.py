@@ -38,6 +38,10 @@ def covers(pattern: bytes, path: bytes, folds: bool) -> bool:
     return any(parts_match(above + parts + below, path.split(b"/"), spell) for spell in spellings)
 
 
+def any_covers(patterns: list[str], path: bytes, folds: bool) -> bool:
+    return any(covers(pattern.encode(), path, folds) for pattern in patterns)
+
+
 def covers_ref(patterns: list[str], ref: str) -> bool:
     """Checks whether one of these names or patterns covers a ref: charter.md, "Protected refs"."""
     return any(re.fullmatch(re.escape(pattern).replace(r"\*", ".+"), ref) for pattern in patterns)
