@@ -26,9 +26,11 @@ import base64
 import hashlib
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
+from subprocess import PIPE
 
 AGREEMENT = "urn:git-quorum:agreement:v1"
 CLEARANCE = "urn:git-quorum:clearance:v1"
@@ -37,10 +39,22 @@ PAYLOAD_TYPE = "application/vnd.in-toto+json"
 KEY_HEADER = bytes.fromhex("302a300506032b6570032100")
 # How many commits and files a finding names.
 NAMED = 10
+# The modes of a tree's items, and the mode and id of an absent file.
+DIRECTORY = "40000"
+SUBMODULE = "160000"
+NO_FILE = ("000000", "")
 
 
 class Failed(Exception):
     """A check failed."""
+
+
+class Differs(Exception):
+    """A decided commit is not what was approved."""
+
+
+class Missing(Exception):
+    """The bundle lacks an object."""
 
 
 def say(text):
@@ -72,11 +86,18 @@ def digest_of_json(value):
     return hashlib.sha256(text.encode()).hexdigest()
 
 
-def run(*command):
-    """Runs a program without settings of the user. Returns its output, or None if it failed."""
+def environment():
+    """The environment without the user's settings for Git."""
     env = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
     env.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM="1", LC_ALL="C")
-    done = subprocess.run(command, env=env, stdin=subprocess.DEVNULL, capture_output=True)
+    # A forged bundle could otherwise put another object in the place of a decided one.
+    env.update(GIT_NO_REPLACE_OBJECTS="1")
+    return env
+
+
+def run(*command):
+    """Runs a program. Returns its output, or None if it failed."""
+    done = subprocess.run(command, env=environment(), stdin=subprocess.DEVNULL, capture_output=True)
     return done.stdout if done.returncode == 0 else None
 
 
@@ -110,19 +131,25 @@ def import_bundle(refs, scratch):
     return git
 
 
-def first_charter(git, ledger):
-    """Reads the genesis, whose id is the ledger id. Returns the digest of its charter."""
-    raw = run(*git, "cat-file", "commit", f"refs/quorum/{ledger[:16]}/genesis")
-    need(raw is not None, f"the bundle has no ledger {ledger}")
-    head, message = raw.split(b"\n\n", 1)
+def read_entry(raw):
+    """Returns the id of an entry, which is the SHA-256 of its signed bytes, and its JSON."""
+    head, _, message = raw.partition(b"\n\n")
     kept, in_signature = [], False
     for line in head.split(b"\n"):
         in_signature = line.startswith(b"gpgsig") or (in_signature and line.startswith(b" "))
         if not in_signature:
             kept.append(line)
     signed = b"\n".join(kept) + b"\n\n" + message
-    need(hashlib.sha256(signed).hexdigest() == ledger, f"the genesis is not that of {ledger}")
-    return digest_of_json(json.loads(message.split(b"\n\n", 1)[1])["charter"])
+    return hashlib.sha256(signed).hexdigest(), message.partition(b"\n\n")[2]
+
+
+def first_charter(git, ledger):
+    """Reads the genesis, whose id is the ledger id. Returns the digest of its charter."""
+    raw = run(*git, "cat-file", "commit", f"refs/quorum/{ledger[:16]}/genesis")
+    need(raw is not None, f"the bundle has no ledger {ledger}")
+    genesis, text = read_entry(raw)
+    need(genesis == ledger, f"the genesis is not that of {ledger}")
+    return digest_of_json(json.loads(text)["charter"])
 
 
 def has_signed(key, message, signature, scratch):
@@ -207,6 +234,11 @@ def absent_refs(refs, agreed):
     return sorted({move["ref"] for move in last} - set(refs))
 
 
+def some(paths):
+    more = f" and {len(paths) - NAMED} more" if len(paths) > NAMED else ""
+    return ", ".join(paths[:NAMED]) + more
+
+
 def describe_move(git, decided, found):
     """Prints the commits and files of an undecided value, as far as the bundle has them."""
     if not found:
@@ -219,8 +251,7 @@ def describe_move(git, decided, found):
     compare = ("diff-tree", "-r", "--name-only", "--end-of-options", decided, found)
     paths = (run(*git, *compare) or b"").decode().splitlines() if decided else []
     if paths:
-        more = f" and {len(paths) - NAMED} more" if len(paths) > NAMED else ""
-        say(f"    differs from the decided value in {', '.join(paths[:NAMED])}{more}")
+        say(f"    differs from the decided value in {some(paths)}")
 
 
 def report_moves(git, agreed):
@@ -237,6 +268,174 @@ def report_moves(git, agreed):
         describe_move(git, before["to"], move["from"])
         names.add(move["ref"])
     return names
+
+
+class Bundle:
+    """Reads the entries and objects of the imported bundle."""
+
+    def __init__(self, git, reader):
+        self.git = git
+        self.reader = reader
+        commits = run(*git, "rev-list", "--glob=refs/quorum/*").decode().split()
+        self.entries = dict(read_entry(self.read(commit, "commit")) for commit in commits)
+
+    def proposal(self, entry):
+        if entry not in self.entries:
+            raise Missing(entry)
+        return json.loads(self.entries[entry])["statements"][0]
+
+    def read(self, oid, kind):
+        need(re.fullmatch("[0-9a-f]{40}|[0-9a-f]{64}", oid), f"{oid} is not an object id")
+        self.reader.stdin.write(oid.encode() + b"\n")
+        self.reader.stdin.flush()
+        _, found, *size = self.reader.stdout.readline().decode().split()
+        if not size:
+            raise Missing(oid)
+        raw = self.reader.stdout.read(int(size[0]) + 1)[:-1]
+        if found != kind:
+            raise Differs(f"{oid[:12]} is not a {kind}")
+        return raw
+
+    def commit(self, oid):
+        """Returns the tree and the parents of a commit."""
+        head = re.match(rb"tree (\w+)\n((?:parent \w+\n)*)", self.read(oid, "commit"))
+        return head[1].decode(), head[2].decode().split()[1::2]
+
+    def tree(self, oid):
+        """Returns the mode and the id for each name. Git's own commands would hide some modes."""
+        form = rb"(?s)([0-7]+) ([^\0]*)\0(.{%d})" % (len(oid) // 2)
+        items = re.findall(form, self.read(oid, "tree"))
+        by_name = {name: (mode.decode(), raw.hex()) for mode, name, raw in items}
+        if len(by_name) < len(items):
+            raise Differs(f"tree {oid[:12]} has a name twice")
+        return by_name
+
+    def change(self, old, new):
+        """Returns the path, the old file and the new file wherever two commits differ."""
+        found = []
+        ahead = [(b"", self.commit(old)[0], self.commit(new)[0])]
+        while ahead:
+            prefix, *trees = ahead.pop()
+            before, after = (self.tree(tree) if tree else {} for tree in trees)
+            for name in {name for name, _ in before.items() ^ after.items()}:
+                items = [side.get(name, NO_FILE) for side in (before, after)]
+                files = [NO_FILE if item[0] == DIRECTORY else item for item in items]
+                subtrees = [oid if mode == DIRECTORY else None for mode, oid in items]
+                if files[0] != files[1]:
+                    found.append((prefix + name, *files))
+                if any(subtrees):
+                    ahead.append((prefix + name + b"/", *subtrees))
+        return sorted(found)
+
+    def content_digest(self, mode, oid):
+        if not oid:
+            return "0" * 64
+        content = oid.encode() if mode == SUBMODULE else self.read(oid, "blob")
+        return hashlib.sha256(content).hexdigest()
+
+    def change_digest(self, change):
+        """The digest by which a proposal names its change."""
+        digest = hashlib.sha256()
+        for path, old, new in change:
+            words = [old[0], new[0], self.content_digest(*old), self.content_digest(*new)]
+            digest.update(path + b"\0" + " ".join(words).encode() + b"\n")
+        return digest.hexdigest()
+
+    def lines(self, file):
+        return set(re.findall(rb"[^\n]*\n|[^\n]+", self.read(file[1], "blob")))
+
+
+def is_made_of(bundle, file, approved, before):
+    """Whether a file is the approved one, or has only lines of that and of the file before."""
+    if file == approved:
+        return True
+    are_regular = all(mode.startswith("100") for mode, _ in (file, approved, before))
+    if not are_regular or file[0] not in (approved[0], before[0]):
+        return False
+    return bundle.lines(file) <= bundle.lines(approved) | bundle.lines(before)
+
+
+def compare_part(bundle, part, commit):
+    """Returns the paths at which a commit has something that its part does not give it."""
+    parent, *others = bundle.commit(commit)[1]
+    if others not in ([], [part["to"]]):
+        raise Differs(f"commit {commit[:12]} has a parent that was not approved")
+    change = bundle.change(part["from"], part["to"])
+    if bundle.change_digest(change) != part["change"]:
+        raise Differs(f"commit {part['to'][:12]} is not the change that was approved")
+    if others and run(*bundle.git, "merge-base", "--is-ancestor", part["from"], parent) is None:
+        raise Differs(f"commit {commit[:12]} also brings the commits below its change")
+    approved = {path: new for path, _, new in change}
+    return [
+        path.decode(errors="replace")
+        for path, before, file in bundle.change(parent, commit)
+        if path not in approved or not is_made_of(bundle, file, approved[path], before)
+    ]
+
+
+def compare_merge(bundle, move, parts):
+    """Compares a renewal or batch, which nobody has reviewed, with the approved changes in it."""
+    commits = [move["to"]]
+    for _ in parts:
+        parents = bundle.commit(commits[0])[1]
+        commits = parents[:1] + commits
+    if commits[0] != move["from"] or len(commits) <= len(parts):
+        raise Differs("it does not have one commit for each approved change")
+    paths, missing = set(), None
+    for part, commit in zip(parts, commits[1:]):
+        try:
+            paths.update(compare_part(bundle, bundle.proposal(part), commit))
+        except Missing as error:
+            missing = error  # A later part can still differ.
+    if paths:
+        raise Differs(f"nobody approved its changes to {some(sorted(paths))}")
+    if missing:
+        raise missing
+
+
+def is_replaced(bundle, move, moves, value):
+    """Whether a rewrite or deletion follows a decision, and has landed if the ref has a value."""
+    following = {later["base"]: later for later in moves}
+    is_removed = False
+    while move := following.pop(move["proposal"], None):
+        entry = move["proposal"]
+        is_rewrite = entry in bundle.entries and bundle.proposal(entry)["rewrite"]
+        is_removed = is_removed or is_rewrite or move["to"] is None
+        if is_removed and value in (None, move["to"]):
+            return True
+    return False
+
+
+def compare_merges(bundle, agreed, manifest):
+    """Compares each renewal and batch. Returns the refs with an exception, and the failures."""
+    findings = manifest["findings"]
+    accepted = {found["proposal"] for found in findings if found["kind"] == "accepted-decision"}
+    certified = {manifest["ledger"]} | {move["proposal"] for move in agreed}
+    moves = [move for move in agreed if "ref" in move]
+    compared, names, failures = 0, set(), []
+    for move in moves:
+        ref = move["ref"]
+        decision = f"decision {move['proposal'][:12]} about {ref}"
+        need(move["base"] in certified, f"{decision} follows one that has no certificate")
+        try:
+            proposal = bundle.proposal(move["proposal"])
+            if proposal["renews"] or "carries" in proposal:
+                compare_merge(bundle, move, proposal.get("carries") or [proposal["renews"]])
+                compared += 1
+        except Differs as why:
+            say(f"DIFFERS {decision}: {why}")
+            names.add(ref)
+            if move["proposal"] not in accepted:
+                failures.append(f"{decision} differs from what was approved: {why}")
+        except Missing as lost:
+            say(f"NOT COMPARED {decision}: the bundle lacks {str(lost)[:12]}")
+            if is_replaced(bundle, move, moves, manifest["refs"].get(ref)):
+                say("    a later decision has rewritten or deleted the ref")
+            else:
+                names.add(ref)
+    if compared:
+        say(f"merges:       {compared}, each with only the files and lines of approved changes")
+    return names, failures
 
 
 def repeat_report(manifest):
@@ -264,7 +463,10 @@ def check(asked):
         say(f"certificates: {len(certified)}, each signed by a quorum")
         # A clearance says nothing about the value of its branch.
         agreed = [move for move in certified if not move["is_clearance"]]
-        undecided = report_moves(git, agreed)
+        command = (*git, "cat-file", "--batch")
+        with subprocess.Popen(command, env=environment(), stdin=PIPE, stdout=PIPE) as reader:
+            undecided, failures = compare_merges(Bundle(git, reader), agreed, manifest)
+        undecided |= report_moves(git, agreed)
     merged = forge_branches(first, agreed)
     uncertified = set()
     for name in sorted(merged):
@@ -283,6 +485,7 @@ def check(asked):
     say("NOT JUDGED HERE: reviews, charters, what refs held before their first decisions, and refs")
     say("    without a certificate. For these, this script repeats the report: see README.txt")
     undecided |= repeat_report(manifest)
+    need(not failures, "; ".join(failures))
     if manifest["verdict"] == "nothing-verified":
         undecided |= uncertified
     return ledger, sorted(undecided)
@@ -294,7 +497,7 @@ def verdict(asked):
         ledger, undecided = check(asked)
     except Failed as failed:
         return 7, f"FAILED: {failed}."
-    except (AttributeError, KeyError, OSError, TypeError, ValueError) as error:
+    except (AttributeError, LookupError, OSError, TypeError, ValueError) as error:
         return 7, f"FAILED: a file does not have the expected form ({error!r})."
     if asked is None:
         ask = "Ask somebody you trust for its id, and run: sh verify.sh LEDGER-ID"
