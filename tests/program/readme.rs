@@ -83,6 +83,12 @@ fn the_story_of_97135239_works_unchanged() {
     run_released_story("0.8.0-97135239");
 }
 
+#[test]
+#[ignore = "takes long"]
+fn the_story_of_0_9_0_works_unchanged() {
+    run_released_story("0.9.0-ddb7ee23");
+}
+
 fn run_released_story(release: &str) {
     let readme = fs::read_to_string(released(release, "readme.txt")).unwrap();
     let programs = released(release, "programs.tgz");

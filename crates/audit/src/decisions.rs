@@ -17,9 +17,9 @@ use super::in_parts;
 pub enum ObjectCheck {
     /// The commits are what was decided. A decision without commits is always this.
     Same,
-    /// A field of the proposal is not what its commits say.
+    /// A field of the proposal is not what its commits say, or they are malformed or exceed a limit.
     Differs(BoundField),
-    /// The commits could not be read. After a rewrite or a deletion, old commits may be gone.
+    /// Objects are missing or damaged here. After a rewrite or a deletion, old commits may be gone.
     Unreadable(Arc<RepoError>),
 }
 
@@ -73,11 +73,20 @@ fn decisions(tally: &Tally, subjects: &[Subject]) -> Vec<EntryId> {
     ids
 }
 
-fn audit_decision(tally: &Tally, objects: &Objects, proposal: EntryId) -> DecisionAudit {
+/// Compares one decision with its commits (`ledger-spec/comparison.md`, section 1).
+pub fn audit_decision(tally: &Tally, objects: &Objects, proposal: EntryId) -> DecisionAudit {
     let objects = match check_binding(tally, objects, proposal) {
-        Err(BindingError::Differs(field)) => ObjectCheck::Differs(field),
-        Err(BindingError::Objects(error)) => ObjectCheck::Unreadable(Arc::new(error)),
         Ok(()) => ObjectCheck::Same,
+        Err(BindingError::Differs(field)) => ObjectCheck::Differs(field),
+        // Every reader gets this error, so its voters could otherwise escape the comparison.
+        Err(BindingError::Objects(error)) if error.is_about_content() => {
+            ObjectCheck::Differs(match tally.ref_change(proposal) {
+                Some(change) if change.is_batch() => BoundField::Batch,
+                Some(change) if change.renews.is_some() => BoundField::Renewal,
+                _ => BoundField::Change,
+            })
+        }
+        Err(BindingError::Objects(error)) => ObjectCheck::Unreadable(Arc::new(error)),
     };
     DecisionAudit { proposal, objects }
 }

@@ -24,6 +24,7 @@ pub mod checkpoint;
 pub mod cherry_picks;
 mod comparison;
 mod decisions;
+pub mod doubts;
 pub mod dsse;
 pub mod evidence_line;
 pub mod grounds;
@@ -49,7 +50,7 @@ pub use arrivals::{Arrival, Arrivals, RefHistory, arrivals, commits_let_in, deci
 pub use backing::{Backing, Location, RefAudit, audit_ref};
 pub use comparison::{ForkEntry, LaneComparison, LaneFork, Relation, compare_lanes};
 pub use decisions::DECISIONS_AT_ONCE;
-pub use decisions::{DecisionAudit, ObjectCheck, audit_decisions};
+pub use decisions::{DecisionAudit, ObjectCheck, audit_decision, audit_decisions};
 pub use in_parts::in_parts;
 pub use known_values::{ProtectedValue, known_values, missing_entry, values_of};
 pub use set_back::{Holder, set_back_from};

@@ -46,6 +46,7 @@ notice_kinds! {
     Start "refs stood at: ";
     Sighting "saw an undecided value: ";
     AcceptsMove "accepts an undecided move: ";
+    AcceptsDecision "accepts a decision: ";
 }
 
 impl NoticeKind {
@@ -67,6 +68,9 @@ impl NoticeKind {
 
     /// Returns whether the notice is about the values of refs, so that only accounts read it.
     pub fn is_for_accounts(self) -> bool {
-        matches!(self, Self::Start | Self::Sighting | Self::AcceptsMove)
+        matches!(
+            self,
+            Self::Start | Self::Sighting | Self::AcceptsMove | Self::AcceptsDecision
+        )
     }
 }

@@ -11,7 +11,8 @@ use git_quorum_repository::repo::{Objects, RepoError};
 use git_quorum_repository::store::BoundField;
 
 use super::backing::{Backing, Location, RefAudit};
-use super::decisions::{DecisionAudit, ObjectCheck, audit_decisions};
+use super::decisions::{DecisionAudit, audit_decisions};
+use super::doubts::{Doubt, DoubtKind, doubts};
 
 /// The caller's requirements for the values.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -19,7 +20,8 @@ pub struct Strictness {
     /// Whether the caller named the refs. If so, a branch of this clone is checked like any other
     /// value.
     pub refs_named: bool,
-    /// Whether a decision must lead to every value. Otherwise a ref without decisions passes, and
+    /// Whether a decision must lead to every value, and each decision that a value contains must be
+    /// compared with its commits. Otherwise a ref without decisions passes, and
     /// so does a value from which the first decisions start.
     pub all_backed: bool,
 }
@@ -56,7 +58,7 @@ pub enum Violation {
         /// The field that differs.
         field: BoundField,
     },
-    /// The commits of a decision cannot be read, although a ref has its value.
+    /// The commits of a decision cannot be read, although a ref contains its value.
     DecisionUnreadable {
         /// The decided proposal.
         proposal: EntryId,
@@ -120,7 +122,10 @@ pub fn verify(
         .collect();
     let decisions = audit_decisions(tally, objects, &subjects, progress);
     let faults = tally.faults();
-    let violations = violations(tally, &refs, &decisions, &faults, policy);
+    let mut doubts = doubts(tally, objects, &decisions, &refs);
+    // Evidence of misconduct comes before missing evidence.
+    doubts.sort_by_key(|it| it.kind() != DoubtKind::Mismatch);
+    let violations = violations(tally, &refs, &doubts, &faults, policy);
     Verification {
         refs,
         decisions,
@@ -132,7 +137,7 @@ pub fn verify(
 fn violations(
     tally: &Tally,
     refs: &[RefAudit],
-    decisions: &[DecisionAudit],
+    doubts: &[Doubt],
     faults: &[Fault],
     policy: Strictness,
 ) -> Vec<Violation> {
@@ -154,24 +159,14 @@ fn violations(
             value: audit.value,
             backing: audit.backing,
         });
-    let (mut differing, mut unreadable) = (Vec::new(), Vec::new());
-    for decision in decisions {
-        let proposal = decision.proposal;
-        match decision.objects.clone() {
-            ObjectCheck::Differs(field) => {
-                differing.push(Violation::DecisionDiffers { proposal, field });
-            }
-            ObjectCheck::Unreadable(why) if must_be_readable(tally, refs, decision) => {
-                unreadable.push(Violation::DecisionUnreadable { proposal, why });
-            }
-            ObjectCheck::Same | ObjectCheck::Unreadable(_) => {}
-        }
-    }
+    let of_decisions = doubts
+        .iter()
+        .filter(|doubt| is_failure(doubt, refs, policy))
+        .map(Doubt::violation);
     let broken = tally.broken(faults).into_iter();
     set_back
         .chain(of_values)
-        .chain(differing)
-        .chain(unreadable)
+        .chain(of_decisions)
         .chain(broken.map(Violation::AgreementBroken))
         .collect()
 }
@@ -204,18 +199,11 @@ fn is_value_violation(audit: &RefAudit, refs: &[RefAudit], policy: Strictness) -
     }
 }
 
-/// Returns whether the commits of a decision must be readable. They must if a ref has the decided
-/// value, because Git keeps all objects that a ref leads to. The commits before a rewrite or a
-/// deletion may be gone.
-fn must_be_readable(tally: &Tally, refs: &[RefAudit], decision: &DecisionAudit) -> bool {
-    let Some(change) = tally.ref_change(decision.proposal) else {
-        return false;
-    };
-    let leaves_commits_behind = change.rewrite || change.to.is_none();
-    let is_value = refs
-        .iter()
-        .any(|audit| audit.decision == Some(decision.proposal));
-    is_value && !leaves_commits_behind
+/// Returns whether a doubt fails a verification (`ledger-spec/comparison.md`, section 2).
+fn is_failure(doubt: &Doubt, refs: &[RefAudit], policy: Strictness) -> bool {
+    let is_value = refs.iter().any(|it| it.decision == Some(doubt.decision));
+    doubt.accepted.is_none()
+        && (doubt.kind() == DoubtKind::Mismatch || is_value || policy.all_backed)
 }
 
 #[cfg(test)]

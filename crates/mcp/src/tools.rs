@@ -21,7 +21,7 @@ pub struct Tool {
 enum Effect {
     /// It reads this clone, at most after a fetch. It signs nothing.
     Reads,
-    /// It appends to the ledger, syncs with the team's remote, and lands what a quorum has decided.
+    /// It appends to the ledger, syncs with the team's remote, and lands what the team has decided.
     Appends,
     /// It runs proposed code, which can do anything.
     RunsCode,
@@ -247,7 +247,7 @@ pub const TOOLS: &[Tool] = &[
     },
     Tool {
         name: "verify",
-        description: "Verify that the protected refs hold what a quorum decided.",
+        description: "Verify that the protected refs hold what the team decided.",
         effect: Effect::Reads,
         parameters: &[
             optional("ref", Operand, "Only this protected ref"),

@@ -7,10 +7,12 @@ use git_quorum_team::client::charter::workflow::parse_paths;
 use git_quorum_team::client::evidence::acknowledge::{
     AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
 };
+use git_quorum_team::client::evidence::acknowledge_decision::DoubtedDecision;
 use git_quorum_team::client::evidence::acknowledge_move::{
     self, AcknowledgeMove, AcknowledgedMove,
 };
-use git_quorum_team::client::evidence::wording::phrases;
+use git_quorum_team::client::evidence::records::DoubtKind;
+use git_quorum_team::client::evidence::wording::{doubts, phrases};
 use git_quorum_team::client::{Code, WriteOptions, Writer, configured_owner};
 
 use crate::cli::reply::{never, reply};
@@ -20,7 +22,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, texts};
 
-/// Accept commits that reached a protected ref without a decision.
+/// Accept commits that reached a protected ref without an approval.
 ///
 /// `git quorum verify` fails until such a commit is accepted or undone. It never counts as approved:
 /// `git quorum audit` lists it for ever, with your reason. Without -m, the command only shows what
@@ -34,10 +36,14 @@ use crate::cli::{CommandResult, Failure, texts};
 /// it was moved, or `absent`. As many members must sign as must approve a change, with the holders
 /// of each requirement that the move touches. For any later move, use `git quorum propose
 /// --ratify`.
+///
+/// The same members can accept a decision whose commits differ from what was approved, or can no
+/// longer be compared with it. Name its id, as `verify` prints it. The patch then has the differing
+/// lines. Accepting removes none of them, so first revert those that must not stay.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("what").required(true).multiple(true).args(["commits", "all", "paths", "starting_point"]))]
 pub struct AcknowledgeArgs {
-    /// A commit, or a range OLDER..NEWER, which leaves out OLDER.
+    /// A commit, a range OLDER..NEWER, which leaves out OLDER, or the id of a decision.
     #[arg(value_name = "COMMIT|RANGE", conflicts_with_all = ["all", "paths"])]
     commits: Vec<String>,
     /// Accept all gaps that are open now, or the move of a ref in direct mode.
@@ -84,6 +90,10 @@ pub const EXAMPLES: Examples = &[
         "Accept one commit.",
     ),
     (
+        "git quorum acknowledge 9b20",
+        "Read how the decision 9b20 differs from what was approved.",
+    ),
+    (
         "git quorum acknowledge --path /CHANGELOG.md -m 'The release bot writes it.'",
         "Accept all later pushes that change only this file.",
     ),
@@ -108,7 +118,7 @@ pub fn run(args: AcknowledgeArgs) -> CommandResult {
     let mut options = WriteOptions::from(args.write);
     let reason = args.reason.filter(|text| !text.trim().is_empty());
     if let Some(request) = as_move(&request)
-        && acknowledge_move::is_direct(&session, request.name.as_deref())?
+        && acknowledge_move::is_direct(&session, &request)?
     {
         let Some(reason) = reason else {
             let answer = acknowledge_move::preview(session, &options, &request, extent)?;
@@ -145,18 +155,12 @@ fn as_move(request: &AcknowledgeGaps) -> Option<AcknowledgeMove> {
 }
 
 fn move_text(view: &AcknowledgedMove, extent: Extent) -> Text {
-    let place = view.to.map_or("deleted".to_owned(), |it| {
-        format!("moved to {}", it.short())
-    });
-    let mut lines = vec![format!(
-        "{} was {place} without a decision",
-        view.name.short()
-    )];
-    lines.extend(
-        phrases::content_lines(&view.content)
-            .iter()
-            .map(|it| format!("  {it}")),
-    );
+    let (headline, details) = match &view.decision {
+        Some(decision) => describe_decision(view, decision),
+        None => describe_first_move(view),
+    };
+    let mut lines = vec![headline];
+    lines.extend(details.iter().map(|it| format!("  {it}")));
     let signers = match view.accepted_by.as_slice() {
         [] => "nobody".to_owned(),
         names => with_and(names),
@@ -179,6 +183,29 @@ fn move_text(view: &AcknowledgedMove, extent: Extent) -> Text {
         text.append(texts::shown::move_text(&view.name, material, extent));
     }
     text
+}
+
+fn describe_first_move(view: &AcknowledgedMove) -> (String, Vec<String>) {
+    let place = view.to.map_or("deleted".to_owned(), |it| {
+        format!("moved to {}", it.short())
+    });
+    let headline = format!("{} was {place} without a decision", view.name.short());
+    (headline, phrases::content_lines(&view.content))
+}
+
+fn describe_decision(view: &AcknowledgedMove, decision: &DoubtedDecision) -> (String, Vec<String>) {
+    let headline = format!(
+        "decision {} on {} {}",
+        decision.id.short(),
+        view.name.short(),
+        decision.doubt.words()
+    );
+    let mut details = vec![format!("decided by {}", with_and(&decision.voters))];
+    match decision.doubt {
+        DoubtKind::Mismatch => details.push(doubts::differing(&view.content)),
+        _ => details.extend(phrases::content_lines(&view.content)),
+    }
+    (headline, details)
 }
 
 fn scope(args: &AcknowledgeArgs) -> Result<Scope, Failure> {

@@ -56,7 +56,7 @@ use crate::cli::{CommandResult, confining, texts};
 /// a pass that comes from --pass or from another command.
 ///
 /// The charter's command runs as under your watcher: confined if quorum.confine is set, with its time
-/// limit, and with its --env if a quorum has approved the change. If the author has commented on your
+/// limit, and with its --env if the change is approved. If the author has commented on your
 /// failure, the command runs on the version that has failed.
 ///
 /// The directory has the files of submodules and of Git LFS too, if this clone has them. Nothing is

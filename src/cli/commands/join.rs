@@ -1,11 +1,10 @@
 //! `git quorum join`: takes part in a ledger from this clone, or follows it as an observer.
 
-use git_quorum_core::charter::MemberName;
+use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_gate::install::is_installed;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::Repo;
-use git_quorum_repository::wording::describe_threshold;
+use git_quorum_repository::wording::{describe_approval_rules, describe_threshold};
 use git_quorum_team::client::session::configured_member;
 use git_quorum_team::client::session::own_key::OwnKey;
 use git_quorum_team::client::setup::join::{Join, Joined, join};
@@ -147,22 +146,23 @@ pub fn run(args: JoinArgs) -> CommandResult {
         options,
     };
     let answer = join(&repo, &shell::context(), &request)?;
+    let session = Session::open(repo.clone(), &shell::context())?;
     let (next, advice) = match &answer.view.member {
         Some(member) => (
-            step_of_member(&repo, member)?,
+            step_of_member(&session, member)?,
             presentation::of(&repo)?.advice_for_member(repo, member)?,
         ),
         None => (Hint::command("git quorum status"), None),
     };
-    let joined = reply(answer, text, incomplete)?.with_notes(advice);
+    let (_, charter) = session.charter()?;
+    let joined = reply(answer, |it| text(it, charter), incomplete)?.with_notes(advice);
     Ok(joined.with_next(Some(next)))
 }
 
 /// A member without a vote runs no `team watch`, which would install her hooks.
-fn step_of_member(repo: &Repo, member: &MemberName) -> Result<Hint, Failure> {
-    let session = Session::open(repo.clone(), &shell::context())?;
+fn step_of_member(session: &Session, member: &MemberName) -> Result<Hint, Failure> {
     // `install` reports why the hooks cannot be read.
-    let has_hooks = is_installed(repo).unwrap_or(false);
+    let has_hooks = is_installed(&session.repo).unwrap_or(false);
     if has_hooks || session.charter()?.1.votes(member) || session.has_panel_elsewhere() {
         return Ok(Hint::command("git quorum next"));
     }
@@ -172,14 +172,16 @@ fn step_of_member(repo: &Repo, member: &MemberName) -> Result<Hint, Failure> {
     ))
 }
 
-fn text(joined: &Joined) -> String {
+/// Another member has written the charter, so the text says whose approvals it asks for.
+fn text(joined: &Joined, charter: &Charter) -> String {
     let who = match &joined.member {
         Some(member) => format!("as {member}"),
         None => "as an observer".to_owned(),
     };
-    format!(
-        "joined ledger {} {who}\n{}",
-        joined.ledger,
-        describe_threshold(joined.n, joined.f, joined.q)
-    )
+    let mut lines = vec![
+        format!("joined ledger {} {who}", joined.ledger),
+        describe_threshold(joined.n, joined.f, joined.q),
+    ];
+    lines.extend(describe_approval_rules(charter));
+    lines.join("\n")
 }

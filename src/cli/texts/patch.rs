@@ -126,8 +126,13 @@ pub fn warnings(stat: &[FileStat]) -> Vec<String> {
 
 /// What a reviewer must know beside the patch, one fact a line.
 pub fn background(background: &Background) -> Vec<String> {
-    let mut facts = Vec::new();
-    if let Some(accepted) = background.accepts {
+    let mut facts = background.warnings();
+    if let Some(doubted) = background.doubted.filter(|it| it.is_in_patch) {
+        facts.push(format!(
+            "INCLUDES LINES THAT NOBODY APPROVED: compared with the value before that decision, {}",
+            ref_value(doubted.before)
+        ));
+    } else if let Some(accepted) = background.accepts {
         facts.push(format!(
             "INCLUDES LINES THAT NOBODY DECIDED: compared with the last decided value, {}",
             ref_value(accepted.decided)

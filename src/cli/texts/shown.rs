@@ -14,6 +14,7 @@ use git_quorum_team::client::changes::reviewing::background::review_base;
 use git_quorum_team::client::changes::reviewing::change_view::{
     ChangeView, Extent, PatchView, ReviewMaterial,
 };
+use git_quorum_team::client::changes::reviewing::changed_below::{ChangeBelow, EventBelow};
 use git_quorum_team::client::changes::reviewing::show::AboutProposal;
 use git_quorum_team::client::changes::state::proposal::ProposalView;
 use git_quorum_team::client::{Bounded, SHOWN};
@@ -77,6 +78,7 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) 
             }
             add_comparison(&mut page, &about.proposal, material, patch);
             add_patch(&mut page, patch);
+            add_patch_from_ref(&mut page, &about.proposal, material);
         }
         None => add_files(&mut page, about, material),
     }
@@ -301,6 +303,9 @@ fn add_comparison(
         );
         page.line(Role::Heading, format!("{comparison}; {whole}"));
     }
+    for change in &material.changed_below {
+        page.line(Role::Pending, change_below(change));
+    }
     if let Some(old) = material.commented_on {
         let line = format!(
             "what is new since your comment: git quorum show {} --since {}",
@@ -331,6 +336,31 @@ fn add_patch(page: &mut Page, patch: &PatchView) {
         page.section();
     }
     page.lines(patch::lines(&patch.text, &patch.stat));
+}
+
+fn change_below(change: &ChangeBelow) -> String {
+    let id = change.change_id.short();
+    let event = match (change.revision, change.event) {
+        (Some(revision), _) => format!("{id} was revised as {}", revision.short()),
+        (None, EventBelow::Added) => format!("{id} was added"),
+        (None, _) => format!("{id} was dropped"),
+    };
+    let title = Untrusted(&change.title).last_field();
+    format!("below it, {event}, so the files that both edit have their whole patches: {title}")
+}
+
+/// Adds what the proposal does to the value that it expects, if the patch above starts elsewhere.
+fn add_patch_from_ref(page: &mut Page, view: &ProposalView, material: &ReviewMaterial) {
+    let (Some(patch), Some(from)) = (&material.patch_from_ref, view.from) else {
+        return;
+    };
+    page.section();
+    let heading = format!(
+        "compared with {}, from which it moves the ref",
+        from.short()
+    );
+    page.line(Role::Heading, heading);
+    add_patch(page, patch);
 }
 
 /// Adds the names of the files in place of a patch, and says where that is.

@@ -122,6 +122,22 @@ fn the_starts_of_other_voters_show_a_backdated_bypass_if_the_creator_signs_none(
 }
 
 #[test]
+fn a_start_that_the_other_voters_refute_names_its_signer() {
+    let team = Team::new(&FOUR);
+    let alice = &team.seats[0];
+    let start = on_server(&team, &["rev-parse", "main"]);
+    let pushed = slip(&alice.with("GIT_COMMITTER_DATE", "2001-01-01T00:00:00Z"));
+    alice.works(&format!("sed -i s/{start}/{pushed}/ .git/quorum/seen/*/*"));
+    team.decide("first");
+    let (status, found) = verify(&team, "auditor", &[]);
+    assert_eq!(status, 7);
+    assert!(
+        found.to_string().contains("FALSE START: alice signed"),
+        "{found}"
+    );
+}
+
+#[test]
 fn an_acknowledgement_needs_the_holders_of_the_requirements_that_it_touches() {
     let team = Team::new(&["alice"]);
     let alice = &team.seats[0];

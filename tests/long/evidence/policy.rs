@@ -160,7 +160,12 @@ fn each_cherry_pick_of_a_batch_leads_to_its_change_also_without_the_proposed_com
             .contains("only its cherry-pick")
     );
     assert!(notes.contains("NOT compared"), "{notes}");
-    assert_eq!(record(&copy, "c:1")["proposal"], json!(by_carol.0));
+    let unknown = copy.no(6, "NO_DECISION", &["why", "c:1"])["data"].take();
+    assert_eq!(
+        unknown["origins"]["shown"][0]["decision"],
+        json!(by_carol.0)
+    );
+    assert_eq!(unknown["commits"][0]["status"], "unknown");
 
     // A revert names the cherry-pick, and is not the exact inverse.
     let pick = alice.git(&["log", "-1", "--format=%H", "--", "c"]);

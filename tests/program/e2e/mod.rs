@@ -1,6 +1,7 @@
 //! Tests the real program with real Git, from end to end.
 #![cfg(unix)]
 
+mod box_and_stack;
 mod branches;
 mod bypass;
 mod charter_workflow;

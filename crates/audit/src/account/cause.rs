@@ -17,7 +17,7 @@ pub enum CommitStatus {
     Bypass,
     /// It came in while no charter protected the ref.
     Unprotected,
-    /// Commits or entries are missing. That accuses nobody.
+    /// Commits or entries are missing, or the decision that brought it differs from its commits.
     Unknown,
     /// The ref had it when its protection first began.
     BeforeLedger,

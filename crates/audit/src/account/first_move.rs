@@ -4,18 +4,19 @@
 //! Each later move shows in the chain of decisions. This one shows only in starts and handovers.
 
 use std::cell::OnceCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use git_quorum_core::charter::{Charter, MemberName, RefName};
+use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::{Slot, Subject};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_core::ledger::{Entry, LastDecision};
+use git_quorum_core::ledger::LastDecision;
 use git_quorum_repository::repo::Ancestry;
 
 use super::accountant::Accountant;
+use super::acknowledgement::{Acknowledgement, UnapprovedMove};
 use super::books::{Book, Books, Mode};
 use super::cause::CommitStatus;
-use super::notices::{AcceptedMove, came_before, include_honest_member};
+use super::notices::{AcceptedMove, include_honest_member};
 use super::row::Acceptance;
 use super::starts::StartValue;
 
@@ -29,28 +30,13 @@ pub struct FirstMove<'a> {
     pub root: EntryId,
     /// `None` if nobody has recorded it, or if enough members refute it.
     pub start: Option<StartValue>,
+    /// The start that enough members refute. `None` if they refute none.
+    pub false_start: Option<StartValue>,
     /// The first decision. `None` if there is none yet.
     pub next: Option<EntryId>,
     /// The value from which that decision starts, or else the present one.
     pub found: Option<Oid>,
     acknowledgement: OnceCell<Acknowledgement>,
-}
-
-/// The members that have accepted a first move.
-#[derive(Debug, Clone, Default)]
-pub struct Acknowledgement {
-    /// Each with its reason.
-    pub reasons: BTreeMap<MemberName, String>,
-    /// The notice that has made them enough. `None` if they are not.
-    completed_in: Option<EntryId>,
-}
-
-impl Acknowledgement {
-    /// Returns whether they could approve a change, with the holders of each requirement that the
-    /// move touches.
-    pub fn counts(&self) -> bool {
-        self.completed_in.is_some()
-    }
 }
 
 impl<'a> FirstMove<'a> {
@@ -72,12 +58,15 @@ impl<'a> FirstMove<'a> {
         };
         let claimed = BTreeSet::from_iter(span.start.as_ref().and_then(|it| it.value));
         let refuted = books.refuted(&mut Ancestry::new(books.objects), name, &span, &claimed);
+        let mut start = span.start;
+        let false_start = start.take_if(|_| !refuted.is_empty());
         Some(Self {
             books,
             book,
             name: name.clone(),
             root: span.root,
-            start: if refuted.is_empty() { span.start } else { None },
+            start,
+            false_start,
             next,
             found,
             acknowledgement: OnceCell::new(),
@@ -183,93 +172,25 @@ impl<'a> FirstMove<'a> {
 
     /// Returns `None` unless enough members have accepted this move.
     pub fn acceptance(&self) -> Option<Acceptance> {
-        let signed = self.acknowledgement();
-        let reasons = BTreeSet::from_iter(signed.reasons.values().map(String::as_str));
-        Some(Acceptance::new(
-            self.book.tally,
-            signed.completed_in?,
-            signed.reasons.keys().cloned().collect(),
-            Vec::from_iter(reasons).join("; "),
-        ))
+        self.acknowledgement().acceptance(self.book.tally)
+    }
+
+    /// Returns what members would accept.
+    pub fn as_unapproved(&self) -> UnapprovedMove<'_> {
+        UnapprovedMove {
+            tally: self.book.tally,
+            objects: self.books.objects,
+            name: &self.name,
+            from: self.start_value(),
+            to: self.found,
+        }
     }
 
     fn read_acknowledgement(&self) -> Acknowledgement {
-        let tally = self.book.tally;
-        let mut notices = AcceptedMove::signed_in(tally);
+        let mut notices = AcceptedMove::signed_in(self.book.tally);
         notices.retain(|(_, it)| self.is_named_by(it));
-        notices.sort_by_key(|(entry, _)| entry.time);
-        let mut later = None;
-        for (id, node) in tally.dag().lineage(tally.charter_in_force()) {
-            let signed = self.count_notices(&node.charter, &notices, later);
-            if signed.counts() {
-                return signed;
-            }
-            later = Some(id);
-        }
-        Acknowledgement {
-            reasons: BTreeMap::from_iter(
-                notices
-                    .into_iter()
-                    .map(|(entry, it)| (entry.member.clone(), it.reason)),
-            ),
-            completed_in: None,
-        }
-    }
-
-    /// Counts notices under a charter. Former members must not sign after the decision `later` has
-    /// ended it.
-    fn count_notices(
-        &self,
-        charter: &Charter,
-        notices: &[(&Entry, AcceptedMove)],
-        later: Option<EntryId>,
-    ) -> Acknowledgement {
-        let mut signed = Acknowledgement::default();
-        for (entry, notice) in notices {
-            if later.is_some_and(|it| !came_before(self.book.tally, entry, it)) {
-                continue;
-            }
-            signed
-                .reasons
-                .insert(entry.member.clone(), notice.reason.clone());
-            if !signed.counts() && self.suffice(charter, &signed.reasons) {
-                signed.completed_in = Some(entry.id);
-            }
-        }
-        signed
-    }
-
-    /// Returns the requirements for which these members lack holders.
-    pub fn unmet_requirements(
-        &self,
-        charter: &Charter,
-        signers: &BTreeMap<MemberName, String>,
-    ) -> Vec<MemberName> {
-        // A move that cannot be read may touch any path.
-        let paths = self
-            .books
-            .objects
-            .changed_paths(self.start_value(), self.found)
-            .ok();
-        let mut unmet = Vec::new();
-        for rule in &charter.rules().requirements {
-            let is_touched = rule.paths.is_empty()
-                || paths
-                    .as_ref()
-                    .is_none_or(|all| all.iter().any(|it| rule.covers(it)));
-            let members = signers.keys().filter_map(|it| charter.member(it));
-            let holders = members.filter(|it| rule.by.include(it));
-            let domains = BTreeSet::from_iter(holders.map(|it| &it.domain));
-            if rule.is_for(&self.name) && is_touched && domains.len() < rule.count {
-                unmet.push(rule.name.clone());
-            }
-        }
-        unmet
-    }
-
-    fn suffice(&self, charter: &Charter, signers: &BTreeMap<MemberName, String>) -> bool {
-        charter.approval_of_changes().is_met_by(signers.keys())
-            && self.unmet_requirements(charter, signers).is_empty()
+        let reasons = notices.into_iter().map(|(entry, it)| (entry, it.reason));
+        self.as_unapproved().acknowledged_by(reasons.collect())
     }
 
     /// A member that knew no start has accepted all that the value contains.

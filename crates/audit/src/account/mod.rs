@@ -4,6 +4,7 @@
 //! and the audit ask the accountant: the one about a few commits, and the other about all.
 
 mod accountant;
+mod acknowledgement;
 mod books;
 mod cause;
 pub mod dates;
@@ -17,6 +18,7 @@ pub mod sightings;
 pub mod starts;
 
 pub use accountant::{Account, Accountant, ForgeMove};
+pub use acknowledgement::{Acknowledgement, UnapprovedMove};
 pub use books::{Book, Books};
 pub use cause::{Cause, Causes, CommitStatus, Way};
 pub use decided::{MIRROR_MERGE, is_mirror_merge, look_up, merged_from_forge};

@@ -53,10 +53,27 @@ impl AcceptedMove {
 
     /// Returns the notices of a ledger, sorted by member and then by their order in its lane.
     pub fn signed_in(tally: &Tally) -> Vec<(&Entry, Self)> {
-        let comments = comments_on_charters(tally).into_iter();
-        comments
-            .filter_map(|(entry, it)| Some((entry, parse(NoticeKind::AcceptsMove, &it.text)?)))
-            .collect()
+        notices_of_kind(tally, NoticeKind::AcceptsMove)
+    }
+}
+
+/// A member accepts a decision that differs from its commits, or that cannot be compared with them
+/// (`ledger-spec/comparison.md`, section 3).
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct AcceptedDecision {
+    pub decision: EntryId,
+    pub reason: String,
+}
+
+impl AcceptedDecision {
+    /// Returns the notice as a comment on a charter.
+    pub fn on(&self, proposal: EntryId) -> Statement {
+        notice(NoticeKind::AcceptsDecision, self, proposal)
+    }
+
+    /// Returns the notices of a ledger, sorted by member and then by their order in its lane.
+    pub fn signed_in(tally: &Tally) -> Vec<(&Entry, Self)> {
+        notices_of_kind(tally, NoticeKind::AcceptsDecision)
     }
 }
 
@@ -113,6 +130,13 @@ impl Seen {
 pub fn is_for_accounts(statement: &Statement) -> bool {
     matches!(statement, Statement::Comment(it)
         if NoticeKind::of(&it.text).is_some_and(NoticeKind::is_for_accounts))
+}
+
+fn notices_of_kind<T: DeserializeOwned>(tally: &Tally, kind: NoticeKind) -> Vec<(&Entry, T)> {
+    let comments = comments_on_charters(tally).into_iter();
+    comments
+        .filter_map(|(entry, it)| Some((entry, parse(kind, &it.text)?)))
+        .collect()
 }
 
 /// Returns `None` for another comment or a malformed notice.

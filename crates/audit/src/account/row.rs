@@ -12,6 +12,7 @@ use serde::Serialize;
 use super::cause::Cause;
 use super::dates::date_of;
 use super::sightings::Sighted;
+use crate::doubts::Doubt;
 
 /// A commit in the account of a ref. `why` reads a few rows, and `verify` and `audit` read all.
 #[derive(Debug, Clone)]
@@ -20,6 +21,8 @@ pub struct Row {
     pub cause: Cause,
     /// `None` unless it is a bypass that was accepted later.
     pub accepted: Option<Acceptance>,
+    /// `None` unless the decision that brought it does not count as approved.
+    pub doubt: Option<Arc<Doubt>>,
     /// The established sightings that show it on the ref without a decision.
     pub sightings: Vec<Arc<Sighted>>,
     /// Its rejections, if no decision brought it. Otherwise the record of its change has them.
@@ -33,6 +36,7 @@ impl Row {
             commit,
             cause,
             accepted: None,
+            doubt: None,
             sightings: Vec::new(),
             rejections: Vec::new(),
         }

@@ -124,6 +124,26 @@ impl Tally {
         names
     }
 
+    /// Returns whether a member's approval would count for the approval rule or a requirement under a
+    /// charter only because its fault domain wrote the change under an earlier name. Tools leave such
+    /// an approval out (`ledger-spec/duties.md`, "The last word").
+    #[doc(hidden)]
+    pub fn counts_only_with_new_key(
+        &self,
+        charter: EntryId,
+        id: EntryId,
+        name: &MemberName,
+    ) -> bool {
+        if let Some(proposal) = self.proposal(id)
+            && let Some(valid) = self.conditions(charter, proposal)
+            && let Some(member) = valid.electorate.member(name)
+        {
+            return valid.that_stand().conditions_open_to(member)
+                < valid.conditions_open_to(member);
+        }
+        false
+    }
+
     /// Returns whether q voters still approve a change, or each part of a batch, and each undecided
     /// change below it. An override counts as much. An approval rule may accept it with less, but then its code is not trusted with a voter's
     /// key (`ledger-spec/approvals.md`, "Tests").
@@ -337,7 +357,7 @@ impl<'a> Conditions<'a> {
 
     /// Returns whether the member's approval counts for the quorum, or for the approval rule.
     pub fn counts_for_threshold(&self, member: &Member) -> bool {
-        self.threshold().accepts(member, self.author)
+        self.threshold().accepts(member, self.author_as_of(member))
     }
 
     /// Returns whether the approval rule leaves out what the member says at `at`, because its fault
@@ -355,6 +375,18 @@ impl<'a> Conditions<'a> {
         })
     }
 
+    /// Returns for how many conditions the member's next approval would count.
+    fn conditions_open_to(&self, member: &Member) -> usize {
+        let counts_for_rule =
+            self.counts_for_threshold(member) && !self.is_earlier_author_for_rule(member, None);
+        let requirements = self.known_touched().into_iter().filter(|it| {
+            it.kind == ConditionKind::Requirement
+                && self.is_holder(*it, member)
+                && !self.is_earlier_author(it.condition, member, None)
+        });
+        usize::from(counts_for_rule) + requirements.count()
+    }
+
     /// Returns whether the charter has a check of this name on which the member may report.
     pub fn may_report(&self, member: &Member, check: &CheckName) -> bool {
         let mut checks = self.electorate.rules().checks.iter();
@@ -363,7 +395,28 @@ impl<'a> Conditions<'a> {
 
     /// Returns whether the member's approval or report counts for the condition.
     pub(super) fn is_holder(&self, touched: Touched<'_>, member: &Member) -> bool {
-        touched.condition.accepts(member, self.author)
+        touched.condition.accepts(member, self.author_as_of(member))
+    }
+
+    /// Returns the author's fault domain under the name that it has for this member. Only tools know
+    /// that a new key has renamed it.
+    fn author_as_of<'m>(&self, member: &'m Member) -> Option<&'m MemberName>
+    where
+        'a: 'm,
+    {
+        let earlier = self.earlier_domains(member);
+        if self.author.is_some_and(|it| earlier.contains(&it)) {
+            return Some(&member.domain);
+        }
+        self.author
+    }
+
+    /// Returns the earlier names of a member's fault domain. Rules of validity know none.
+    fn earlier_domains(&self, member: &Member) -> Vec<&'a MemberName> {
+        if !self.must_stand {
+            return Vec::new();
+        }
+        self.tally.earlier_domains(self.charter, &member.domain)
     }
 
     /// Returns whether the condition leaves out what the member says at `at`, because its fault
@@ -378,10 +431,11 @@ impl<'a> Conditions<'a> {
     }
 
     fn has_proposed_before(&self, member: &Member, at: Option<Place>) -> bool {
-        version_unless_mutated(self.electorate).knows_earlier_authors
-            && self
-                .tally
-                .is_earlier_author(&member.domain, self.proposal, at)
+        if !version_unless_mutated(self.electorate).knows_earlier_authors {
+            return false;
+        }
+        let has_proposed = |domain| self.tally.is_earlier_author(domain, self.proposal, at);
+        has_proposed(&member.domain) || self.earlier_domains(member).into_iter().any(has_proposed)
     }
 
     /// Returns the requirements and checks that the proposal touches. Returns `None` if the charter

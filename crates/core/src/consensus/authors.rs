@@ -38,6 +38,30 @@ impl Tally {
             })
     }
 
+    /// Returns the names that a fault domain had before a charter, the latest first. A domain that is
+    /// named after a member gets another name with each of her new keys.
+    pub(super) fn earlier_domains(
+        &self,
+        charter: EntryId,
+        domain: &DomainName,
+    ) -> Vec<&DomainName> {
+        let mut names: Vec<&DomainName> = Vec::new();
+        let mut lineage = self.dag.lineage(charter).map(|(_, node)| &node.charter);
+        let mut later = lineage.next();
+        while let Some(after) = later
+            && !after.removed().is_empty()
+            && let Some(before) = lineage.next()
+        {
+            let name = names.last().copied().unwrap_or(domain);
+            let mut domains = before.members().iter().map(|it| &it.domain);
+            if before.member(name).is_none() {
+                names.extend(domains.find(|old| after.renamed(before, old) == Some(name)));
+            }
+            later = Some(before);
+        }
+        names
+    }
+
     /// Notes that the proposer's fault domain has proposed this change.
     pub(super) fn record_author(&mut self, proposal: &Proposal) {
         let Some(change) = self.content(proposal).as_ref_change() else {

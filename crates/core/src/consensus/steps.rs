@@ -66,6 +66,13 @@ impl ProposalReport {
     /// Returns whether a quorum approves the proposal, its approval rule is met, or a member
     /// overrides it.
     pub fn has_quorum(&self) -> bool {
+        self.meets_approval_rule()
+    }
+
+    /// Returns whether the proposal has the approvals that its charter asks of every proposal, or an
+    /// override. That can be a single approval, and says nothing about requirements.
+    #[doc(hidden)]
+    pub fn meets_approval_rule(&self) -> bool {
         let mut conditions = self.conditions.iter();
         conditions.any(|condition| condition.kind == ConditionKind::Quorum && condition.satisfied)
     }
@@ -166,7 +173,7 @@ impl Tally {
                     due.insert(member.clone());
                 }
             }
-            if report.has_quorum() {
+            if report.meets_approval_rule() {
                 let others = objection.may_overrule.into_iter();
                 due.extend(others.filter(|it| self.opinion(it, report.id).is_none()));
             }
@@ -320,7 +327,7 @@ impl Tally {
                 .checks
                 .iter()
                 .any(|it| it.member == *member && !it.passed);
-            if awaits_others && report.has_quorum() && !saw_it_fail {
+            if awaits_others && report.meets_approval_rule() && !saw_it_fail {
                 break;
             }
         }
@@ -340,7 +347,7 @@ impl Tally {
             let parts = self.parts(report.id);
             let oldest = parts.iter().map(|part| self.age(*part)).min();
             (
-                !report.has_quorum(),
+                !report.meets_approval_rule(),
                 !self.is_reviewed(report.id),
                 self.keeps_failing(report.id),
                 Reverse(report.checks.iter().filter(|it| it.passed).count()),

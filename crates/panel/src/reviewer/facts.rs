@@ -30,6 +30,9 @@ const TEST_SETUP: &str = "Edits to how the tests run
 An earlier version of this change failed a check. Since then, the author has edited these files, which \
 can decide how tests run. If an edit skips, removes or loosens what failed, it weakens a test.";
 
+const UNCHECKED: &str = "What the panel could not check
+The lists of computed facts may be incomplete, for these reasons.";
+
 const HISTORY: &str = "Lines that enter only the history
 The commits of the change add these lines, and its result lacks them, so the patch does too. They \
 never run, but every clone keeps them. Report only what must not be published, such as a credential.";
@@ -70,6 +73,7 @@ pub(super) fn sections(session: &Session, id: EntryId) -> String {
         section_of_lines(FAILURES, &facts.earlier_failures),
         section_of_lines(TESTS, &edits),
         section_of_lines(TEST_SETUP, &facts.test_setup_edits),
+        section_of_lines(UNCHECKED, facts.unchecked.sentences()),
     ]
     .concat()
 }

@@ -48,7 +48,7 @@ pub use branches::Edits;
 pub use clone_lock::CloneLock;
 pub use damage::Damage;
 pub use directory::{is_same_directory, list_directory};
-pub use error::RepoError;
+pub use error::{RepoError, if_here, if_usable};
 pub use git_processes::git_processes_in;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;

@@ -36,7 +36,7 @@ pub use changes::lineage::NamedCommit;
 pub use changes::overlap::{Overlap, overlap};
 pub use changes::renewal::RenewalCommit;
 pub use changes::renewal::{commit_message, is_well_formed, well_formed_author};
-pub use changes::soundness::{Soundness, examine};
+pub use changes::soundness::{Soundness, determined_commit, examine};
 #[allow(deprecated)]
 pub use deprecated::{Train, make_train, meets_later_change, push};
 pub use read::budget::Budget;

@@ -47,7 +47,7 @@ pub(in crate::cli::commands) struct WatchOptions {
     #[arg(long, conflicts_with = "land")]
     pub no_land: bool,
     /// Run the commands that the charter names for checks, in turns with the other members, and
-    /// report them. Without quorum.runner or --confine, only on changes that a quorum has approved.
+    /// report them. Without quorum.runner or --confine, only on approved changes.
     #[arg(long)]
     pub checks: bool,
     /// The longest pause between two syncs, in seconds. After news, pauses are shorter.

@@ -34,7 +34,8 @@ use text::Story;
 /// commits.
 ///
 /// Exit status 6 means that some part has no decision behind it. That part is older than the first
-/// decision, not in the protected ref, or came there without a decision.
+/// decision, not in the protected ref, or came there without a decision. It also means that the
+/// commits of a decision differ from what was approved, or that this clone cannot compare them.
 #[derive(Debug, clap::Args)]
 pub struct WhyArgs {
     /// A file, lines of it as an editor or a compiler prints them, a commit, a protected tag, or the
@@ -147,6 +148,11 @@ fn may_be_new(found: &Explanation) -> bool {
 
 /// Why the result is negative.
 fn refusal(found: &Explanation) -> String {
+    let of_sources = found.sources.iter().filter_map(Source::doubt);
+    let of_records = found.records.iter().filter_map(|it| it.doubt);
+    if let Some(doubt) = of_sources.chain(of_records).next() {
+        return format!("A decision behind it {}.", doubt.words());
+    }
     let Some(name) = &found.name else {
         return "The proposal is not decided.".to_owned();
     };

@@ -8,7 +8,9 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{counted, with_and};
 use git_quorum_team::client::evidence::explanation::model::{Explanation, Source};
 use git_quorum_team::client::evidence::merges::origins::ForgeOrigin;
-use git_quorum_team::client::evidence::records::{ChangeRecord, ChangeState, CheckOutcome};
+use git_quorum_team::client::evidence::records::{
+    ChangeRecord, ChangeState, CheckOutcome, DoubtKind,
+};
 use git_quorum_team::client::evidence::wording::phrases;
 use git_quorum_team::client::evidence::wording::rows::remarks_on_source;
 use git_quorum_team::client::{Bounded, SHOWN, Session};
@@ -31,6 +33,7 @@ pub struct Story<'a> {
 /// Commits that came in together.
 struct Group<'a> {
     status: Option<CommitStatus>,
+    doubt: Option<DoubtKind>,
     record: Option<&'a ChangeRecord>,
     origins: Vec<&'a Source>,
 }
@@ -90,13 +93,15 @@ impl<'a> Story<'a> {
         for origin in &self.found.sources {
             let record = self.found.record_of(origin);
             let commit = record.map(|it| it.commit);
-            match groups
-                .iter_mut()
-                .find(|it| it.status == origin.status() && it.record.map(|it| it.commit) == commit)
-            {
+            match groups.iter_mut().find(|it| {
+                it.status == origin.status()
+                    && it.doubt == origin.doubt()
+                    && it.record.map(|it| it.commit) == commit
+            }) {
                 Some(group) => group.origins.push(origin),
                 None => groups.push(Group {
                     status: origin.status(),
+                    doubt: origin.doubt(),
                     record,
                     origins: vec![origin],
                 }),
@@ -118,6 +123,10 @@ impl<'a> Story<'a> {
         for group in groups {
             let source = match group.status {
                 _ if self.may_be_new(group) => "that this copy of the ledger does not cover",
+                _ if group.doubt == Some(DoubtKind::Mismatch) => {
+                    "from a decision that DIFFERS from what was approved"
+                }
+                _ if group.doubt.is_some() => "from a decision that was NOT COMPARED",
                 Some(CommitStatus::Approved) => "from approved changes",
                 Some(CommitStatus::BeforeLedger) => "from before any approved change",
                 Some(CommitStatus::Bypass) => "WITHOUT APPROVAL",
@@ -207,6 +216,12 @@ impl<'a> Story<'a> {
             || group
                 .record
                 .is_some_and(|it| matches!(it.state, ChangeState::Decided | ChangeState::Missing));
+        if let Some(doubt) = group.doubt {
+            return (
+                Role::Bad,
+                format!("comes from a decision for {name} that {}", doubt.words()),
+            );
+        }
         match group.status {
             _ if self.may_be_new(group) => (
                 Role::Pending,
@@ -361,9 +376,12 @@ fn change(record: &ChangeRecord) -> String {
     )
 }
 
-/// Returns `None` for a commit that was never proposed.
+/// Returns `None` for a commit that was never proposed, and if no approval covers what came in.
 fn approvals(record: &ChangeRecord) -> Option<String> {
     let quorum = record.quorum?;
+    if record.doubt.is_some() {
+        return None;
+    }
     let names = match records::approvers(record).as_slice() {
         [] => "nobody".to_owned(),
         names => with_and(names),

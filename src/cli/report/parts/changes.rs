@@ -9,7 +9,7 @@ use git_quorum_team::client::evidence::examination::Examination;
 use git_quorum_team::client::evidence::findings::kind::FindingKind;
 use git_quorum_team::client::evidence::findings::model::{AuditFinding, Basis};
 use git_quorum_team::client::evidence::incidents::Outcome;
-use git_quorum_team::client::evidence::records::{ChangeRecord, ExceptionKind};
+use git_quorum_team::client::evidence::records::{ChangeRecord, DoubtKind, ExceptionKind};
 use git_quorum_team::client::evidence::register::model::{Exception, Question};
 use git_quorum_team::client::evidence::wording::labels::{change_label, label};
 use git_quorum_team::client::evidence::wording::phrases;
@@ -101,6 +101,7 @@ pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usiz
         of_ref.retain(|it| it.name.as_ref() == Some(name));
         let Bounded { shown, more } = cut(all, limit, |it| {
             it.is_outvoted()
+                || it.doubt.is_some()
                 || FindingKind::of_change(it).is_some()
                 || of_ref.iter().any(|bypass| follows(it, bypass))
         });
@@ -208,6 +209,8 @@ fn row(examined: &Examination, record: &ChangeRecord, nobody: &str) -> Row {
     let mut notes = Vec::new();
     let attention = match FindingKind::of_change(record) {
         _ if examined.freshness.may_lack(record) => "NOT SYNCED",
+        _ if record.doubt == Some(DoubtKind::Mismatch) => "DIFFERS FROM WHAT WAS APPROVED",
+        _ if record.doubt.is_some() => "NOT COMPARED",
         Some(kind) => change_label(kind, record),
         None => {
             notes = records::rejections(record, &[]);
@@ -254,6 +257,7 @@ fn approved_by(record: &ChangeRecord) -> String {
         names.push(format!("override by {}", with_and(overriders)));
     }
     match names.as_slice() {
+        _ if record.doubt.is_some() => "not established".to_owned(),
         [] if record.proposal.is_none() => records::NOT_RECORDED.to_owned(),
         [] => "nobody".to_owned(),
         names => with_commas(names),

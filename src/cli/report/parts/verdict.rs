@@ -11,7 +11,7 @@ use git_quorum_team::client::evidence::examination::{AuditVerdict, Examination, 
 use git_quorum_team::client::evidence::findings::kind::FindingKind;
 use git_quorum_team::client::evidence::findings::model::{AuditFinding, Basis};
 use git_quorum_team::client::evidence::freshness::Freshness;
-use git_quorum_team::client::evidence::records::{ChangeState, ExceptionKind};
+use git_quorum_team::client::evidence::records::{ChangeState, DoubtKind, ExceptionKind};
 use git_quorum_team::client::evidence::violation::{Failure, ViolationKind};
 use git_quorum_team::client::evidence::wording::findings::summary;
 use git_quorum_team::client::evidence::wording::labels::{label, verdict_label};
@@ -160,7 +160,7 @@ fn approvals(examined: &Examination) -> String {
     let total = changes.len() + examined.bypasses().len();
     let approved = changes
         .iter()
-        .filter(|it| it.state != ChangeState::Gap && stand_ins(it).is_empty())
+        .filter(|it| it.state != ChangeState::Gap && it.doubt.is_none() && stand_ins(it).is_empty())
         .count();
     // Other unapproved commits are not counted, so these would not be all changes.
     let is_complete = !examined
@@ -198,6 +198,17 @@ fn without_quorum(examined: &Examination) -> Vec<String> {
             counted(replaced, "other change"),
             with_or(by)
         ));
+    }
+    for doubt in [DoubtKind::Mismatch, DoubtKind::Unread] {
+        let changes = examined.of_period().into_iter();
+        let count = changes.filter(|it| it.doubt == Some(doubt)).count();
+        if count > 0 {
+            let changes = counted(count, "change");
+            lines.push(format!(
+                "{changes} came in by a decision that {}.",
+                doubt.words()
+            ));
+        }
     }
     let bypasses = examined.bypasses().len();
     if bypasses > 0 {

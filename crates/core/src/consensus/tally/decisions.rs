@@ -87,6 +87,21 @@ impl Tally {
         })
     }
 
+    /// Returns the entries with a valid prevote for a proposal, in any round and under any charter.
+    #[doc(hidden)]
+    pub fn prevoting(&self, proposal: EntryId) -> Vec<EntryIndex> {
+        let slot = self.proposal(proposal).map(|it| &it.slot);
+        let Some(ballots) = slot.and_then(|it| self.ballots.get(it)) else {
+            return Vec::new();
+        };
+        let rounds = ballots.values().flat_map(|ballot| ballot.values());
+        rounds
+            .flat_map(|votes| votes.prevotes.iter())
+            .filter(|cast| cast.proposal == proposal)
+            .map(|cast| cast.place.entry)
+            .collect()
+    }
+
     /// Returns the decided proposals of a slot. There are several only if agreement is broken.
     pub fn decided_in(&self, slot: &Slot) -> Vec<EntryId> {
         self.decided

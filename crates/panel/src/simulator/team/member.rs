@@ -132,7 +132,7 @@ impl Watcher<'_> {
             }
         }
         let mut candidates = tally.order_of_checks(&slot);
-        candidates.retain(|it| it.has_quorum());
+        candidates.retain(|it| it.meets_approval_rule());
         let check = tally.next_check(&candidates, self.writer.member(), |_, _| Some(usize::MAX));
         if let (None, Some(check)) = (&self.machine.job, check) {
             self.start(&check);

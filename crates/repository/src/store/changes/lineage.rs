@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::repo::objects::stacks::Stacks;
-use crate::repo::{Ancestry, RepoError};
+use crate::repo::{Ancestry, RepoError, if_here, if_usable};
 use crate::store::read::loaded::Loaded;
 
 /// How many slots of a ref are searched for withdrawn changes that a proposal contains.
@@ -63,10 +63,15 @@ impl Loaded {
     /// Returns the first versions of the undecided changes whose commits a proposal has and `base`
     /// lacks. Leaves out its own versions and parts, and the changes on which it is stacked. Empty if
     /// its commits are not here.
-    pub fn changes_inside(&self, id: EntryId, base: Option<Oid>) -> BTreeSet<EntryId> {
+    #[doc(hidden)]
+    pub fn changes_inside(
+        &self,
+        id: EntryId,
+        base: Option<Oid>,
+    ) -> Result<BTreeSet<EntryId>, RepoError> {
         let tally = &self.tally;
         let Some(to) = tally.ref_change(id).and_then(|change| change.to) else {
-            return BTreeSet::new();
+            return Ok(BTreeSet::new());
         };
         let back = std::iter::successors(tally.proposal(id), |it| {
             tally.proposal(it.first_slot().base)
@@ -78,7 +83,7 @@ impl Loaded {
             .flat_map(|it| Vec::from_iter(tally.rivals(&it.first_slot())));
         let below = Vec::from_iter(tally.changes_below(id));
         let mut others = BTreeMap::new();
-        let stacked = self.stacked_inside(to, base);
+        let stacked = if_here(self.stacked_inside(to, base))?.unwrap_or_default();
         for other in recent.chain(tally.unsettled()).chain(stacked) {
             let first = tally.first_version(other.id);
             let is_own = first == tally.first_version(id) || tally.parts(id).contains(&first);
@@ -90,54 +95,53 @@ impl Loaded {
                 others.insert(other.id, self.last_commits(change));
             }
         }
-        let inside = Ancestry::new(self.objects())
-            .new_among(&others.values().flatten().copied().collect(), to, base)
-            .unwrap_or_default();
-        let mut changes = self.squashed_into(id, others.keys().copied());
+        let wanted = others.values().flatten().copied().collect();
+        let inside = Ancestry::new(self.objects()).new_among(&wanted, to, base);
+        let Some(inside) = if_here(inside)? else {
+            return Ok(BTreeSet::new());
+        };
+        let mut changes = self.squashed_into(id, others.keys().copied())?;
         for (other, commits) in others {
             if commits.iter().any(|commit| inside.contains(commit)) {
                 changes.insert(tally.first_version(other));
             }
         }
-        changes
+        Ok(changes)
     }
 
     /// Returns the stacked proposals of the latest commits that `to` has and `base` lacks. A withdrawn
     /// one is in no slot of the ref, so only its commit leads to it.
-    fn stacked_inside(&self, to: Oid, base: Option<Oid>) -> Vec<&Proposal> {
+    fn stacked_inside(&self, to: Oid, base: Option<Oid>) -> Result<Vec<&Proposal>, RepoError> {
         if self.charter().is_none_or(|it| !it.version().has_stacks) {
-            return Vec::new();
+            return Ok(Vec::new());
         }
-        let (commits, _) = Ancestry::new(self.objects())
-            .latest_new(to, base, COMMITS_SEARCHED)
-            .unwrap_or_default();
-        commits
+        let (commits, _) = Ancestry::new(self.objects()).latest_new(to, base, COMMITS_SEARCHED)?;
+        Ok(commits
             .into_iter()
             .flat_map(|commit| self.tally.proposals_of(Some(commit)))
             .filter(|it| it.is_stacked())
-            .collect()
+            .collect())
     }
 
     /// Returns the first versions among `others` whose edits a proposal makes too. Looks only under
-    /// linear history, where one commit hides those that it was made of. Leaves out changes that
-    /// cannot be compared: the result only tells reviewers where to look.
+    /// linear history, where one commit hides those that it was made of. Leaves out changes whose
+    /// commits servers have dropped.
     fn squashed_into(
         &self,
         id: EntryId,
         others: impl Iterator<Item = EntryId>,
-    ) -> BTreeSet<EntryId> {
-        let (tally, objects) = (&self.tally, self.objects());
+    ) -> Result<BTreeSet<EntryId>, RepoError> {
+        let tally = &self.tally;
+        let objects = self.objects();
         let mut found = BTreeSet::new();
         let charter = self.charter();
         if charter.is_none_or(|it| it.policy().history != History::Linear) {
-            return found;
+            return Ok(found);
         }
         let Some(change) = tally.ref_change(id).filter(|it| it.from.is_some()) else {
-            return found;
+            return Ok(found);
         };
-        let files = objects
-            .changed_files(change.from, change.to)
-            .unwrap_or_default();
+        let files = if_here(objects.changed_files(change.from, change.to))?.unwrap_or_default();
         let results: BTreeMap<_, _> = files.iter().map(|it| (&it.path, it.new)).collect();
         let mut merges = 0;
         for other in others {
@@ -147,9 +151,8 @@ impl Loaded {
             if lower.is_renewal_or_batch() || lower.name != change.name {
                 continue;
             }
-            let edited = objects
-                .changed_files(lower.from, lower.to)
-                .unwrap_or_default();
+            let edited =
+                if_usable(objects.changed_files(lower.from, lower.to))?.unwrap_or_default();
             if edited.is_empty() || !edited.iter().all(|it| results.contains_key(&it.path)) {
                 continue;
             }
@@ -160,12 +163,12 @@ impl Loaded {
                 found.insert(other);
             } else if merges < MERGES_TRIED {
                 merges += 1;
-                if self.merge_adds_nothing(change, lower).unwrap_or(false) {
+                if if_here(self.merge_adds_nothing(change, lower))? == Some(true) {
                     found.insert(other);
                 }
             }
         }
-        found
+        Ok(found)
     }
 
     fn merge_adds_nothing(

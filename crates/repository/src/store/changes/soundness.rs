@@ -2,7 +2,7 @@
 //! "Looking before voting").
 
 use git_quorum_core::consensus::Tally;
-use git_quorum_core::id::EntryId;
+use git_quorum_core::id::{EntryId, Oid};
 
 use super::binding::{BindingError, check_binding};
 use super::carrier::Carrier;
@@ -27,9 +27,10 @@ pub fn examine(tally: &Tally, objects: &Objects, id: EntryId) -> Soundness {
     if found != Soundness::Unknown {
         return found;
     }
-    match remake(tally, objects, id) {
-        Ok(true) => compare(tally, objects, id),
-        Ok(false) => Soundness::Mismatched,
+    let proposed = tally.ref_change(id).and_then(|it| it.to);
+    match determined_commit(tally, objects, id) {
+        Ok(Some(commit)) if Some(commit) == proposed => compare(tally, objects, id),
+        Ok(_) => Soundness::Mismatched,
         Err(_) => Soundness::Unknown,
     }
 }
@@ -37,29 +38,32 @@ pub fn examine(tally: &Tally, objects: &Objects, id: EntryId) -> Soundness {
 fn compare(tally: &Tally, objects: &Objects, id: EntryId) -> Soundness {
     match check_binding(tally, objects, id) {
         Ok(()) => Soundness::Sound,
-        Err(
-            BindingError::Differs(_)
-            | BindingError::Objects(RepoError::Malformed { .. } | RepoError::TooLarge { .. }),
-        ) => Soundness::Mismatched,
-        Err(BindingError::Objects(_)) => Soundness::Unknown,
+        Err(BindingError::Objects(error)) if !error.is_about_content() => Soundness::Unknown,
+        Err(_) => Soundness::Mismatched,
     }
 }
 
-/// Stores the merges that the rules determine. Returns whether they end in the proposed commit.
-fn remake(tally: &Tally, objects: &Objects, id: EntryId) -> Result<bool, RepoError> {
+/// Stores the merges that the rules determine for a renewal or batch, and returns the last one.
+/// Returns `None` if they permit none. Any other proposal has no merges, so its `from` is returned.
+#[doc(hidden)]
+pub fn determined_commit(
+    tally: &Tally,
+    objects: &Objects,
+    id: EntryId,
+) -> Result<Option<Oid>, RepoError> {
     let made_under = tally
         .proposal(id)
         .and_then(|proposal| tally.dag().charter(proposal.charter));
     let (Some(node), Some(proposal)) = (made_under, tally.ref_change(id)) else {
-        return Ok(false);
+        return Ok(None);
     };
     let mut carrier = Carrier::new(tally, objects, &node.charter, proposal.base);
     let mut value = proposal.from;
     for first in proposal.renews.iter().chain(&proposal.carries) {
         let Some(onto) = value else {
-            return Ok(false);
+            return Ok(None);
         };
         value = carrier.store(*first, onto)?;
     }
-    Ok(value == proposal.to)
+    Ok(value)
 }

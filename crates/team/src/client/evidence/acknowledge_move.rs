@@ -1,8 +1,9 @@
-//! Members accept what happened to a ref in direct mode before its first decision
-//! (`ledger-spec/accounts.md`, section 7).
+//! Members accept what came into a ref in direct mode without an approval: a move before its first
+//! decision (`ledger-spec/accounts.md`, section 7), or a decision in doubt (`acknowledge_decision`).
 
 use git_quorum_audit::account::notices::Seen;
-use git_quorum_audit::account::{Books, FirstMove};
+use git_quorum_audit::account::{Acknowledgement, Books, FirstMove, UnapprovedMove};
+use git_quorum_audit::doubts::Doubt;
 use git_quorum_core::charter::{MemberName, RefName, Version};
 use git_quorum_core::id::Oid;
 use git_quorum_repository::hint::Hint;
@@ -12,6 +13,7 @@ use git_quorum_repository::wording::{required_signers, with_commas};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::acknowledge_decision::{self, DoubtedDecision, first_open_doubt, named_doubt};
 use super::books::open_books;
 use super::earlier::Predecessor;
 use super::unexplained::MoveContent;
@@ -30,21 +32,25 @@ const ABSENT: &str = "absent";
 pub struct AcknowledgeMove {
     /// The ref. `None` means the only one that has such a move.
     pub name: Option<String>,
-    /// The value to which the caller saw it lead, or `absent`. `None` means any.
+    /// The value to which the caller saw it lead, or `absent`, or the id of a decision. `None` means
+    /// any.
     pub value: Option<String>,
 }
 
-/// A move without a decision, and who has accepted it.
+/// A move without an approval, and who has accepted it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct AcknowledgedMove {
     /// The ref.
     #[serde(rename = "ref")]
     pub name: RefName,
-    /// Where it stood when its protection began. `None` if it was absent, or if that is not known.
+    /// The decision that has made the move, and does not count as approved. Absent if none has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub decision: Option<DoubtedDecision>,
+    /// Where it stood before. `None` if it was absent, or if that is not known.
     pub from: Option<Oid>,
     /// Where the move has left it. `None` if it was deleted.
     pub to: Option<Oid>,
-    /// What the move brought.
+    /// What the move brought. For a mismatch, only the files that differ from what was approved.
     pub content: MoveContent,
     /// The members that have accepted it.
     pub accepted_by: Vec<MemberName>,
@@ -63,31 +69,48 @@ pub struct AcknowledgedMove {
 }
 
 impl AcknowledgedMove {
-    fn of(session: &Session, first: &FirstMove<'_>) -> Result<Self> {
+    pub(super) fn of(
+        session: &Session,
+        moved: UnapprovedMove<'_>,
+        signed: &Acknowledgement,
+        content: MoveContent,
+    ) -> Result<Self> {
         let (_, charter) = session.charter()?;
         let threshold = charter.approval_of_changes();
-        let signed = first.acknowledgement();
-        let objects = session.loaded.objects();
-        let content = match first.start {
-            Some(_) => MoveContent::of(objects, first.start_value(), first.found),
-            None => MoveContent::of_commits(objects, &first.commits()),
-        };
         Ok(Self {
-            name: first.name.clone(),
-            from: first.start_value(),
-            to: first.found,
+            name: moved.name.clone(),
+            decision: None,
+            from: moved.from,
+            to: moved.to,
             content,
             quorum: threshold.needed(),
             needed: required_signers(threshold),
-            unmet: first.unmet_requirements(charter, &signed.reasons),
+            unmet: moved.unmet_requirements(charter, signed),
             is_accepted: signed.counts(),
             accepted_by: signed.reasons.keys().cloned().collect(),
             view: None,
         })
     }
 
+    fn of_first(session: &Session, first: &FirstMove<'_>) -> Result<Self> {
+        let objects = session.loaded.objects();
+        let content = match first.start {
+            Some(_) => MoveContent::of(objects, first.start_value(), first.found),
+            None => MoveContent::of_commits(objects, &first.commits()),
+        };
+        Self::of(
+            session,
+            first.as_unapproved(),
+            first.acknowledgement(),
+            content,
+        )
+    }
+
     /// Returns the command that signs exactly this move, whatever reaches the ref meanwhile.
     fn command(&self) -> String {
+        if let Some(decision) = &self.decision {
+            return format!("git quorum acknowledge {} -m REASON", decision.id.short());
+        }
         format!(
             "git quorum acknowledge {} --ref {} -m REASON",
             self.to.map_or(ABSENT.to_owned(), |it| it.to_string()),
@@ -97,11 +120,11 @@ impl AcknowledgedMove {
 }
 
 /// Returns whether `acknowledge` is about a ref in direct mode, and not about a forge's gaps.
-pub fn is_direct(session: &Session, asked: Option<&str>) -> Result<bool> {
+pub fn is_direct(session: &Session, request: &AcknowledgeMove) -> Result<bool> {
     let tally = &session.loaded.tally;
-    Ok(match asked {
-        Some(_) => tally.period(&choose_ref(session, asked)?).is_none(),
-        None => tally.periods().is_empty(),
+    Ok(match request.name.as_deref() {
+        None => tally.periods().is_empty() || named_doubt(session, request)?.is_some(),
+        asked => tally.period(&choose_ref(session, asked)?).is_none(),
     })
 }
 
@@ -115,13 +138,20 @@ pub fn preview(
     if let Some(remote) = session.exchange_remote(options)? {
         session.fetch(&remote)?;
     }
-    let view = with_move(&session, request, |first| {
-        let span = span_of(&session, first)?;
-        Ok(AcknowledgedMove {
-            view: Some(move_view(&session, &first.name, span, extent)),
-            ..AcknowledgedMove::of(&session, first)?
-        })
-    })?;
+    let view = match doubt_of(&session, request)? {
+        Some(doubt) => {
+            let mut view = acknowledge_decision::describe(&session, &doubt)?;
+            view.view = Some(acknowledge_decision::material(&session, &view, extent));
+            view
+        }
+        None => with_move(&session, request, |first| {
+            let span = span_of(&session, first)?;
+            Ok(AcknowledgedMove {
+                view: Some(move_view(&session, &first.name, span, extent)),
+                ..AcknowledgedMove::of_first(&session, first)?
+            })
+        })?,
+    };
     if view.is_accepted {
         return Ok(Answer::yes(view).notes(session.notes));
     }
@@ -146,27 +176,26 @@ pub fn acknowledge(
         let next = Hint::after("upgrade the ledger first", "git quorum charter upgrade");
         return Err(Error::new(Code::WouldNotCount, message).hint(next));
     }
-    let notice = with_move(session, request, |first| {
-        let is_signed = first
-            .acknowledgement()
-            .reasons
-            .contains_key(writer.member());
-        Ok((!is_signed).then(|| first.accepted_for(&reason)))
-    })?;
-    if let Some(notice) = notice {
-        let charter = session.loaded.tally.charter_in_force();
-        // The notice can name a start that only this clone knows so far.
-        for seen in session.unsigned(writer.member())? {
-            if matches!(seen, Seen::Start(_)) {
-                writer.append_uncounted(seen.on(charter))?;
-            }
+    let doubt = doubt_of(session, request)?;
+    match &doubt {
+        Some(doubt) if request.value.is_none() => {
+            let id = doubt.decision.short();
+            let message = format!("Decision {id} is accepted only by its id. Nothing was signed.");
+            let next = Hint::after("read it first", format!("git quorum acknowledge {id}"));
+            return Err(Error::new(Code::NotConfirmed, message).hint(next));
         }
-        writer.append_uncounted(notice.on(charter))?;
+        Some(doubt) => acknowledge_decision::sign(writer, doubt, &reason)?,
+        None => sign_first_move(writer, request, &reason)?,
     }
     writer.finish(&[])?;
 
     let session = writer.session();
-    let view = with_move(session, request, |it| AcknowledgedMove::of(session, it))?;
+    let view = match &doubt {
+        Some(doubt) => acknowledge_decision::describe(session, doubt)?,
+        None => with_move(session, request, |it| {
+            AcknowledgedMove::of_first(session, it)
+        })?,
+    };
     let mut next = None;
     if !view.is_accepted {
         next = Some(NextStep::words(format!(
@@ -175,6 +204,42 @@ pub fn acknowledge(
         )));
     }
     Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+}
+
+/// Appends the notice, unless the member has signed one.
+fn sign_first_move(writer: &mut Writer, request: &AcknowledgeMove, reason: &str) -> Result<()> {
+    let session = writer.session();
+    let notice = with_move(session, request, |first| {
+        let is_signed = first
+            .acknowledgement()
+            .reasons
+            .contains_key(writer.member());
+        Ok((!is_signed).then(|| first.accepted_for(reason)))
+    })?;
+    let Some(notice) = notice else {
+        return Ok(());
+    };
+    let charter = session.loaded.tally.charter_in_force();
+    // The notice can name a start that only this clone knows so far.
+    for seen in session.unsigned(writer.member())? {
+        if matches!(seen, Seen::Start(_)) {
+            writer.append_uncounted(seen.on(charter))?;
+        }
+    }
+    writer.append_uncounted(notice.on(charter))
+}
+
+/// Returns the decision that a request is about. One that names nothing is about an open first move, if
+/// there is one.
+fn doubt_of(session: &Session, request: &AcknowledgeMove) -> Result<Option<Doubt>> {
+    if request.value.is_some() {
+        return named_doubt(session, request);
+    }
+    match with_move(session, request, |it| Ok(it.acknowledgement().counts())) {
+        Ok(false) => Ok(None),
+        Err(error) if error.code != Code::NotFound => Err(error),
+        Ok(true) | Err(_) => first_open_doubt(session, request),
+    }
 }
 
 /// Returns the values between which a move is shown. Without a known start, it begins at the last
@@ -220,8 +285,9 @@ fn with_move<T>(
     let first = match moves.as_slice() {
         [first] => first,
         [] => {
-            let message = "No ref was moved before its first decision, so there is nothing to \
-                           acknowledge. A decision ratifies or undoes any later move.";
+            let message = "No ref was moved before its first decision, and no decision differs \
+                           from its commits, so there is nothing to acknowledge. A decision ratifies \
+                           or undoes any later move.";
             return Err(Error::new(Code::NotFound, message).next(NextStep::Verify));
         }
         several => {

@@ -4,17 +4,19 @@
 use std::sync::Arc;
 
 use git_quorum_audit::account::starts::Values;
-use git_quorum_audit::account::{Account, Accountant, Books, CommitStatus, Row, Way};
-use git_quorum_audit::{Backing, Location, ObjectCheck, Verification};
+use git_quorum_audit::account::{Account, Accountant, Books};
+use git_quorum_audit::doubts::{Doubt, doubts};
+use git_quorum_audit::{Backing, Location, Verification};
 use git_quorum_core::charter::RefName;
-use git_quorum_core::consensus::Tally;
 use git_quorum_repository::repo::Ancestry;
 
 use super::account_view::{AccountView, list_commits};
 use super::books::open_books;
+use super::doubted::Doubted;
 use super::earlier::{Predecessor, earlier_ledgers};
 use super::examination::{Examination, Extent};
-use super::findings::model::AuditFinding;
+use super::findings::doubts::{doubted_decision, of_doubts};
+use super::findings::model::{AuditFinding, Basis};
 use super::findings::refs::{Classifier, of_starts};
 use super::findings::{changes, charters, ledger, names, rejections};
 use super::forge_moves::forge_moves;
@@ -66,13 +68,28 @@ pub(super) fn derive(
     let verification = material.verification;
     let predecessors = Predecessor::all(session)?;
     let books = open_books(session, &predecessors, present_values(material, &branches))?;
-    let changes = read_records(
+    let earlier = earlier_ledgers(session, &predecessors)?;
+    let tally = &session.loaded.tally;
+    let doubts = doubts(
+        tally,
+        books.objects,
+        &verification.decisions,
+        &verification.refs,
+    );
+    let mut doubted = Doubted::default();
+    doubted.add(tally, doubts.iter().cloned());
+    for (ledger, view) in predecessors.iter().zip(&earlier) {
+        doubted.add(&ledger.session.loaded.tally, view.doubts.iter().cloned());
+    }
+    let mut changes = read_records(
         session,
         &predecessors,
         &books,
         &verification.refs,
         &branches,
     )?;
+    doubted.mark_records(&mut changes.records);
+    doubted.mark_records(&mut changes.waiting);
     let mut freshness = Freshness::default();
     if !material.fetched.has_fetched {
         freshness = Freshness::of(session, &verification.refs, &branches, &changes.records)?;
@@ -92,7 +109,7 @@ pub(super) fn derive(
         branches,
         changes,
         faults: verification.faults.clone(),
-        earlier: earlier_ledgers(session, &predecessors)?,
+        earlier,
         accounts: Vec::new(),
         commits: None,
         findings: Vec::new(),
@@ -101,10 +118,11 @@ pub(super) fn derive(
         selection,
         material,
         books: &books,
+        doubts: &doubts,
         is_synced: knows_all_refs(session)?,
     };
     let ledgers = predecessors.iter().map(|it| &it.session).chain([session]);
-    derivation.complete(&mut found, RowFacts::read(ledgers.collect())?)?;
+    derivation.complete(&mut found, RowFacts::read(ledgers.collect(), &doubted)?)?;
     Ok(found)
 }
 
@@ -112,6 +130,8 @@ struct Derivation<'a> {
     selection: &'a Selection<'a>,
     material: &'a Material<'a>,
     books: &'a Books<'a>,
+    /// The doubts about the decisions of the latest ledger.
+    doubts: &'a [Doubt],
     /// Whether this repository is the home of the refs, or has synced with it.
     is_synced: bool,
 }
@@ -166,7 +186,12 @@ impl<'a> Derivation<'a> {
         findings.extend(charters::of_charters(books, selection));
         findings.extend(ledger::of_copy(selection.session, material.fetched)?);
         findings.extend(of_rejected);
-        findings.extend(changes::of_records(found, material.verification, selection));
+        findings.extend(changes::of_records(
+            found,
+            material.verification,
+            facts.doubted,
+            selection,
+        ));
         found.add_findings(findings);
         Ok(())
     }
@@ -195,8 +220,6 @@ impl<'a> Derivation<'a> {
             Detail::Findings => accountant.accounts_since_start(must_be_whole),
             Detail::Counts | Detail::Commits => accountant.accounts(must_be_whole),
         };
-        let tally = &selection.session.loaded.tally;
-        doubt_false_decisions(tally, material.verification, &mut accounts);
         // A row inherits only from earlier accounts, whose first moves are read by then.
         for account in &mut accounts {
             facts.read_first_move(books, &account.name);
@@ -262,8 +285,11 @@ impl<'a> Derivation<'a> {
             found,
             selection,
         };
-        let mut findings = Vec::new();
+        let mut findings = of_doubts(self.doubts, material.verification, selection);
         for violation in &material.verification.violations {
+            if doubted_decision(violation).is_some() {
+                continue;
+            }
             let failure = Failure::of(violation);
             match violation.place() {
                 Some((name, _)) if !selection.has_ref(name) => {}
@@ -294,7 +320,10 @@ impl<'a> Derivation<'a> {
                 .iter()
                 .flat_map(|it| classifier.of_branch(it)),
         );
-        findings.sort_by_key(|it| (!it.fails(), it.name.is_none()));
+        findings.sort_by_key(|it| {
+            let is_about_value = it.name.is_some() && !matches!(it.basis, Basis::Doubt(_));
+            (!it.fails(), !is_about_value)
+        });
         Ok(findings)
     }
 }
@@ -332,22 +361,6 @@ fn knows_all_refs(session: &Session) -> Result<bool> {
         }
         _ => true,
     })
-}
-
-/// No approval covers the commits of a decision that differ from what was decided.
-fn doubt_false_decisions(tally: &Tally, verification: &Verification, accounts: &mut [Account]) {
-    for decision in &verification.decisions {
-        if matches!(decision.objects, ObjectCheck::Differs(_)) {
-            let parts = tally.parts_or_itself(decision.proposal);
-            for Row { cause, .. } in accounts.iter_mut().flat_map(|it| &mut it.rows) {
-                if cause.way == Way::Decision
-                    && cause.decision.is_some_and(|it| parts.contains(&it))
-                {
-                    cause.status = CommitStatus::Unknown;
-                }
-            }
-        }
-    }
 }
 
 /// Drops what is about other refs or other times.

@@ -6,6 +6,7 @@
 //! one, because a broken or lost ledger is a reason to create a successor.
 
 use git_quorum_audit::cherry_picks::missing_first_version;
+use git_quorum_audit::doubts::{Doubt, doubts};
 use git_quorum_audit::{Location, RefAudit, Strictness, Violation, audit_ref};
 use git_quorum_core::consensus::{Fault, NotASuccessor};
 use git_quorum_core::id::EntryId;
@@ -27,6 +28,8 @@ pub struct EarlierLedger {
     /// The values of the refs in direct mode at the handover.
     pub values: Vec<RefAudit>,
     pub problems: Vec<EarlierProblem>,
+    /// Its mismatches. The handover excuses the decisions that cannot be compared.
+    pub doubts: Vec<Doubt>,
     /// `None` if this clone lacks the ledger.
     pub handover: Option<Consent>,
 }
@@ -73,6 +76,7 @@ impl EarlierLedger {
             decisions: 0,
             values: Vec::new(),
             problems: Vec::new(),
+            doubts: Vec::new(),
             handover: None,
         }
     }
@@ -176,6 +180,7 @@ impl Predecessor {
         for moved in unexplained_moves(session)? {
             problems.push(EarlierProblem::Move(Box::new(moved)));
         }
+        view.doubts = doubts(tally, objects, &found.decisions, &[]);
         view.decisions = found.decisions.len();
         view.values = found.refs;
         Ok(view)

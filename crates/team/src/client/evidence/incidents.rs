@@ -101,6 +101,8 @@ pub struct Incident {
     pub is_creation: bool,
     /// The start that it left. `None` unless it is the first move of the ref.
     pub left: Option<StartValue>,
+    /// A start that has its commits, and that other members refute. `None` if there is none.
+    pub false_start: Option<StartValue>,
     /// What the chain of decisions shows. `None` unless a decision has ratified or undone it.
     pub moved: Option<UnexplainedMove>,
     /// The remote-tracking branch that has it, if it happened on a copy that nobody asked about.
@@ -227,6 +229,7 @@ impl<'a> Incidents<'a> {
             return;
         }
         let incident = self.all.entry(key).or_default();
+        incident.false_start.clone_from(&first.false_start);
         if has_moved {
             incident.value = first.found;
             incident.left.clone_from(&first.start);

@@ -2,6 +2,7 @@
 
 pub mod account_view;
 pub mod acknowledge;
+pub mod acknowledge_decision;
 pub mod acknowledge_move;
 pub mod amendments;
 pub mod applied_rule;
@@ -15,6 +16,7 @@ pub mod compare;
 pub mod compat;
 pub mod consent;
 pub mod derivation;
+mod doubted;
 pub(crate) mod earlier;
 pub mod examination;
 pub mod explanation;

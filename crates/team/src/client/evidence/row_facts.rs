@@ -1,5 +1,5 @@
-//! Attaches acceptances, sightings and rejections to the rows of accounts. `why`, `verify` and `audit`
-//! all get them here, so they cannot disagree.
+//! Attaches doubts, acceptances, sightings and rejections to the rows of accounts. `why`, `verify` and
+//! `audit` all get them here, so they cannot disagree.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -12,6 +12,7 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{EntryId, Oid};
 
+use super::doubted::Doubted;
 use super::facts::signed_facts;
 use super::records::earlier_verdicts::of_undecided_commit;
 use crate::client::Result;
@@ -22,11 +23,12 @@ pub(super) struct RowFacts<'a> {
     pub ledgers: Vec<&'a Session>,
     pub first_moves: BTreeMap<RefName, FirstMove<'a>>,
     pub sightings: Vec<Arc<Sighted>>,
+    pub doubted: &'a Doubted,
     established: HashMap<Oid, Vec<Arc<Sighted>>>,
 }
 
 impl<'a> RowFacts<'a> {
-    pub fn read(ledgers: Vec<&'a Session>) -> Result<Self> {
+    pub fn read(ledgers: Vec<&'a Session>, doubted: &'a Doubted) -> Result<Self> {
         let mut sightings = Vec::new();
         for ledger in &ledgers {
             sightings.extend(ledger.sighted()?.into_iter().map(Arc::new));
@@ -44,6 +46,7 @@ impl<'a> RowFacts<'a> {
             ledgers,
             first_moves: BTreeMap::new(),
             sightings,
+            doubted,
             established,
         })
     }
@@ -57,6 +60,8 @@ impl<'a> RowFacts<'a> {
 
     /// Completes a row in the account of a ref.
     pub fn attach(&self, name: &RefName, row: &mut Row) -> Result<()> {
+        self.doubted.mark_cause(&mut row.cause);
+        row.doubt = self.doubted.behind(&row.cause).cloned();
         row.accepted = self.acceptance(name, &row.cause)?;
         for sighted in self.established.get(&row.commit).into_iter().flatten() {
             if [name, row.cause.origin(name)].contains(&&sighted.name) {

@@ -1,6 +1,7 @@
 //! `verify`: examines the values that a caller names, and finds the result and the next step.
 
 use git_quorum_audit::cherry_picks::missing_first_version;
+use git_quorum_audit::doubts::DoubtKind;
 use git_quorum_audit::{Backing, Location, Strictness, Verification, Violation};
 use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::landing::furthest;
@@ -12,12 +13,14 @@ use super::audited_decision::AuditedDecision;
 use super::derivation::{Detail, Material, derive};
 use super::examination::Examination;
 use super::findings::kind::FindingKind;
+use super::findings::model::Basis;
 use super::incidents::Outcome;
 use super::merges::branch::{BranchView, walk_afresh};
 use super::merges::report::ForgeReport;
 use super::selection::Selection;
 use super::values::{audited_values, back_by_earlier_decisions, ref_of_remote, resolve};
 use super::violation::{ViolationKind, last_decided, note_on_published_copy, verify_with_progress};
+use super::wording::doubts;
 use super::wording::incidents::way_out;
 use crate::client::session::published::Refresh;
 use crate::client::session::ref_choice::choose_ref;
@@ -267,8 +270,14 @@ fn verify_forge_branches(session: &Session, request: &Verify) -> Result<Vec<Bran
     Ok(branches)
 }
 
-/// Says how to end the first incident that only starts or a handover prove.
+/// Says how to end a mismatch, or else the first incident that only starts or a handover prove.
 fn first_way_out(examination: &Examination) -> Option<String> {
+    if let Some((finding, _)) = examination.failures().next()
+        && let Basis::Doubt(facts) = &finding.basis
+        && facts.doubt.kind() == DoubtKind::Mismatch
+    {
+        return Some(doubts::way_out(&facts.doubt));
+    }
     examination
         .incidents()
         .find_map(|(key, incident)| match incident.outcome {

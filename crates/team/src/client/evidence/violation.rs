@@ -30,7 +30,7 @@ pub enum ViolationKind {
     NothingLanded,
     /// The commits of a decision are not what was decided.
     DecisionDiffers,
-    /// The commits of a decision cannot be read, although a ref has its value.
+    /// The commits of a decision cannot be read, although a ref contains its value.
     DecisionUnreadable,
     /// A slot has several decisions.
     AgreementBroken,

@@ -3,7 +3,7 @@
 
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::obstacle_behind;
-use git_quorum_repository::store::{BindingError, check_binding};
+use git_quorum_repository::store::{BindingError, BoundField, check_binding};
 
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -49,6 +49,11 @@ impl Session {
 
 fn binding_failed(proposal: EntryId, error: BindingError) -> Error {
     match error {
+        BindingError::Objects(error) if error.is_about_content() => {
+            let message = format!("No member can check the proposed commits: {error}");
+            let field = BoundField::Change;
+            Error::new(Code::FalseProposal, message).next(NextStep::RejectFalse { proposal, field })
+        }
         BindingError::Objects(error) => {
             let message = format!(
                 "Some of the proposed commits are not in this repository, so it cannot check \

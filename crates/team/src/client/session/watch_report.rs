@@ -181,7 +181,7 @@ impl Session {
         let had_one = has_watched(&self.repo, member);
         for slot in tally.next_ref_slots() {
             for report in tally.rivals(&slot).filter_map(|it| tally.report(it.id)) {
-                if !report.has_quorum() {
+                if !report.meets_approval_rule() {
                     continue;
                 }
                 let waits_for_run = report.state == State::Open

@@ -2,6 +2,9 @@
 //! each approval lets in.
 
 mod ancestors;
+mod failed_reads;
+mod lower_changes;
+mod lying_voter;
 mod revisions;
 mod stacks;
 

@@ -186,9 +186,9 @@ impl Checks {
         let changes = situation.changes.iter();
         for retry in changes.flat_map(|it| due_retries(tally, it.id)) {
             let report = tally.report(retry.version);
-            let has_quorum = report.is_some_and(|it| it.has_quorum());
+            let is_approved = report.is_some_and(|it| it.meets_approval_rule());
             let priority = match planning.roster.testers.get(&retry.tester) {
-                Some(_) if has_quorum => Priority::Landing,
+                Some(_) if is_approved => Priority::Landing,
                 Some(tester) if tester.runs_early => Priority::Early,
                 _ => continue,
             };
@@ -212,7 +212,7 @@ impl Checks {
         for id in planning.situation.live.keys() {
             if let Some(report) = report_on_head(planning, *id)
                 && report.state == State::Open
-                && report.has_quorum()
+                && report.meets_approval_rule()
             {
                 self.run_due(planning, &report, Priority::Landing);
             }
@@ -420,7 +420,8 @@ pub(crate) fn candidates_for_landing(tally: &Tally) -> BTreeSet<EntryId> {
     let mut candidates = BTreeSet::new();
     for slot in tally.next_ref_slots() {
         for report in tally.rivals(&slot).filter_map(|it| tally.report(it.id)) {
-            if matches!(report.state, State::Open | State::Approved) && report.has_quorum() {
+            if matches!(report.state, State::Open | State::Approved) && report.meets_approval_rule()
+            {
                 candidates.insert(report.id);
             }
         }

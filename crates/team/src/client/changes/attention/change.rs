@@ -57,13 +57,13 @@ struct Change<'a> {
 impl Change<'_> {
     fn charter(&self) -> Option<Need> {
         let (tally, view) = (&self.session.loaded.tally, self.view);
-        let lacks_quorum = !self.has_quorum();
-        if !view.state.is_open() || (!lacks_quorum && self.own_requirements().next().is_none()) {
+        let lacks_approvals = !self.meets_approval_rule();
+        if !view.state.is_open() || (!lacks_approvals && self.own_requirements().next().is_none()) {
             return None;
         }
         // The digest says that she has seen the changes, so the details have all of them.
         let ruling = Ruling::Approve {
-            overrides: lacks_quorum,
+            overrides: lacks_approvals,
             seen: tally.dag().charter(view.id).map(|node| node.digest),
         };
         let reason = format!("{} proposes other rules", view.proposer);
@@ -150,7 +150,7 @@ impl Change<'_> {
     fn overriding(&self) -> Option<Need> {
         let status = &self.view.status;
         let reason = match &status.needs_person {
-            Some(why) if !self.has_quorum() => why.clone(),
+            Some(why) if !self.meets_approval_rule() => why.clone(),
             // Nobody revises what the forge has.
             _ if self.is_merge() && status.blocker == Some(Blocker::Objection) => {
                 "a reviewer objects to commits that the forge has already".to_owned()
@@ -209,7 +209,7 @@ impl Change<'_> {
     }
 
     /// Returns whether a quorum or an override backs the change, and no other member objects.
-    fn has_quorum(&self) -> bool {
+    fn meets_approval_rule(&self) -> bool {
         let (view, status) = (self.view, &self.view.status);
         status.objections.iter().all(|it| it.member == *self.owner)
             && (view.approvals.len() >= view.quorum || !status.overridden_by.is_empty())

@@ -195,7 +195,10 @@ impl<'a> Notice<'a> {
                 Self::Inherits(rejection)
             }
             NoticeKind::LacksHistory => Self::LacksHistory(rest.parse().ok()?),
-            NoticeKind::Start | NoticeKind::Sighting | NoticeKind::AcceptsMove => return None,
+            NoticeKind::Start
+            | NoticeKind::Sighting
+            | NoticeKind::AcceptsMove
+            | NoticeKind::AcceptsDecision => return None,
             NoticeKind::TeamSettings => {
                 let (version, toml) = rest.split_once('\n')?;
                 toml.parse::<DocumentMut>().ok()?;

@@ -8,6 +8,8 @@ use git_quorum_repository::store::{DecidedAncestor, NamedCommit};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::doubted_base::{DoubtedBase, approved_start};
+use super::unchecked::Unchecked;
 use crate::client::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::error::Result;
@@ -30,6 +32,12 @@ pub struct Background {
     /// The decided commit on which a new ref builds. Files and patch then start there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub builds_on: Option<DecidedAncestor>,
+    /// A decision below it that does not count as approved. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubted: Option<DoubtedBase>,
+    /// What could not be found out. Absent if all could be read.
+    #[serde(default, skip_serializing_if = "Unchecked::is_empty")]
+    pub unchecked: Unchecked,
 }
 
 /// An undecided change inside another one.
@@ -50,8 +58,16 @@ impl Background {
     /// Finds the background of a proposal, as far as its commits are here.
     pub fn of(session: &Session, view: &ProposalView) -> Result<Self> {
         let revised = Vec::from_iter(replaced_changes(&session.loaded.tally, view.change_id));
+        let doubted = DoubtedBase::of(session, view)?;
+        let mut unchecked = Unchecked::default();
+        let inside = unchecked.or_empty(
+            "whether it contains other changes",
+            session
+                .loaded
+                .changes_inside(view.id, approved_start(doubted, view)),
+        );
         let mut changes = Vec::new();
-        for change_id in session.loaded.changes_inside(view.id, review_base(view)) {
+        for change_id in inside {
             let other = session.view(session.latest_version(change_id))?;
             changes.push(ContainedChange {
                 change_id,
@@ -61,24 +77,44 @@ impl Background {
             });
         }
         changes.sort_by_key(|change| change.rejections.is_empty());
-        Ok(Self {
+        let mut background = Self {
             accepts: view.accepts,
             contains: (!changes.is_empty()).then(|| Bounded::first(changes, SHOWN)),
             target: session.loaded.named_commit(view.id),
-            builds_on: decided_ancestor(session, view),
-        })
+            builds_on: None,
+            doubted,
+            unchecked,
+        };
+        if !background.starts_before_doubt() {
+            background.builds_on = decided_ancestor(session, view);
+        }
+        Ok(background)
     }
 
     /// Returns the value at which the whole patch of the proposal starts.
     #[doc(hidden)]
     pub fn patch_start(&self, view: &ProposalView) -> Option<Oid> {
-        review_base(view).or(self.builds_on.as_ref().map(|it| it.commit))
+        approved_start(self.doubted, view).or(self.builds_on.as_ref().map(|it| it.commit))
+    }
+
+    /// Returns whether files and patch start before a decision that does not count as approved.
+    #[doc(hidden)]
+    pub fn starts_before_doubt(&self) -> bool {
+        self.doubted.is_some_and(|it| it.is_in_patch)
+    }
+
+    /// Returns what its reader must be warned of, a sentence each.
+    #[doc(hidden)]
+    pub fn warnings(&self) -> Vec<String> {
+        let doubt = self.doubted.iter().map(DoubtedBase::warning);
+        doubt.chain(self.unchecked.sentences().to_vec()).collect()
     }
 
     /// Returns whether the proposal only gives a new name to a commit that a quorum has decided.
     /// `from` is the value that it replaces.
     pub fn names_decided_commit(&self, from: Option<Oid>) -> bool {
         from.is_none()
+            && !self.starts_before_doubt()
             && self
                 .target
                 .as_ref()
@@ -95,7 +131,7 @@ pub(super) fn decided_ancestor(session: &Session, view: &ProposalView) -> Option
     session.loaded.decided_ancestor(name, view.to?)
 }
 
-/// The value from which reviewers read a change. Nobody has reviewed a move that it accepts.
+/// The last decided value on which a change builds. Nobody has reviewed a move that it accepts.
 pub fn review_base(view: &ProposalView) -> Option<Oid> {
     view.accepts.map_or(view.from, |accepted| accepted.decided)
 }

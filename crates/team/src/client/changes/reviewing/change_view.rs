@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::doubts::DoubtKind;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
@@ -13,14 +14,17 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::background::review_base;
+use super::changed_below::{ChangeBelow, changed_below};
 use super::cited_lines::CitedLine;
 use super::commit_messages::{CommitMessage, commit_messages, tag_message};
 use super::diff::{patch_of, step_of_reader};
+use super::doubted_base::{DoubtedBase, approved_start};
 use super::earlier_changes::{EarlierChange, earlier_changes};
 use super::facts::{Facts, removed_since};
 use super::history::{history_only, named_files};
 use super::show::{AboutProposal, Shown, show_to};
 use super::shown_rejections::ShownRejections;
+use super::unchecked::Unchecked;
 use crate::client::answer::Answer;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::{Blocker, Duty};
@@ -139,6 +143,14 @@ pub struct ReviewMaterial {
     /// or has reviewed this version, unless she asks for all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub patch: Option<PatchView>,
+    /// The whole patch from the value that the proposal expects the ref to have. Absent unless `patch`
+    /// starts at another value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub patch_from_ref: Option<PatchView>,
+    /// The lower changes in which it differs from the version at which a shortened patch starts. Their
+    /// files have their whole patches. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changed_below: Vec<ChangeBelow>,
     /// Why its patch, its commits or its warnings are missing. Absent if all could be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unreadable: Option<String>,
@@ -185,15 +197,17 @@ impl ReviewMaterial {
     fn add_facts(&mut self, session: &Session, first: EntryId) {
         self.facts = Facts::of(session, first);
         if let Some(oldest) = replaced_changes(&session.loaded.tally, first).last() {
-            // As with the other facts, the review goes on if the commits are too large to compare.
-            let lines = removed_since(session, oldest, first).unwrap_or_default();
+            let lines = self.facts.unchecked.or_empty(
+                "whether it removes lines that landed after its first version",
+                removed_since(session, oldest, first),
+            );
             self.removed_lines = Bounded::first(lines, SHOWN);
         }
     }
 }
 
 impl PatchView {
-    pub(super) fn of(patch: &Patch, since: Option<EntryId>, extent: Extent) -> Result<Self> {
+    pub(crate) fn of(patch: &Patch, since: Option<EntryId>, extent: Extent) -> Result<Self> {
         let shown = patch.text(TextOptions::up_to(extent.patch_bytes()))?;
         Ok(Self {
             since,
@@ -210,11 +224,21 @@ pub(crate) fn facts_for_author(session: &Session, change: &ProposalView) -> Resu
     let mut material = ReviewMaterial::default();
     material.add_facts(session, change.change_id);
     let mut sentences = Vec::new();
+    if let Some(doubted) = DoubtedBase::of(session, change)?
+        && (doubted.is_in_patch || doubted.kind == DoubtKind::Mismatch)
+    {
+        sentences.push(doubted.warning());
+    }
     for (fact, items) in material.facts_about_files() {
         let items = quote::first_few(items.iter().map(|it| quote::line(it)), FACTS_NAMED);
         sentences.push(format!("Reviewers will see that {fact}: {items}"));
     }
-    let history = history_only(session, span_of(change), None, HistoryLimits::SHORT)?;
+    let history = history_only(
+        session,
+        span_of(session, change)?,
+        None,
+        HistoryLimits::SHORT,
+    )?;
     sentences.extend(named_files(&history).map(|files| {
         format!(
             "Reviewers will see that its commits add lines which its result lacks, and which would \
@@ -224,11 +248,11 @@ pub(crate) fn facts_for_author(session: &Session, change: &ProposalView) -> Resu
     Ok(sentences)
 }
 
-fn span_of(change: &ProposalView) -> Span {
-    Span {
-        from: review_base(change),
+fn span_of(session: &Session, change: &ProposalView) -> Result<Span> {
+    Ok(Span {
+        from: approved_start(DoubtedBase::of(session, change)?, change),
         to: change.to,
-    }
+    })
 }
 
 /// Shows the entry or proposal with these digits. Notes which earlier rejections the member has
@@ -267,7 +291,9 @@ pub fn change_view(
 /// Returns the part of the material that needs no commits.
 fn discussion(session: &Session, about: &AboutProposal, reader: Reader<'_>) -> ReviewMaterial {
     let proposal = &about.proposal;
-    let earlier = earlier_changes(session, proposal.id, reader.extent.earlier_changes());
+    let mut unchecked = Unchecked::default();
+    let limit = reader.extent.earlier_changes();
+    let earlier = earlier_changes(session, proposal.id, limit, &mut unchecked);
     if let Some(member) = reader.member {
         let applying = earlier.shown.iter().filter(|it| it.applies);
         let rejections = applying.flat_map(|it| &it.rejections);
@@ -283,6 +309,7 @@ fn discussion(session: &Session, about: &AboutProposal, reader: Reader<'_>) -> R
         cited_lines: Vec::from_iter(entries.into_iter().flat_map(|it| session.cited_lines(it))),
         revises: replaced_changes(&session.loaded.tally, proposal.id).next(),
         earlier,
+        warnings: unchecked.sentences().to_vec(),
         ..ReviewMaterial::default()
     }
 }
@@ -323,12 +350,18 @@ fn read_commits(
     let since = reader
         .since
         .or(material.patch.as_ref().and_then(|it| it.since));
+    if let Some(old) = since {
+        material.changed_below = changed_below(&session.loaded.tally, old, proposal.id);
+    }
+    if material.patch.is_some() || since.is_some() {
+        material.patch_from_ref = patch_from_ref(session, about, reader.extent)?;
+    }
     let mut approved = None;
     if let Some(old) = since
         && let Some(member) = reader.member.filter(|it| **it != proposal.proposer)
     {
         if session.loaded.tally.opinion(member, old) == Some(Verdict::Approve) {
-            approved = Some(span_of(&session.view_without_rivals(old)?));
+            approved = Some(span_of(session, &session.view_without_rivals(old)?)?);
         } else if !is_only_a_name {
             // She may have stopped reading at the first fault.
             material.not_repeated = not_repeated(session, proposal, old)?;
@@ -340,16 +373,35 @@ fn read_commits(
     }
     let start = about.background.patch_start(&first);
     material.commits = commit_messages(objects, start, to, reader.extent.commits())?;
-    material.history_only =
-        history_only(session, span_of(&first), approved, reader.extent.history())?;
+    let span = span_of(session, &first)?;
+    material.history_only = history_only(session, span, approved, reader.extent.history())?;
     if proposal.is_under_way() || proposal.state.is_lost() {
         material.add_facts(session, first.id);
-        material.warnings = session.warnings(&first)?;
+        let unchecked = material.facts.unchecked.sentences();
+        material.warnings.extend_from_slice(unchecked);
+        material.warnings.extend(session.warnings(&first)?);
         material
             .warnings
             .extend(session.conflicts_with_open_changes(proposal)?);
     }
     Ok(())
+}
+
+/// Returns what a proposal does to the value that it expects, if its patch starts elsewhere. A gate
+/// lets that difference in, and a renewal carries it.
+fn patch_from_ref(
+    session: &Session,
+    about: &AboutProposal,
+    extent: Extent,
+) -> Result<Option<PatchView>> {
+    let proposal = &about.proposal;
+    if proposal.from.is_none() || proposal.from == about.background.patch_start(proposal) {
+        return Ok(None);
+    }
+    let patch = session
+        .repo
+        .patch(proposal.from, proposal.to, Pathspecs::default())?;
+    PatchView::of(&patch, None, extent).map(Some)
 }
 
 /// Returns the files whose whole patches the difference from the version `old` lacks.

@@ -9,10 +9,13 @@ use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::background::{Background, decided_ancestor, review_base};
+use super::background::Background;
+use super::changed_below::{changed_below, paths_below};
+use super::doubted_base::{DoubtedBase, approved_start};
 use super::history::{history_only, named_files};
 use super::show::charter_difference;
 use super::shown_commits::record_shown;
+use super::unchecked::Unchecked;
 use crate::client::answer::Answer;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::error::{Error, Result};
@@ -108,7 +111,7 @@ pub fn diff_with(
         step_after_look(session, id)?
     };
     let note = if patch.is_some() {
-        note_on_history(session, &proposal)
+        note_on_history(session, &proposal, &view.background)
     } else {
         None
     };
@@ -136,16 +139,26 @@ pub(crate) fn note_on_lower(session: &Session, id: EntryId, first_words: &str) -
 }
 
 /// Points a reader of the patch to the lines that no patch has.
-fn note_on_history(session: &Session, proposal: &ProposalView) -> Option<Note> {
+fn note_on_history(
+    session: &Session,
+    proposal: &ProposalView,
+    background: &Background,
+) -> Option<Note> {
     if !proposal.is_under_way() {
         return None;
     }
     let change = Span {
-        from: review_base(proposal),
+        from: approved_start(background.doubted, proposal),
         to: proposal.to,
     };
-    // The patch is of use without the note, and `show` reports what cannot be read.
-    let history = history_only(session, change, None, HistoryLimits::SHORT).ok()?;
+    let mut unchecked = Unchecked::default();
+    let history = unchecked.or_empty(
+        "whether its commits add lines that the patch lacks",
+        history_only(session, change, None, HistoryLimits::SHORT),
+    );
+    if let Some(why) = unchecked.sentences().first() {
+        return Some(Note::ToDo(why.clone()));
+    }
     Some(Note::ToDo(format!(
         "Its commits also add lines that the patch lacks, and that would stay in the history: {}\n\
          To read them: git quorum show {} --full",
@@ -163,14 +176,23 @@ pub fn patch_of(
 ) -> Result<Patch> {
     let new = checked_span(session, proposal)?;
     let Some(since) = since else {
-        let start = decided_ancestor(session, proposal).map_or(new.from, |it| Some(it.commit));
+        let start = match new.from {
+            Some(start) => Some(start),
+            None => Background::of(session, proposal)?.patch_start(proposal),
+        };
         return Ok(session.repo.patch(start, new.to, pathspecs)?);
     };
     let old = checked_span(session, &session.view(since)?)?;
     let (_, charter) = session.charter()?;
-    // A forge merges by lines whatever the charter says.
-    let merges_lines =
-        |path: &[u8]| proposal.status.is_for_forge || charter.merging_of(path).is_some();
+    let below = paths_below(
+        session,
+        &changed_below(&session.loaded.tally, since, proposal.id),
+    );
+    let merges_lines = |path: &[u8]| {
+        // A forge merges by lines whatever the charter says.
+        (proposal.status.is_for_forge || charter.merging_of(path).is_some())
+            && below.as_ref().is_some_and(|paths| !paths.contains(path))
+    };
     Ok(session
         .repo
         .patch_of_revision(old, new, merges_lines, pathspecs)?)
@@ -186,7 +208,7 @@ pub fn checked_span(session: &Session, proposal: &ProposalView) -> Result<Span> 
     if readable != proposal.id {
         return checked_span(session, &session.view(readable)?);
     }
-    let from = review_base(proposal);
+    let from = approved_start(DoubtedBase::of(session, proposal)?, proposal);
     let to = proposal.to;
     if let Some(commit) = to {
         check_not_dropped(session, proposal.id, commit)?;

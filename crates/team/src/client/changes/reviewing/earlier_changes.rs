@@ -14,6 +14,7 @@ use serde::Serialize;
 use super::earlier_rejections::{EarlierRejection, Link, RejectionSearch};
 use super::request_versions::{SignedReview, rejections_of_version, reviews_of_version};
 use super::shown_rejections::ShownRejections;
+use super::unchecked::Unchecked;
 use crate::client::changes::messages::notices::standing_comments;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::excerpt::{REASON, start_of};
@@ -103,10 +104,13 @@ pub(super) fn earlier_changes(
     session: &Session,
     id: EntryId,
     limit: usize,
+    unchecked: &mut Unchecked,
 ) -> Bounded<EarlierChange> {
     let tally = &session.loaded.tally;
     let first = tally.first_version(id);
-    let rejections = RejectionSearch::new(tally, session.loaded.objects()).all(id);
+    let mut search = RejectionSearch::new(tally, session.loaded.objects());
+    let rejections = search.all(id);
+    unchecked.or_empty("whether it repeats a rejected change", search.finish());
     let mut changes = rejected_changes(tally, &rejections, Some(first));
     for old in replaced_changes(tally, first) {
         if changes.iter().all(|it| it.change_id != old)

@@ -9,7 +9,7 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::RefProposal;
 use git_quorum_repository::repo::objects::patch::Span;
-use git_quorum_repository::repo::{Ancestry, Objects, RepoError};
+use git_quorum_repository::repo::{Ancestry, Objects, RepoError, if_here, if_usable};
 use git_quorum_repository::store::Loaded;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -58,13 +58,15 @@ pub enum Link {
 
 /// A search for earlier rejections. Keep it for many changes, because it caches what it reads.
 ///
-/// Objects that cannot be read match nothing. Servers drop the commits of rejected changes, and the
-/// ledger alone still shows replacements and equal changes.
+/// Missing objects match nothing. Servers drop the commits of rejected changes, and the ledger alone
+/// still shows replacements and equal changes. After any other failed read, the search goes on and
+/// keeps the error.
 pub(crate) struct RejectionSearch<'a> {
     tally: &'a Tally,
     ancestry: Ancestry<'a>,
     /// The author's own commit of each rejected change.
     authors_commits: HashMap<EntryId, Option<Oid>>,
+    failure: Option<RepoError>,
 }
 
 impl<'a> RejectionSearch<'a> {
@@ -73,6 +75,23 @@ impl<'a> RejectionSearch<'a> {
             tally,
             ancestry: Ancestry::new(objects),
             authors_commits: HashMap::new(),
+            failure: None,
+        }
+    }
+
+    /// Fails if a read has failed, so that the results may lack a rejection.
+    pub fn finish(self) -> Result<(), RepoError> {
+        self.failure.map_or(Ok(()), Err)
+    }
+
+    /// Returns an empty value in place of an error, and keeps that for [`Self::finish`].
+    fn or_empty<T: Default>(&mut self, read: Result<T, RepoError>) -> T {
+        match if_here(read) {
+            Ok(found) => found.unwrap_or_default(),
+            Err(error) => {
+                self.failure.get_or_insert(error);
+                T::default()
+            }
         }
     }
 
@@ -90,7 +109,8 @@ impl<'a> RejectionSearch<'a> {
     pub fn all(&mut self, id: EntryId) -> Vec<EarlierRejection<'a>> {
         let first = self.tally.first_version(id);
         let mut links = self.exact_links(first);
-        for old in self.repeated_in(first).unwrap_or_default() {
+        let repeated = self.repeated_in(first);
+        for old in self.or_empty(repeated) {
             links.entry(old).or_insert(Link::Fingerprint);
         }
         self.rejections(id, &links)
@@ -108,7 +128,8 @@ impl<'a> RejectionSearch<'a> {
         for old in earlier_versions(tally, first) {
             links.entry(old).or_insert(Link::Replaced);
         }
-        for old in self.brought_in(first, change).unwrap_or_default() {
+        let brought = self.brought_in(first, change);
+        for old in self.or_empty(brought) {
             links.entry(old).or_insert(Link::Commit);
         }
         links
@@ -173,7 +194,7 @@ impl<'a> RejectionSearch<'a> {
     }
 
     /// Returns the recent rejected changes whose edits a change makes again.
-    fn repeated_in(&self, first: EntryId) -> Result<Vec<EntryId>, RepoError> {
+    fn repeated_in(&mut self, first: EntryId) -> Result<Vec<EntryId>, RepoError> {
         let tally = self.tally;
         let objects = self.ancestry.objects();
         let mut found = Vec::new();
@@ -184,8 +205,9 @@ impl<'a> RejectionSearch<'a> {
         for id in tally.rejected_up_to(first).take(RECENT_CHANGES) {
             if id != first
                 && let Some(old) = tally.ref_change(id).filter(|it| edits_a_branch(it))
-                && let Ok(old_files) = objects.changed_files(old.from, old.to)
-                && objects.repeats_edits(&files, &old_files).unwrap_or(false)
+                && let Some(old_files) =
+                    self.or_empty(if_usable(objects.changed_files(old.from, old.to)))
+                && self.or_empty(objects.repeats_edits(&files, &old_files))
             {
                 found.push(id);
             }

@@ -11,12 +11,13 @@ use git_quorum_repository::repo::objects::changed_lines::LineCounts;
 use git_quorum_repository::repo::objects::patch::{
     FileChange, LineKind, NumberedFile, Pathspecs, Span,
 };
-use git_quorum_repository::repo::{Objects, Repo};
+use git_quorum_repository::repo::{Objects, Repo, if_here, if_usable};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::edit::Edit;
 use super::swallowed::swallowed_edits;
+use super::unchecked::Unchecked;
 use crate::client::Result;
 use crate::client::changes::checks::earlier_failures::{EarlierFailure, earlier_failures};
 use crate::client::changes::checks::test_edits::test_edits;
@@ -70,6 +71,9 @@ pub struct Facts {
     pub test_edits: Vec<String>,
     /// The files that decide how tests run, and that it has edited since a failure.
     pub test_setup_edits: Vec<String>,
+    /// The facts that could not be computed, and why. Absent if all could.
+    #[serde(default, skip_serializing_if = "Unchecked::is_empty")]
+    pub unchecked: Unchecked,
 }
 
 impl Facts {
@@ -86,16 +90,19 @@ impl Facts {
             from: change.from,
             to: change.to,
         };
-        Self {
-            // As with the other facts, the review goes on if the commits cannot be compared.
-            swallowed_edits: swallowed_edits(session, id).unwrap_or_default(),
-            earlier_failures: failures.iter().map(failure_text).collect(),
-            test_setup_edits: match failures.first() {
-                Some(last) => setup_edits_after(session, last, change).unwrap_or_default(),
-                None => Vec::new(),
-            },
-            ..Self::of_files(session, span)
+        let mut facts = Self::of_files(session, span);
+        facts.earlier_failures = failures.iter().map(failure_text).collect();
+        facts.swallowed_edits = facts.unchecked.or_empty(
+            "whether it undoes edits of open changes",
+            swallowed_edits(session, id),
+        );
+        if let Some(last) = failures.first() {
+            facts.test_setup_edits = facts.unchecked.or_empty(
+                "whether it has edited how the tests run",
+                setup_edits_after(session, last, change),
+            );
         }
+        facts
     }
 
     /// Computes the facts that need no proposal.
@@ -103,12 +110,19 @@ impl Facts {
         let (Some(from), Some(to)) = (change.from, change.to) else {
             return Self::default();
         };
-        // Old commits may be gone, or too large to compare. The review goes on without that fact.
-        let edits =
-            test_edits(session.loaded.objects(), change.from, change.to).unwrap_or_default();
+        let mut unchecked = Unchecked::default();
+        let edits = unchecked.or_empty(
+            "whether it edits existing tests",
+            test_edits(session.loaded.objects(), change.from, change.to),
+        );
+        let undone_commits = unchecked.or_empty(
+            "whether it undoes recent commits",
+            undone_commits(&session.repo, from, to),
+        );
         Self {
-            undone_commits: undone_commits(&session.repo, from, to).unwrap_or_default(),
+            undone_commits,
             test_edits: edits.iter().map(ToString::to_string).collect(),
+            unchecked,
             ..Self::default()
         }
     }
@@ -135,7 +149,7 @@ pub fn removed_since(session: &Session, old: EntryId, new: EntryId) -> Result<Ve
     let landed = numbered(before.from, now.from)?;
     let own = numbered(now.from, now.to)?;
     // Servers drop the commits of replaced versions.
-    let earlier = numbered(before.from, before.to).unwrap_or_default();
+    let earlier = if_usable(numbered(before.from, before.to))?.unwrap_or_default();
     // To put one side of a conflict in place of the other one is no rewrite.
     let sides = lines_of(&landed, is_removed).chain(lines_of(&earlier, is_added));
     let sides = HashSet::from_iter(sides.map(str::trim));
@@ -283,12 +297,14 @@ fn setup_edits_after(
     let objects = session.loaded.objects();
     let steps = session.charter()?.1.workflow().steps.iter();
     let commands = Vec::from_iter(steps.filter_map(|it| it.run.as_deref()));
-    let since = BTreeSet::from_iter(objects.changed_paths(failure.proposed.to, change.to)?);
+    // Servers drop the commit that has failed. Any file of the change may then be new since.
+    let since = if_here(objects.changed_paths(failure.proposed.to, change.to))?;
+    let since = since.map(BTreeSet::from_iter);
     let mut lines = Vec::new();
     // Only the paths of the change count, because the branch may have edited others.
     for bytes in objects.changed_paths(change.from, change.to)? {
         let path = String::from_utf8_lossy(&bytes);
-        if since.contains(&bytes) && is_test_setup(&path, &commands) {
+        if since.as_ref().is_none_or(|it| it.contains(&bytes)) && is_test_setup(&path, &commands) {
             let path = quote::path(&*path);
             lines.push(format!(
                 "{path}, after the check {} failed",

@@ -5,22 +5,25 @@ use git_quorum_core::consensus::ConditionKind;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 
-use crate::client::Code;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::design::is_design_decision;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
+use crate::client::{Code, NextStep};
 
 /// Refuses an approval, or a report on `check`, that cannot count any more: the member has taken
-/// the earlier ones back for good.
+/// the earlier ones back for good, or has written the change with an earlier key.
 pub fn check_may_still_count(
     writer: &Writer,
     id: EntryId,
     check: Option<&MemberName>,
 ) -> Result<()> {
     let session = writer.session();
+    if check.is_none() {
+        check_not_author_with_new_key(writer, id)?;
+    }
     if !session
         .loaded
         .tally
@@ -39,6 +42,20 @@ pub fn check_may_still_count(
     );
     let next = session.after_objection(&session.view(id)?, Some(writer.member()));
     Err(Error::new(Code::TakenBack, message).next(next))
+}
+
+fn check_not_author_with_new_key(writer: &Writer, id: EntryId) -> Result<()> {
+    let session = writer.session();
+    let tally = &session.loaded.tally;
+    if !tally.counts_only_with_new_key(tally.charter_in_force(), id, writer.member()) {
+        return Ok(());
+    }
+    let message = format!(
+        "{} was written under your earlier key, so it needs the approval of another member. A new \
+         key does not make you another person. Nothing was signed.",
+        session.change_id(id).short()
+    );
+    Err(Error::new(Code::WouldNotCount, message).next(NextStep::Status(id)))
 }
 
 /// Notes for a member that has just judged a proposal: its word is final, or comes too late.

@@ -2,12 +2,15 @@
 
 pub mod background;
 pub mod change_view;
+pub mod changed_below;
 pub(crate) mod cited_answers;
 pub mod cited_lines;
 pub mod comment;
 pub mod comments;
 pub(crate) mod commit_messages;
+mod compared;
 pub mod diff;
+pub mod doubted_base;
 pub mod earlier_changes;
 pub mod earlier_rejections;
 mod edit;
@@ -35,5 +38,6 @@ pub(crate) mod shown_rejections;
 pub mod since;
 mod swallowed;
 pub mod unchanged_levels;
+pub mod unchecked;
 pub mod whole_review;
 pub mod withdrawn;

@@ -43,6 +43,7 @@ fn read_move(
     let rejected = rejected_changes(&session.loaded.tally, &rejections, None);
     material.earlier = Bounded::first(rejected, usize::MAX);
     material.facts = Facts::of_files(session, span);
+    material.warnings = material.facts.unchecked.sentences().to_vec();
     let patch = session
         .repo
         .patch(span.from, span.to, Pathspecs::default())?;

@@ -8,9 +8,10 @@ use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::objects::patch::{FileChange, Span};
-use git_quorum_repository::repo::{Ancestry, Objects, RepoError};
+use git_quorum_repository::repo::{Ancestry, Objects, if_usable};
 
 use super::background::review_base;
+use super::doubted_base::DoubtedBase;
 use super::edit::Edit;
 use super::history::new_commits;
 use crate::client::Result;
@@ -59,17 +60,24 @@ pub(crate) fn note_on_withheld_approval(session: &Session, change: EntryId) -> O
     ))
 }
 
-/// Returns an undecided change of another member from which `id` has work that its author must read.
+/// Returns an undecided change of another member, or a decision in doubt, from which `id` has work that
+/// its author must read.
 fn others_work(session: &Session, member: &MemberName, id: EntryId) -> Result<Option<EntryId>> {
     let tally = &session.loaded.tally;
     let Some(change) = tally.ref_change(id) else {
         return Ok(None);
     };
+    let view = session.view_without_rivals(id)?;
+    if let Some(doubted) = DoubtedBase::of(session, &view)?
+        && doubted.is_in_patch
+    {
+        return Ok(Some(doubted.decision));
+    }
     let mut branches = session.protected_branches()?;
     branches.remove(&change.name);
     let mut landed = Vec::from_iter(branches.values().copied());
     // A forced move may have dropped the value that was decided last.
-    if let Some(base) = review_base(&session.view_without_rivals(id)?)
+    if let Some(base) = review_base(&view)
         && session.loaded.objects().contains(base)?
     {
         landed.push(base);
@@ -192,7 +200,7 @@ enum Origin {
 struct Work<'a> {
     session: &'a Session,
     by_author: BTreeMap<String, Vec<Heading>>,
-    traces: BTreeMap<Oid, BTreeSet<Trace>>,
+    traces: BTreeMap<Oid, Option<BTreeSet<Trace>>>,
 }
 
 impl<'a> Work<'a> {
@@ -224,7 +232,13 @@ impl<'a> Work<'a> {
                 for own in own_commits {
                     let traces = self.traces.entry(own.commit);
                     let ours = traces.or_insert_with(|| traces_of(objects, own));
-                    shared.extend(theirs.intersection(ours).cloned());
+                    match (&theirs, &*ours) {
+                        (Some(theirs), Some(ours)) => {
+                            shared.extend(theirs.intersection(ours).cloned());
+                        }
+                        // What cannot be compared may be a copy.
+                        _ => shared.extend([Trace::Commit(commit)]),
+                    }
                 }
             }
         }
@@ -244,13 +258,13 @@ fn commits_in(session: &Session, id: EntryId) -> Result<BTreeSet<Oid>> {
     else {
         return Ok(BTreeSet::new());
     };
-    let Some(last) = if_here(objects.peel(to))? else {
+    let Some(last) = if_usable(objects.peel(to))? else {
         return Ok(BTreeSet::new());
     };
     // Its author chooses `from`. She could name no commit, or hide even the last one behind it.
     let mut found = None;
     if from.is_some() {
-        found = if_here(Ancestry::new(objects).latest_new(last, from, usize::MAX))?;
+        found = if_usable(Ancestry::new(objects).latest_new(last, from, usize::MAX))?;
     }
     let commits = match found {
         Some((commits, _)) => commits,
@@ -265,17 +279,6 @@ fn commits_in(session: &Session, id: EntryId) -> Result<BTreeSet<Oid>> {
     Ok(commits.into_iter().chain([last]).collect())
 }
 
-/// Returns `None` in place of the error that this clone has no such commit.
-fn if_here<T>(read: std::result::Result<T, RepoError>) -> Result<Option<T>> {
-    match read {
-        Ok(value) => Ok(Some(value)),
-        Err(RepoError::Missing(_) | RepoError::Shallow(_) | RepoError::Malformed { .. }) => {
-            Ok(None)
-        }
-        Err(error) => Err(error.into()),
-    }
-}
-
 /// What a commit says about itself.
 struct Heading {
     commit: Oid,
@@ -287,7 +290,7 @@ struct Heading {
 impl Heading {
     /// Returns `None` if this clone has no such commit.
     fn of(objects: &Objects, commit: Oid) -> Result<Option<Self>> {
-        let text = if_here(CommitText::as_stored(objects, commit))?;
+        let text = if_usable(CommitText::as_stored(objects, commit))?;
         Ok(text.map(|text| Self {
             commit,
             author: text.header("author").unwrap_or_default().to_owned(),
@@ -296,11 +299,12 @@ impl Heading {
     }
 }
 
-fn traces_of(objects: &Objects, heading: &Heading) -> BTreeSet<Trace> {
-    // Another member's commit must not fail the command. If it is too large, only its id counts.
-    let mut traces = traces_of_files(objects, heading).unwrap_or_default();
+/// Returns `None` if the files of the commit cannot be compared.
+fn traces_of(objects: &Objects, heading: &Heading) -> Option<BTreeSet<Trace>> {
+    // Another member's commit must not fail the command. The caller withholds the approval instead.
+    let mut traces = traces_of_files(objects, heading).ok()?;
     traces.insert(Trace::Commit(heading.commit));
-    traces
+    Some(traces)
 }
 
 fn traces_of_files(objects: &Objects, heading: &Heading) -> Result<BTreeSet<Trace>> {

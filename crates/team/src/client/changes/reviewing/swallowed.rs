@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::objects::patch::FileChange;
-use git_quorum_repository::repo::{Ancestry, ChangedFile, Objects};
+use git_quorum_repository::repo::{Ancestry, ChangedFile, Objects, if_usable};
 use git_quorum_repository::store::has_edits;
 
 use super::edit::Edit;
@@ -37,11 +37,10 @@ pub(super) fn swallowed_edits(session: &Session, id: EntryId) -> Result<Vec<Stri
             && !change.is_renewal_or_batch()
             && !tally.is_withdrawn(other)
         {
-            // A change whose commits cannot be read must not hide what the others show.
-            let shared = ancestry.new_among(&inner, theirs, change.from);
+            let shared = if_usable(ancestry.new_among(&inner, theirs, change.from))?;
             let results = Results { ours: to, theirs };
             for commit in shared.unwrap_or_default() {
-                for file in results.undone_in(objects, commit).unwrap_or_default() {
+                for file in results.undone_in(objects, commit)? {
                     files.insert(format!("{} edits {}", other.short(), file.label));
                     lines.extend(file.lines);
                 }

@@ -325,7 +325,9 @@ impl Session {
     /// Names the other changes that would land with a proposal. `None` if there are none.
     fn contained_in_words(&self, task: &Task) -> Option<String> {
         let from = self.loaded.tally.ref_change(task.proposal)?.from;
-        let mut inside = self.loaded.changes_inside(task.proposal, from);
+        let Ok(mut inside) = self.loaded.changes_inside(task.proposal, from) else {
+            return Some("may contain other changes".to_owned());
+        };
         for old in replaced_changes(&self.loaded.tally, task.change_id) {
             inside.remove(&old);
         }

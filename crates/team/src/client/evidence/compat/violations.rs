@@ -1,6 +1,7 @@
 //! The released list of violations, which follows from the findings that fail.
 
 use git_quorum_audit::Location;
+use git_quorum_audit::doubts::DoubtKind;
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
@@ -32,7 +33,8 @@ pub struct ViolationView {
     pub decisions: Vec<EntryId>,
     /// The violation in a sentence.
     pub text: String,
-    /// How a value that no decision backs differs from the one decided last.
+    /// How a value that no decision backs differs from the one decided last, or the files in which a
+    /// decision differs from what was approved.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content: Option<MoveContent>,
 }
@@ -65,6 +67,11 @@ fn views_of(finding: &AuditFinding, failure: Failure) -> Vec<ViolationView> {
         Basis::Violation(violation) => vec![ViolationView {
             decisions: violation.decisions(),
             ..at(violation.place().map(|(_, place)| place), summary(finding))
+        }],
+        Basis::Doubt(facts) => vec![ViolationView {
+            decisions: vec![facts.doubt.decision],
+            content: (facts.doubt.kind() == DoubtKind::Mismatch).then(|| facts.differing.clone()),
+            ..at(None, summary(finding))
         }],
         Basis::InsideDecision {
             place, decision, ..

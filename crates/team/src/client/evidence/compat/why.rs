@@ -161,7 +161,8 @@ pub enum OriginState {
     Decided,
     /// The ref had it before the first decision about the ref. Nobody decided about it.
     OlderThanDecisions,
-    /// It came in between two decisions. Somebody moved the ref without a decision.
+    /// Somebody moved the ref without a decision, or the decision that brought it is not known to
+    /// have the approved files.
     Unexplained,
     /// The ref has it, and no decision contains it.
     NotDecided,
@@ -201,6 +202,7 @@ fn origin(source: Source) -> Origin {
         Some(CommitStatus::Approved) => OriginState::Decided,
         Some(CommitStatus::BeforeLedger) => OriginState::OlderThanDecisions,
         Some(_) if decision.is_none() => OriginState::NotDecided,
+        Some(_) if source.doubt().is_some() => OriginState::Unexplained,
         Some(CommitStatus::Unknown) => OriginState::OlderThanDecisions,
         Some(CommitStatus::Bypass | CommitStatus::Unprotected) => OriginState::Unexplained,
     };

@@ -16,6 +16,7 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 
 use super::books::{fetched_value, open_books};
+use super::doubted::Doubted;
 use super::facts::proposal_facts;
 use super::freshness::Freshness;
 use super::merges::commits::RequestFact;
@@ -32,6 +33,8 @@ use lines::Lines;
 use model::{Explanation, PathKind, Remark, Source, Why};
 use query::{Query, parse_query};
 use trace::Tracer;
+
+const EXAMINE_DOUBT: &str = "to examine that decision: git quorum verify --backed";
 
 /// Explains lines of a file, a commit, a tag or a proposal. The result is negative if a part of it
 /// is not approved.
@@ -96,8 +99,9 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
             found
         }
     };
-    let has = |status| found.sources.iter().any(|it| it.status() == Some(status));
-    if has(CommitStatus::Unknown) {
+    let is_unknown =
+        |it: &Source| it.status() == Some(CommitStatus::Unknown) && it.doubt().is_none();
+    if found.sources.iter().any(is_unknown) {
         notes.extend(session.note_on_earlier_ledger()?);
     }
     let is_approved = found
@@ -119,6 +123,8 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
         next = own
             .nth(1)
             .map(|it| NextStep::Why(session.change_id(it.proposal)));
+    } else if found.sources.iter().any(|it| it.doubt().is_some()) {
+        next = Some(NextStep::words(EXAMINE_DOUBT));
     } else if next.is_none() && found.forge.iter().any(|it| it.gap.is_some()) {
         next = Some(NextStep::words("to examine the gaps: git quorum audit"));
     }
@@ -312,16 +318,23 @@ fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<Explanation
         }
     }
     if let Some(change) = tally.ref_change(id) {
-        let search = Search::new(session, &change.name, present_value(session, &change.name)?);
+        let value = present_value(session, &change.name)?;
+        let search = Search::new(session, &change.name, value);
         found.records = search.records(&found.forge, &[])?;
         if found.records.is_empty() {
             for part in tally.parts_or_itself(id) {
                 found.records.extend(search.of_proposal(part)?);
             }
         }
+        let mut doubted = Doubted::default();
+        doubted.examine(session, id, value);
+        doubted.mark_records(&mut found.records);
     }
     Judge::new(tally, session.loaded.objects()).add_all(&mut found.records);
     found.known_defects = defects_of(&found.records);
+    if found.records.iter().any(|it| it.doubt.is_some()) {
+        return Ok(Answer::no(Code::NoDecision, found).next(NextStep::words(EXAMINE_DOUBT)));
+    }
     if is_decided {
         return Ok(Answer::yes(found).notes(note));
     }

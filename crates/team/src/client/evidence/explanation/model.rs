@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use git_quorum_audit::account::{Cause, CommitStatus, Row, Way};
+use git_quorum_audit::doubts::DoubtKind;
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::CommitHead;
@@ -126,6 +127,11 @@ impl Source {
 
     pub fn status(&self) -> Option<CommitStatus> {
         Some(self.cause()?.status)
+    }
+
+    /// Returns why the decision that brought it does not count as approved. `None` if it does.
+    pub fn doubt(&self) -> Option<DoubtKind> {
+        Some(self.row.as_ref()?.doubt.as_ref()?.kind())
     }
 
     /// Returns the approved change that brought it.

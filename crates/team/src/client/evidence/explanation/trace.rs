@@ -14,6 +14,7 @@ use git_quorum_repository::repo::{Ancestry, Objects};
 use super::model::Source;
 use crate::client::Result;
 use crate::client::evidence::books::open_books;
+use crate::client::evidence::doubted::Doubted;
 use crate::client::evidence::earlier::Predecessor;
 use crate::client::evidence::forge_moves::status_of_gap;
 use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
@@ -30,6 +31,8 @@ pub(super) struct Tracer<'a> {
     pub forge: Vec<ForgeOrigin>,
     /// Empty until a commit is older than this ledger.
     predecessors: Vec<Predecessor>,
+    /// The doubts about the decisions that were found so far.
+    doubted: Doubted,
 }
 
 impl<'a> Tracer<'a> {
@@ -41,6 +44,7 @@ impl<'a> Tracer<'a> {
             periods: Periods::of(session, name, Some(value))?,
             forge: Vec::new(),
             predecessors: Vec::new(),
+            doubted: Doubted::default(),
         })
     }
 
@@ -57,7 +61,35 @@ impl<'a> Tracer<'a> {
     }
 
     /// Returns the causes of commits that the ref contains.
-    pub fn causes(&mut self, commits: BTreeSet<Oid>, mut ancestry: Ancestry<'_>) -> Result<Causes> {
+    pub fn causes(&mut self, commits: BTreeSet<Oid>, ancestry: Ancestry<'_>) -> Result<Causes> {
+        let mut causes = self.claimed_causes(commits, ancestry)?;
+        self.compare(causes.values_mut());
+        Ok(causes)
+    }
+
+    /// Compares the decisions of some causes with their commits, and corrects the causes.
+    fn compare<'c>(&mut self, causes: impl IntoIterator<Item = &'c mut Cause>) {
+        let mut compared = BTreeSet::new();
+        for cause in causes {
+            if cause.way == Way::Decision
+                && let Some(id) = cause.decision
+                && compared.insert(id)
+            {
+                for earlier in &self.predecessors {
+                    self.doubted.examine(&earlier.session, id, None);
+                }
+                self.doubted.examine(self.session, id, Some(self.value));
+            }
+            self.doubted.mark_cause(cause);
+        }
+    }
+
+    /// Returns the causes that these commits have if all decisions match their commits.
+    fn claimed_causes(
+        &mut self,
+        commits: BTreeSet<Oid>,
+        mut ancestry: Ancestry<'_>,
+    ) -> Result<Causes> {
         let session = self.session;
         let mut causes = Causes::new();
         let mut others = BTreeSet::new();
@@ -109,7 +141,7 @@ impl<'a> Tracer<'a> {
         let bypasses = causes.filter(|it| it.status == CommitStatus::Bypass);
         let bypassed = BTreeSet::from_iter(bypasses.map(|it| it.origin(self.name).clone()));
         let books;
-        let mut facts = RowFacts::read(self.ledgers().collect())?;
+        let mut facts = RowFacts::read(self.ledgers().collect(), &self.doubted)?;
         if !bypassed.is_empty() {
             books = open_books(self.session, &self.predecessors, self.values()?)?;
             for name in &bypassed {
@@ -156,10 +188,11 @@ impl<'a> Tracer<'a> {
         let objects = self.session.loaded.objects();
         let mut ancestry = Ancestry::new(objects);
         let mut source = Source::of(Some(commit));
-        let cause = if look_up(tally, &mut ancestry, self.name, self.value, commit).is_some()
+        let mut cause = if look_up(tally, &mut ancestry, self.name, self.value, commit).is_some()
             || ancestry.contains(self.value, commit)?
         {
-            self.causes([commit].into(), ancestry)?.remove(&commit)
+            self.claimed_causes([commit].into(), ancestry)?
+                .remove(&commit)
         } else if let Some(origin) = self.periods.origin_of_head(commit) {
             Some(self.add_merge(origin))
         } else if let Some((id, pick)) = decided_cherry_pick(tally, objects, self.name, commit) {
@@ -180,12 +213,19 @@ impl<'a> Tracer<'a> {
                 Some(Arrival::OlderThan(_)) | None => None,
             }
         };
+        self.compare(&mut cause);
         source.row = cause.map(|it| Row::new(commit, it));
         Ok(source)
     }
 
     /// Returns how a protected tag got its value. `None` if it had that before its protection.
     pub fn cause_of_tag(&mut self) -> Result<Option<Cause>> {
+        let mut cause = self.claimed_cause_of_tag()?;
+        self.compare(&mut cause);
+        Ok(cause)
+    }
+
+    fn claimed_cause_of_tag(&mut self) -> Result<Option<Cause>> {
         let session = self.session;
         let value = Some(self.value);
         let progress = session.loaded.tally.ref_progress(self.name, value);

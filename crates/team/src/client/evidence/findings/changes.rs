@@ -8,6 +8,7 @@ use git_quorum_core::id::EntryId;
 
 use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis, DecisionHead};
+use crate::client::evidence::doubted::Doubted;
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::merges::branch::BranchProblem;
 use crate::client::evidence::records::checks::AuthorsPass;
@@ -15,9 +16,10 @@ use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::evidence::selection::Selection;
 use crate::client::evidence::violation::Uncompared;
 
-pub(crate) fn of_records(
+pub(in crate::client::evidence) fn of_records(
     found: &Examination,
     verification: &Verification,
+    doubted: &Doubted,
     selection: &Selection<'_>,
 ) -> Vec<AuditFinding> {
     let tally = &selection.session.loaded.tally;
@@ -28,7 +30,7 @@ pub(crate) fn of_records(
             failures.insert((&branch.name, Some(gap.commit)), failure);
         }
     }
-    let mut uncompared = uncompared(verification, selection);
+    let mut uncompared = uncompared(verification, doubted, selection);
     let mut findings = Vec::new();
     for record in &found.changes.records {
         if !found.freshness.may_lack(record)
@@ -67,7 +69,7 @@ pub(crate) fn of_records(
         Basis::TestedInBatch,
     ));
     findings.extend(counted_by_ref(
-        &found.changes.waiting,
+        found.changes.waiting.iter().filter(|it| it.doubt.is_none()),
         FindingKind::NotLanded,
         Basis::Waiting,
     ));
@@ -77,6 +79,7 @@ pub(crate) fn of_records(
 /// Returns the decisions of the period whose commits should be here, although no ref needs them.
 fn uncompared(
     verification: &Verification,
+    doubted: &Doubted,
     selection: &Selection<'_>,
 ) -> HashMap<EntryId, Uncompared> {
     let loaded = &selection.session.loaded;
@@ -91,6 +94,7 @@ fn uncompared(
     for decision in &verification.decisions {
         if let Some(why) = Uncompared::of(&loaded.tally, loaded.objects(), decision)
             && !excluded.contains(&decision.proposal)
+            && doubted.about(decision.proposal).is_none()
             && selection.has_entry(decision.proposal)
         {
             found.insert(decision.proposal, why);

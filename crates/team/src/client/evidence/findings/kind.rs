@@ -56,6 +56,8 @@ pub enum FindingKind {
     RejectedCommit,
     /// An owner has accepted a gap.
     AcknowledgedGap,
+    /// Members have accepted a decision that differs from its commits, or that cannot be compared.
+    AcceptedDecision,
     /// An owner has accepted the whole history up to a commit.
     StartingPoint,
     /// An owner accepts future gaps.
@@ -124,6 +126,7 @@ impl FindingKind {
             Self::Unprotected
             | Self::RejectedCommit
             | Self::AcknowledgedGap
+            | Self::AcceptedDecision
             | Self::StartingPoint
             | Self::StandingRule
             | Self::LeftOut
@@ -165,7 +168,7 @@ impl FindingKind {
             (Some(gap), _) if gap.acknowledged.is_some() => Self::AcknowledgedGap,
             (Some(gap), _) if gap.cause == GapCause::MissingObjects => Self::Missing,
             (Some(_), _) => Self::OpenGap,
-            (None, ChangeState::Missing) => Self::LeftOut,
+            (None, ChangeState::Missing) if record.doubt.is_none() => Self::LeftOut,
             (None, ChangeState::Unknown) => Self::Missing,
             (None, _) if is_irregular => Self::Exception,
             (None, _) => return None,

@@ -12,6 +12,7 @@ use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern};
 use git_quorum_core::consensus::{Fault, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 
+use super::doubts::DoubtFacts;
 use super::kind::{FindingKind, Severity};
 use crate::client::evidence::amendments::AmendmentFact;
 use crate::client::evidence::earlier::EarlierLedger;
@@ -51,7 +52,9 @@ pub enum Basis {
         /// `None` for a deletion, or if the present value was not checked.
         fate: Option<SightedFate>,
     },
-    /// Any violation but a value that no decision backs, which is an incident.
+    /// A decision that differs from its commits, or whose commits a ref needs and this clone lacks.
+    Doubt(Box<DoubtFacts>),
+    /// Any violation but a doubt, or a value that no decision backs, which is an incident.
     Violation(Violation),
     /// The commit that was asked about is approved, but its decision ends at a later one.
     InsideDecision {

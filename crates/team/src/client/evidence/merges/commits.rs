@@ -105,8 +105,8 @@ impl MergeView {
                 None => CommitResult::Backed,
             },
             intermediate: inside.filter_map(|it| walk.commit_at(it)).collect(),
-            // The walk has read this merge. Where more cannot be read, that accuses nobody.
-            strays: strays(session, merge).unwrap_or_default(),
+            // If the merged history cannot be read, nothing shows that the request had it.
+            strays: strays(session, merge).unwrap_or_else(|_| merged_parents(session, merge)),
             on_checked_tree: merge.is_on_checked_tree,
             proposal: id,
             follow_up: merge.follow_up,
@@ -146,6 +146,12 @@ fn strays(session: &Session, merge: &Merge) -> std::result::Result<Vec<Oid>, Rep
         }
     }
     Ok(Vec::from_iter(strays))
+}
+
+/// Returns the parents of a merge after the first one. The walk has read that commit.
+fn merged_parents(session: &Session, merge: &Merge) -> Vec<Oid> {
+    let parents = session.loaded.objects().parents(merge.receipt.after);
+    parents.into_iter().flatten().skip(1).collect()
 }
 
 /// Returns each commit that members have seen as the head of the request of a proposal.

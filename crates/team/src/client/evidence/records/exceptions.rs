@@ -16,6 +16,7 @@ use crate::client::approver::approvers;
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct, reason_in};
 use crate::client::changes::messages::notice_format::{Notice, Observation, OverrulingReason};
 use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
+use crate::client::changes::state::versions::successor;
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::session::witnesses::Claim;
 
@@ -119,6 +120,8 @@ pub(super) fn of_proposal(
     found.extend(objections(testimony, record));
     found.extend(checks(record));
     found.extend(self_approvals(testimony, record));
+    found.extend(approvals_with_new_keys(testimony));
+    found.extend(replaced_version(testimony));
     found.extend(unread_files(testimony, record));
     found.extend(absent_reviewers(testimony));
     found.extend(absent_machines(testimony));
@@ -303,6 +306,44 @@ fn self_approvals(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<Chang
         }
     }
     found
+}
+
+/// Returns the approvals that the tally has counted only because the author had got a new key.
+fn approvals_with_new_keys(testimony: &Testimony<'_>) -> Vec<ChangeException> {
+    let Testimony { tally, facts, .. } = *testimony;
+    let Some(decision) = &facts.decision else {
+        return Vec::new();
+    };
+    let mut found = Vec::new();
+    for approver in facts.approved_by.iter().map(|it| &it.name) {
+        if tally.counts_only_with_new_key(decision.charter, facts.proposal, approver) {
+            let author = &facts.proposer.name;
+            let text = format!("the approver {approver} is a later key of the author {author}");
+            found.push(ChangeException::new(Kind::SelfApproval, text).by([approver]));
+        }
+    }
+    found
+}
+
+/// Returns `None` unless each prevote for the decision knew that the author had revised the change.
+fn replaced_version(testimony: &Testimony<'_>) -> Option<ChangeException> {
+    let Testimony { tally, facts, .. } = *testimony;
+    let id = facts.proposal;
+    let decision = facts.decision.as_ref()?;
+    if tally.is_for_forge(id) {
+        return None;
+    }
+    let revision = tally.first_version(successor(tally, id)?);
+    let prevotes = tally.prevoting(decision.batch.unwrap_or(id));
+    if !prevotes.iter().all(|it| tally.shows_withdrawal(*it, id)) {
+        return None;
+    }
+    let text = format!(
+        "its author had replaced it by {} before the vote began",
+        revision.short()
+    );
+    let voters = decision.votes.iter().map(|it| &it.member.name);
+    Some(ChangeException::new(Kind::ReplacedVersion, text).by(voters))
 }
 
 /// Returns what the programs of voters or holders said in time. Others could claim anything.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use git_quorum_audit::account::{EarlierVerdict, Fate};
+use git_quorum_audit::doubts::DoubtKind;
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
@@ -75,6 +76,9 @@ pub struct ChangeRecord {
     /// The rule that took the place of a quorum's approvals. Absent if none did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub approval_rule: Option<AppliedRule>,
+    /// Why its decision does not count as approved, so that it lists no approvers. Absent if it does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubt: Option<DoubtKind>,
     /// Who approved it.
     #[serde(flatten)]
     pub approvers: Approvers,
@@ -209,6 +213,8 @@ pub enum ExceptionKind {
     OverFailedCheck,
     /// It came in although a person had requested changes on the forge.
     OverRequestedChanges,
+    /// It came in although its author had replaced it by a revision.
+    ReplacedVersion,
     /// It replaced history.
     Rewrite,
     /// An override replaced the required approvals.
@@ -243,6 +249,7 @@ impl ExceptionKind {
             Self::OverObjection => "Merged over an objection",
             Self::OverFailedCheck => "Merged over failed CI",
             Self::OverRequestedChanges => "Merged over requested changes",
+            Self::ReplacedVersion => "Replaced version",
             Self::Rewrite => "History replaced",
             Self::Override => "Override",
             Self::Overruled => "Objection overruled",

@@ -249,6 +249,7 @@ impl<'a> Recorder<'a> {
             has_forge_reviews: false,
             quorum: None,
             approval_rule: None,
+            doubt: None,
             approvers: Approvers::default(),
             other_people: Vec::new(),
             outvoted_people: BTreeSet::new(),

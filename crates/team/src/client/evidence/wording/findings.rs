@@ -6,7 +6,7 @@ use git_quorum_repository::time::rfc3339;
 use git_quorum_repository::wording::{counted, fault_kind, fault_rule, fault_sentence, with_and};
 
 use super::incidents::{self, position};
-use super::{handovers, phrases, rules, violations};
+use super::{doubts, handovers, phrases, rules, violations};
 use crate::client::evidence::findings::kind::FindingKind;
 use crate::client::evidence::findings::model::{AuditFinding, Basis, DecisionHead, SightedFate};
 use crate::client::evidence::merges::branch::{BranchProblem, RewriteView};
@@ -26,6 +26,7 @@ pub fn summary(finding: &AuditFinding) -> String {
         ),
         Basis::Incident(key, incident, _) => incidents::sentence(key, incident),
         Basis::Sighting { sighted, .. } => incidents::sighting_line(sighted),
+        Basis::Doubt(facts) => doubts::sentence(facts, finding.fails()),
         Basis::Violation(violation) => violations::violation(violation),
         Basis::InsideDecision {
             commit,
@@ -142,6 +143,7 @@ pub fn details(finding: &AuditFinding) -> Vec<String> {
         {
             vec![phrases::lost(lost)]
         }
+        Basis::Doubt(facts) => doubts::details(facts),
         Basis::Change(_, Some(why)) | Basis::Uncompared(_, why) => {
             vec![format!(
                 "not compared with its commits: {}",
@@ -193,7 +195,7 @@ fn change(record: &ChangeRecord) -> String {
     )
 }
 
-fn decision(head: &DecisionHead) -> String {
+pub(super) fn decision(head: &DecisionHead) -> String {
     let title = Untrusted(&head.title).quoted();
     let date = rfc3339(head.date);
     format!("{title} by {}, {}", head.author, phrases::day(&date))

@@ -71,6 +71,14 @@ pub(super) fn details(key: &Key, incident: &Incident, content: &MoveContent) -> 
             position(start.value)
         ));
     }
+    if let Some(start) = &incident.false_start {
+        lines.push(format!(
+            "FALSE START: {} signed that it was {} when its protection began, but other members saw \
+             it without that commit",
+            start.source,
+            position(start.value)
+        ));
+    }
     let is_bypass = key.nature == Nature::Bypass;
     match &incident.outcome {
         Outcome::Accepted(acceptance) => lines.push(phrases::acceptance(acceptance)),

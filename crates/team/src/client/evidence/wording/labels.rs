@@ -52,6 +52,7 @@ fn kind_label(kind: FindingKind) -> &'static str {
         FindingKind::Unprotected => "Unprotected",
         FindingKind::RejectedCommit => "Rejected, but came in",
         FindingKind::AcknowledgedGap => "Acknowledged gap",
+        FindingKind::AcceptedDecision => "Accepted without approval",
         FindingKind::StartingPoint => "Starting point",
         FindingKind::StandingRule => "Standing rule",
         FindingKind::LeftOut => "Approved, but not on its ref",

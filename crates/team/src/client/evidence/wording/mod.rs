@@ -1,6 +1,7 @@
 //! The sentences of the audit: pure functions from its typed facts to text, which can contain
 //! untrusted parts. They are in the client because the library's released views hold sentences too.
 
+pub mod doubts;
 pub mod findings;
 pub mod handovers;
 pub(crate) mod incidents;

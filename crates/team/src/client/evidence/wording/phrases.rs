@@ -16,6 +16,12 @@ use crate::client::excerpt::{REASON, start_of};
 /// Says what became of a change, as the predicate of a sentence about it.
 pub fn what_became_of(record: &ChangeRecord) -> String {
     let name = record.name.short();
+    if let Some(doubt) = record.doubt {
+        return format!(
+            "was decided for {name}, but that decision {}",
+            doubt.words()
+        );
+    }
     match record.state {
         ChangeState::Landed if record.commit.is_none() => format!("deleted {name}"),
         ChangeState::Landed | ChangeState::Merged => {

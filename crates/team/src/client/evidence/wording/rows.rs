@@ -3,6 +3,7 @@
 use git_quorum_audit::account::{CommitStatus, EarlierVerdict, Row, Way};
 use git_quorum_repository::quote;
 
+use super::doubts;
 use super::phrases::{acceptance, earlier_verdict, inherited, witnesses};
 use crate::client::evidence::explanation::model::{PathKind, Remark, Source};
 
@@ -11,6 +12,11 @@ pub fn remarks(row: &Row, earlier: &[EarlierVerdict]) -> Vec<String> {
     let mut lines = Vec::from_iter(way_in(row.cause.way).map(str::to_owned));
     lines.extend(row.cause.inherited_from.iter().map(inherited));
     lines.extend(row.accepted.iter().map(acceptance));
+    if let Some(doubt) = &row.doubt {
+        let id = doubt.decision.short();
+        lines.push(format!("decision {id} {}", doubt.kind().words()));
+        lines.push(doubts::outcome(doubt));
+    }
     for sighted in &row.sightings {
         let name = sighted.name.short();
         lines.push(format!(

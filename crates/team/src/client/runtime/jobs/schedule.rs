@@ -170,7 +170,7 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
         let mut waiting = tally.parts(run.proposal).to_vec();
         for slot in tally.next_ref_slots() {
             for report in tally.order_of_checks(&slot) {
-                if report.has_quorum() || orders_steps(tally) {
+                if report.meets_approval_rule() || orders_steps(tally) {
                     waiting.push(report.id);
                 }
             }

@@ -164,7 +164,7 @@ pub(super) fn is_ready(input: &Input<'_>, report: &ProposalReport) -> bool {
 pub(super) fn ask_owner_again(planning: &mut Planning<'_>, report: &ProposalReport) {
     let input = planning.input;
     let id = report.id;
-    if report.has_quorum()
+    if report.meets_approval_rule()
         && awaits_owners_answer(input, id)
         && rejecting_owners(input, id).is_empty()
     {

@@ -56,7 +56,9 @@ pub(super) fn text(page: &Page<'_>) -> String {
     }
     let mut steps = vec![on_findings(page, version), on_ci(page, version)];
     steps.extend(on_local_check(page, version));
-    if version.report.has_quorum() && live::awaits_owners_answer(page.input, version.report.id) {
+    if version.report.meets_approval_rule()
+        && live::awaits_owners_answer(page.input, version.report.id)
+    {
         steps.push(format!(
             "An owner has rejected this request before. To allow this version, {}.",
             owners_way(page, OwnersAct::Approve)
@@ -72,7 +74,7 @@ pub(super) fn text(page: &Page<'_>) -> String {
     let is_explained = if for_files.is_empty() {
         steps.iter().any(|it| !it.is_empty())
     } else {
-        version.report.has_quorum() || !page.problems_with(Fate::Open).is_empty()
+        version.report.meets_approval_rule() || !page.problems_with(Fate::Open).is_empty()
     };
     if !is_explained {
         steps.push(on_state(page, open));
