@@ -20,7 +20,7 @@ pub struct RefPush {
     /// The full name.
     pub name: String,
     /// The value before the push, as far as the caller knows. The push fails if the ref must not
-    /// exist and does. A rewrite or a deletion also fails if the ref has another value.
+    /// exist and does. A rewrite, a deletion or a move of a tag also fails if the ref has another value.
     pub old: Expect,
     /// The value after the push. `None` deletes the ref.
     pub new: Option<Oid>,
@@ -35,9 +35,11 @@ impl RefPush {
     /// Returns the argument that makes git compare the old value. Returns `None` for an ordinary
     /// move of a ref that exists: with this argument, git would also allow a rewrite.
     fn lease(&self) -> Option<String> {
+        // Git moves no tag without force, not even to a descendant.
+        let needs_force = self.rewrite || self.new.is_none() || self.name.starts_with("refs/tags/");
         let old = match self.old {
             Expect::Absent => String::new(),
-            Expect::Is(old) if self.rewrite || self.new.is_none() => old.to_string(),
+            Expect::Is(old) if needs_force => old.to_string(),
             Expect::Is(_) | Expect::Any => return None,
         };
         Some(format!("--force-with-lease={}:{old}", self.name))
@@ -348,6 +350,15 @@ mod tests {
             );
         }
         assert_eq!(pair.there.read(MAIN).unwrap(), Some(one));
+    }
+
+    #[test]
+    fn a_tag_moves_forward_from_the_expected_value() {
+        let pair = pair();
+        let tag = "refs/tags/v1";
+        pair.put(tag, pair.one);
+        let moved = pair.push(&to(tag, Expect::Is(pair.one), Some(pair.two)));
+        assert_eq!(moved.unwrap()[tag], pair.two);
     }
 
     #[test]
