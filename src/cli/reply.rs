@@ -85,6 +85,7 @@ impl From<Error> for Failure {
         let mut failure = Failure::of_code(error.code, &error.message)
             .with_next(Some(hint))
             .or_obstacle(error.file_obstacle());
+        failure.retry = error.retry();
         failure.is_http_forbidden = git_output_behind(&error).is_some_and(|it| it.contains("403"));
         if error.code == Code::NotSeen {
             // The message lists changes of a charter, whose names have no line breaks.

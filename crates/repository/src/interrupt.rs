@@ -4,7 +4,7 @@
 //! A separate thread waits for SIGINT, SIGTERM and SIGHUP. It ends the child processes, so that
 //! code that waits for them continues and removes its files. Then the signal ends the process, as
 //! it would without this module. If the command expects a signal, the process ends successfully
-//! instead.
+//! instead. The user's own hooks are never ended: the thread first waits for them.
 //!
 //! Also ends one child with its descendants, and measures their work. Knows nothing of what is
 //! interrupted.
@@ -14,7 +14,7 @@ mod usage;
 
 use std::fs::{self, File};
 use std::io;
-use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI32, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -42,6 +42,9 @@ static IS_DONE: AtomicBool = AtomicBool::new(false);
 
 /// Whether a signal is the usual way to end this command.
 static IS_EXPECTED: AtomicBool = AtomicBool::new(false);
+
+/// How many of the user's hooks are running.
+static RUNNING_HOOKS: AtomicUsize = AtomicUsize::new(0);
 
 /// Whether a pager has the terminal.
 static IS_PAGING: AtomicBool = AtomicBool::new(false);
@@ -122,6 +125,17 @@ pub fn while_paging<T>(wait: impl FnOnce() -> T) -> T {
     result
 }
 
+/// Keeps a signal from ending this process or any child while `wait` runs.
+///
+/// Why: Ctrl-C reaches a hook from the terminal. A hook manager then restores the edits that it has
+/// set aside, and would lose them with a second signal.
+pub(crate) fn while_hooks_run<T>(wait: impl FnOnce() -> T) -> T {
+    RUNNING_HOOKS.fetch_add(1, Ordering::SeqCst);
+    let result = wait();
+    RUNNING_HOOKS.fetch_sub(1, Ordering::SeqCst);
+    result
+}
+
 /// Ends this process and its children as SIGTERM does, whatever its other threads wait for.
 pub fn ask_to_end() {
     processes::send(std::process::id(), Signal::TERM);
@@ -191,6 +205,9 @@ fn is_in_mask(signal: i32, mask: u64) -> bool {
 fn end(signal: i32) {
     ASKED.store(signal, Ordering::SeqCst);
     restore_terminal();
+    while RUNNING_HOOKS.load(Ordering::SeqCst) > 0 {
+        thread::sleep(Duration::from_millis(10));
+    }
     adopt_orphans();
     let start = Instant::now();
     while start.elapsed() < *LONG_GRACE.get().unwrap_or(&GRACE) {

@@ -75,6 +75,10 @@ fn an_error_of_the_server_is_no_rule_however_often_it_comes() {
         "Internal Server Error",
         "error: Internal Server Error (try again)",
         "fatal error in commit_refs",
+        "Unable to determine if workflow can be created or updated due to timeout",
+        "GitLab: 500 Internal Server Error",
+        "GitLab: Internal API error (502)",
+        "GitLab: Internal API unreachable",
     ] {
         let failure = propose_during(&team, "xx.xx.xx", words);
         assert_eq!(failure["retry"], "later", "{failure}");
@@ -109,4 +113,31 @@ fn a_landing_that_meets_an_error_of_the_server_is_not_left_to_a_landing_account(
     }
     plan(&team, "x", "busy");
     assert_eq!(envelope(&observer, &["land"])["ok"], true);
+}
+
+/// Serves the listing of refs, but only as many bytes of it as the file `length` says.
+const DYING: &str = r#"git upload-pack --advertise-refs "$1" | head -c "$(cat ../length)"
+exec >&-; cat >/dev/null"#;
+
+#[test]
+fn a_server_that_dies_anywhere_in_its_listing_is_tried_again_later() {
+    let team = Team::with_seats(&["alice", "bob"], 1);
+    let alice = &team.seats[0];
+    team.world.script("dying", DYING);
+    alice.git(&["config", "remote.origin.uploadpack", "exec ../dying"]);
+    for version in ["0", "2"] {
+        alice.git(&["config", "protocol.version", version]);
+        let whole = alice.works(&format!(
+            "GIT_PROTOCOL=version={version} git upload-pack --advertise-refs ../server.git"
+        ));
+        let ends_of_lines = whole.match_indices('\n').map(|(index, _)| index + 1);
+        for length in ends_of_lines.chain([0, 2, 20, whole.len()]) {
+            if version == "0" && length == whole.len() {
+                continue;
+            }
+            fs::write(team.world.path("length"), length.to_string()).unwrap();
+            let failure = envelope(alice, &["sync"]);
+            assert_eq!(failure["retry"], "later", "{version}, {length}: {failure}");
+        }
+    }
 }

@@ -330,6 +330,7 @@ fn a_dropped_commit_is_reported_without_a_hint_to_sync() {
     let auditor = fresh_clone(&team, &team.server, "fresh");
     for command in ["diff", "checkout"] {
         let refusal = auditor.no(4, "INCOMPLETE", &[command, &leak]);
+        assert_eq!(refusal["retry"], "never");
         let message = refusal["message"].as_str().unwrap();
         assert!(message.contains("dropped the commit"), "{refusal}");
         let hint = refusal["hint"].as_str().unwrap();

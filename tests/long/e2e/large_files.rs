@@ -142,3 +142,18 @@ fn the_upload_uses_the_settings_of_the_remote_and_respects_locks() {
     assert!(refused.err.contains("logo.png - bob"), "{refused:?}");
     assert!(refused.err.contains("nothing was proposed"), "{refused:?}");
 }
+
+#[test]
+#[cfg_attr(not(has_git_lfs), ignore = "needs git-lfs")]
+fn a_lock_stops_a_change_of_a_file_that_git_lfs_does_not_store() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    alice.works("git lfs install && git switch -qc logo && echo '*.png lockable' >.gitattributes");
+    alice.commit("logo.png", "small");
+    alice.git(&["config", "remote.origin.lfsurl", &server_with_lock()]);
+    alice.git(&["config", "lfs.locksverify", "true"]);
+    assert_ne!(alice.sh("git push origin logo").code, 0);
+    let refused = alice.run(&["propose"]);
+    assert!(refused.err.contains("logo.png - bob"), "{refused:?}");
+    assert!(refused.err.contains("nothing was proposed"), "{refused:?}");
+}

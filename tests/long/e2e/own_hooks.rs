@@ -1,7 +1,12 @@
-//! A member's `pre-push` hook judges what she proposes, once, and nothing else (ADR 0057).
+//! A member's `pre-push` hook judges what she proposes, once, and nothing else (ADR 0057). It
+//! runs as under her own Git (ADR 0076).
 
+use std::collections::BTreeSet;
 use std::fs;
+use std::os::unix::process::CommandExt as _;
+use std::process::Stdio;
 
+use testutils::fixtures::team::soon;
 use testutils::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
@@ -85,6 +90,7 @@ fn a_refusal_signs_and_stacks_nothing_and_the_setting_skips_the_hook() {
             let refusal = alice.no(1, "TRANSPORT", &args);
             let message = refusal["message"].as_str().unwrap();
             assert!(message.contains("Leak"), "{args:?}: {refusal}");
+            assert_eq!(refusal["retry"], "never");
         }
     }
     assert_eq!(state(), before);
@@ -128,4 +134,104 @@ fn our_own_hook_lets_a_proposal_pass_where_every_branch_is_protected() {
     alice.commit("one", "one");
     alice.ok(&["propose", "--onto", "main", "-m", "One"]);
     assert_eq!(runs(&team), "run\n");
+}
+
+/// Notes all that a hook can see.
+const WITNESS: &str = r#"{ env; pwd -P; echo "arguments $*"; cat; umask; } >"$SEEN""#;
+
+/// Runs a line of the shell, and returns the lines that [`WITNESS`] has noted.
+fn seen_under(seat: &Seat, line: &str) -> BTreeSet<String> {
+    let file = seat.world.path("seen");
+    seat.with("SEEN", file.to_str().unwrap()).works(line);
+    let text = fs::read_to_string(&file).unwrap();
+    fs::remove_file(file).unwrap();
+    // A shell sets `_` to the program that it has started.
+    let lines = text.lines().filter(|it| !it.starts_with("_="));
+    lines.map(str::to_owned).collect()
+}
+
+#[test]
+fn a_hook_sees_the_same_as_under_git_push_except_what_the_manual_lists() {
+    let team = Team::with_seats(&FOUR, 1);
+    let manual = testutils::session::page("docs/reference/hooks.md");
+    let alice = &team.seats[0]
+        .with("LC_ALL", "C.UTF-8")
+        .with("GIT_AUTHOR_NAME", "Alice")
+        .with("GIT_QUORUM_PASSPHRASE", "secret");
+    hook(alice, WITNESS);
+    alice.works("git worktree add -q --detach ../linked && mkdir sub ../linked/sub");
+    let ways = [
+        (".", "git push", "git quorum"),
+        (".", "git push", "git-quorum"),
+        ("sub", "git -c a.b=c push", "git -c a.b=c quorum"),
+        ("../linked/sub", "git push", "git quorum"),
+    ];
+    for (number, (directory, push, program)) in ways.into_iter().enumerate() {
+        let seat = alice.at(alice.dir.join(directory));
+        let name = format!("way{number}");
+        seat.git(&["switch", "-qc", &name, "origin/main"]);
+        seat.commit(&name, "text");
+        let pushed = seen_under(&seat, &format!("{push} --dry-run origin {name}"));
+        let proposed = seen_under(&seat, &format!("{program} propose"));
+        let differences = pushed.symmetric_difference(&proposed);
+        let names = Vec::from_iter(differences.map(|it| it.split('=').next().unwrap()));
+        let listed = [
+            "GIT_LFS_SKIP_PUSH",
+            "GIT_QUORUM_PASSPHRASE",
+            "GIT_QUORUM_PROPOSED",
+        ];
+        assert_eq!(names, listed, "{program} in {directory}");
+        assert!(listed.iter().all(|it| manual.contains(it)));
+    }
+}
+
+#[test]
+fn the_hooks_for_a_push_and_a_checkout_get_her_variables_and_are_heard() {
+    let team = Team::with_options(&["alice"], &["--history", "linear"]);
+    let alice = &team.seats[0]
+        .with("LC_ALL", "C.UTF-8")
+        .with("GIT_AUTHOR_NAME", "Alice")
+        .with("GIT_QUORUM_PASSPHRASE", "secret");
+    alice.git(&["switch", "-qc", "work"]);
+    alice.commit("one", "one");
+    alice.commit("two", "two");
+    let events = ["pre-push", "post-checkout"];
+    for event in events {
+        // Git runs a file without `#!` too.
+        let body = format!("echo {event} $LC_ALL $GIT_AUTHOR_NAME ${{GIT_QUORUM_PASSPHRASE-none}}");
+        testutils::world::write_program(&alice.dir.join(".git/hooks").join(event), body);
+    }
+    let printed = alice.works("git quorum propose --wait -m Both");
+    for event in events {
+        let line = format!("hook: {event} C.UTF-8 Alice none\n");
+        assert!(printed.contains(&line), "{printed}");
+    }
+}
+
+/// Takes a while to clean up after Ctrl-C, and notes each signal.
+const CAREFUL: &str = r#"trap 'echo TERM >>../signals' TERM
+trap 'echo INT >>../signals' INT
+sh -c ': >../running; exec sleep 100'; sleep 1; echo restored >>../signals; echo Restored"#;
+
+#[test]
+fn after_ctrl_c_the_hook_gets_one_signal_and_all_the_time_that_it_needs() {
+    let team = Team::with_seats(&FOUR, 1);
+    let alice = &team.seats[0];
+    alice.git(&["switch", "-qc", "work"]);
+    alice.commit("one", "one");
+    hook(alice, CAREFUL);
+    let mut command = team.world.command("git", &alice.dir);
+    command.args(["quorum", "propose"]).process_group(0);
+    command.env("PATH", team.world.path_with_program());
+    command.env("GIT_QUORUM_STATE", &alice.state);
+    let mut child = command.stderr(Stdio::piped()).spawn().unwrap();
+    let group = child.id().to_string();
+    soon(|| team.world.path("running").exists(), String::new);
+    // As a terminal does.
+    alice.works(&format!("kill -s INT -- -{group}"));
+    assert!(!child.wait().unwrap().success());
+    assert_eq!(alice.works("cat ../signals"), "INT\nrestored\n");
+    let printed = std::io::read_to_string(child.stderr.unwrap()).unwrap();
+    assert_eq!(printed, "hook: Restored\n");
+    assert_eq!(alice.git(&["for-each-ref", "refs/quorum/*/proposal/*"]), "");
 }

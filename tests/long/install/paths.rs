@@ -323,3 +323,29 @@ fn the_doctor_finds_the_hooks_path_of_another_worktree() {
         }
     }
 }
+
+#[test]
+#[cfg_attr(not(has_older_git), ignore = "needs a Git whose hooks are files")]
+fn an_installation_that_is_refused_changes_nothing_in_any_worktree() {
+    for has_own_directory in [false, true] {
+        let mut bench = Bench::older();
+        let main = bench.dir.clone();
+        if has_own_directory {
+            bench.git(&["config", "core.hooksPath", ".githooks"]);
+        }
+        bench.install();
+        bench.git(&["config", "extensions.worktreeConfig", "true"]);
+        bench.git(&["worktree", "add", "-q", "-b", "task", "../task"]);
+        let task = bench.path("task");
+        let setting = ["config", "--worktree", "core.hooksPath", "/elsewhere"];
+        bench.at(task.clone()).git(&setting);
+        // A repair that the refusal must not begin.
+        let list = bench.at(main.clone()).git_dir().join("quorum/protected");
+        std::fs::remove_file(list).unwrap();
+        let before = bench.tree();
+        for directory in [task, main.clone()] {
+            bench.at(directory).no(4, "HOOKS_NOT_RUN", &["install"]);
+            assert_same(&before, &bench.at(main.clone()).tree());
+        }
+    }
+}

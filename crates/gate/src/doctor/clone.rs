@@ -39,10 +39,37 @@ pub fn examine_landing_account(repo: &Repo, remote: Option<&str>) -> Result<Diag
     }
 }
 
+/// Examines the clone of a member. Nothing installs hooks for one without a vote, and with a server
+/// they only warn her earlier.
+pub fn examine_member_clone(
+    repo: &Repo,
+    remote: Option<&str>,
+    member: &str,
+) -> Result<Diagnosis, RepoError> {
+    if remote.is_some() && matches!(is_installed(repo), Ok(false)) && has_no_vote(repo, member)? {
+        return examine(repo, remote, Hooks::Optional);
+    }
+    examine(repo, remote, Hooks::Tested)
+}
+
+/// Returns `false` also if the ledger cannot be read, which the examination reports.
+fn has_no_vote(repo: &Repo, member: &str) -> Result<bool, RepoError> {
+    if let Some(Ok(ledger)) = repo.config(LEDGER_KEY)?.map(|it| it.parse())
+        && let Ok(loaded) = load_with_incoming(repo, ledger)
+        && let Some(charter) = loaded.charter()
+        && let Ok(name) = member.parse()
+    {
+        return Ok(charter.member(&name).is_some_and(|it| !it.vote));
+    }
+    Ok(false)
+}
+
 /// What an examination does about the hooks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Hooks {
     Tested,
+    /// There are none, and they are only advised.
+    Optional,
     NotNeeded,
 }
 
@@ -76,6 +103,16 @@ fn examine(repo: &Repo, remote: Option<&str>, hooks: Hooks) -> Result<Diagnosis,
     if hooks == Hooks::Tested {
         report_silenced(&ForeignHooks::of(repo)?, INSTALL, &mut findings);
         examine_installation(repo, &mut findings);
+    } else if hooks == Hooks::Optional {
+        let found =
+            "optional hooks would stop a commit on a protected branch before the server does";
+        findings.add(
+            "installed",
+            Weight::Advised,
+            Status::Missing,
+            found.to_owned(),
+            INSTALL,
+        );
     }
     if is_used_by_jj(repo) {
         findings.add(
@@ -189,7 +226,7 @@ fn examine_ledger(
         findings.not_tested("ledger", "the charter in force is not known", sync);
         return Ok(());
     };
-    if hooks == Hooks::NotNeeded {
+    if hooks != Hooks::Tested {
         if let Some(remote) = remote {
             report_unbacked(&loaded, remote, findings);
         }

@@ -19,7 +19,7 @@ mod targets;
 pub use bare_clone::examine_bare_clone;
 pub use clone::examine_clone;
 #[doc(hidden)]
-pub use clone::examine_landing_account;
+pub use clone::{examine_landing_account, examine_member_clone};
 pub use findings::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 pub use server::examine_server;
 pub use single_hook::{TRIAL_PUSH, try_single_hook};

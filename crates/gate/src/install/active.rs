@@ -71,18 +71,29 @@ pub(crate) fn unhooked_worktree(repo: &Repo) -> Result<Option<UnhookedWorktree>,
         Some(manner) => manner,
     };
     let layout = InstallLayout::of(repo)?;
-    for (git_dir, configured) in repo.hooks_path_in_worktrees()? {
-        let is_right = match (manner, &configured) {
+    let mut worktrees = repo.hooks_path_in_worktrees()?.into_iter();
+    Ok(worktrees.find_map(|(git_dir, path)| UnhookedWorktree::of(&layout, manner, git_dir, path)))
+}
+
+impl UnhookedWorktree {
+    /// Returns `None` if Git finds hooks of this manner with this value of `core.hooksPath`.
+    pub(super) fn of(
+        layout: &InstallLayout,
+        manner: Manner,
+        git_dir: PathBuf,
+        configured: Option<PathBuf>,
+    ) -> Option<Self> {
+        let is_hooked = match (manner, &configured) {
             (Manner::Folder, path) => *path == Some(layout.hooks()),
-            (_, None) => true,
-            (_, Some(path)) => layout.is_own_hooks(path),
+            (Manner::Config, _) | (Manner::Files, None) => true,
+            (Manner::Files, Some(path)) => layout.is_own_hooks(path),
         };
-        if !is_right {
-            let hooks = configured.unwrap_or_else(|| layout.own_hooks());
-            return Ok(Some(UnhookedWorktree { git_dir, hooks }));
+        if is_hooked {
+            return None;
         }
+        let hooks = configured.unwrap_or_else(|| layout.own_hooks());
+        Some(Self { git_dir, hooks })
     }
-    Ok(None)
 }
 
 /// Reports a missing program. Without it, the hooks refuse to move protected refs at all.
@@ -97,12 +108,12 @@ fn program_fault(manner: Manner, layout: &InstallLayout) -> Option<String> {
 }
 
 fn config_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, InstallError> {
+    if let Some(fault) = disabled_hook(repo)? {
+        return Ok(Some(fault));
+    }
     for (event, _) in CLONE_HOOKS {
         let script = layout.hooks().join(event);
         let name = hook_name(event);
-        if is_disabled(repo, &name)? || is_disabled(repo, event)? {
-            return Ok(Some(format!("hook.{name} is disabled")));
-        }
         if repo.config(&format!("hook.{name}.command"))? != Some(command(&script)?) {
             return Ok(Some(format!(
                 "hook.{name}.command has changed, or the repository has moved"
@@ -110,6 +121,17 @@ fn config_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, I
         }
         if !script::is_ours(&script) || !is_executable(&script) {
             return Ok(Some(replaced_or_removed(&script)));
+        }
+    }
+    Ok(None)
+}
+
+/// Names the first of our hooks that a setting turns off.
+pub(super) fn disabled_hook(repo: &Repo) -> Result<Option<String>, InstallError> {
+    for (event, _) in CLONE_HOOKS {
+        let name = hook_name(event);
+        if is_disabled(repo, &name)? || is_disabled(repo, event)? {
+            return Ok(Some(format!("hook.{name} is disabled")));
         }
     }
     Ok(None)

@@ -1,7 +1,8 @@
 //! Installs the hooks of a clone beside all other hooks, and lets `git fetch` bring lanes.
 //!
-//! Scripts are written first, and then one change of the settings leads Git to them. An
-//! installation that fails in the middle is undone.
+//! Whatever would stop an installation is checked before anything is written. Scripts are written
+//! first, and then one change of the settings leads Git to them. A first installation that fails in
+//! the middle is undone.
 
 use std::path::{Path, PathBuf};
 
@@ -16,7 +17,7 @@ use git_quorum_repository::store::{LoadError, Trust, load};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::active;
+use super::active::{self, UnhookedWorktree};
 use super::error::InstallError;
 use super::hook_file::HookFile;
 use super::layout::InstallLayout;
@@ -87,6 +88,7 @@ pub fn install_clone(repo: &Repo, options: &CloneOptions) -> Result<InstalledClo
     let (ledger, patterns) = protected(repo)?;
     let mut notes = Vec::new();
     let plan = plan(repo, options, ledger, &mut notes)?;
+    check_plan(&plan)?;
     let is_first_install = !active::is_installed(repo)?;
     // The note is only a tip about speed, so an error here does not fail the installation.
     if is_first_install && repo.fetch_runs_hook_for_each_ref().unwrap_or(false) {
@@ -212,6 +214,19 @@ fn fetches_into(refspec: &str, prefix: &str) -> bool {
 }
 
 impl ClonePlan<'_> {
+    /// Returns the events that get a script. A directory of ours passes every hook on.
+    fn events(&self) -> Vec<&'static str> {
+        if self.manner != Manner::Folder {
+            return Vec::from(CLONE_HOOKS.map(|(event, _)| event));
+        }
+        // Git looks for the hooks of a push from the git directory.
+        let earlier = self.repo.git_dir().join(&self.earlier);
+        let sensitive = relay::SENSITIVE_EVENTS
+            .into_iter()
+            .filter(|event| is_executable(&earlier.join(event)));
+        Vec::from_iter(HOOK_EVENTS.into_iter().chain(sensitive))
+    }
+
     fn script_path(&self, event: &'static str) -> PathBuf {
         match self.manner {
             Manner::Files => {
@@ -265,6 +280,56 @@ impl ClonePlan<'_> {
     }
 }
 
+/// Refuses a plan that cannot be carried out, or whose hooks Git would not run.
+///
+/// All working trees share our scripts. If one with a `core.hooksPath` of its own wrote them and
+/// then failed, they would lead the others away from the project's hooks.
+fn check_plan(plan: &ClonePlan<'_>) -> Result<(), InstallError> {
+    script::quoted(plan.program)?;
+    script::quoted(&plan.layout.hooks())?;
+    if !is_executable(plan.program) {
+        let fault = format!("{} is gone, which they call", plan.program.display());
+        return Err(InstallError::NotRun(fault));
+    }
+    if plan.manner == Manner::Folder {
+        script::quoted_as_is(&plan.earlier)?;
+    }
+    if plan.manner == Manner::Config {
+        if let Some(fault) = active::disabled_hook(plan.repo)? {
+            return Err(InstallError::NotRun(fault));
+        }
+    } else {
+        check_worktrees(plan)?;
+    }
+    for event in plan.events() {
+        if plan.manner == Manner::Files {
+            HookFile::new(&plan.layout, event).check_room()?;
+        } else {
+            place_in_ours(plan, event)?;
+        }
+    }
+    Ok(())
+}
+
+/// Refuses if `core.hooksPath` would lead any working tree away from our hooks.
+fn check_worktrees(plan: &ClonePlan<'_>) -> Result<(), InstallError> {
+    for paths in plan.repo.hooks_paths_of_worktrees()? {
+        let shared = if plan.manner == Manner::Folder {
+            Some(plan.layout.hooks())
+        } else {
+            paths
+                .shared
+                .into_iter()
+                .rfind(|it| !it.ends_with(OUR_HOOKS))
+        };
+        let path = paths.overriding.or(shared);
+        if let Some(found) = UnhookedWorktree::of(&plan.layout, plan.manner, paths.git_dir, path) {
+            return Err(InstallError::NotRun(found.to_string()));
+        }
+    }
+    Ok(())
+}
+
 fn apply_plan(
     plan: &ClonePlan<'_>,
     patterns: &[RefPattern],
@@ -312,55 +377,69 @@ fn put_scripts(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), In
             filling.earlier = Some(&earlier);
         }
         let text = script::filled(text, filling)?;
-        let path = place_in_ours(plan, event, changes)?;
+        let path = make_room_in_ours(plan, event, changes)?;
         script::write(&path, &text, plan.layout.sharing, changes)?;
     }
     Ok(())
 }
 
-/// Returns where a script of ours goes in our own directory.
-///
+/// Where a script of ours goes in our own directory.
+struct Place {
+    script: PathBuf,
+    /// Where the hook that is there now must go first.
+    moves_to: Option<PathBuf>,
+}
+
 /// A hook manager may have looked for the hooks directory while that was ours, and put its own hook
-/// there. Its hook is moved to where it would have gone without us, if that place is in the git
+/// there. Its hook moves to where it would have gone without us, if that place is in the git
 /// directory and free.
-fn place_in_ours(
-    plan: &ClonePlan<'_>,
-    event: &'static str,
-    changes: &mut Vec<String>,
-) -> Result<PathBuf, InstallError> {
+fn place_in_ours(plan: &ClonePlan<'_>, event: &'static str) -> Result<Place, InstallError> {
     let hook = HookFile::in_ours(&plan.layout, event);
-    let (from, to) = (hook.hook(), plan.earlier.join(event));
+    let mut place = Place {
+        script: hook.hook(),
+        moves_to: None,
+    };
     if !hook.is_foreign() || hook.is_emptied() {
-        return Ok(from);
+        return Ok(place);
     }
+    let to = plan.earlier.join(event);
     if plan.earlier == plan.layout.own_hooks()
         && !plan.layout.own_hooks_are_elsewhere()
         && !script::exists(&to)
     {
-        script::rename(&from, &to)?;
-        changes.push(format!("moved {} to {}", from.display(), to.display()));
-        return Ok(from);
-    }
-    if plan.manner == Manner::Folder && hook.manager_runs_ours() {
-        Ok(hook.legacy())
+        place.moves_to = Some(to);
+    } else if plan.manner == Manner::Folder && hook.manager_runs_ours() {
+        place.script = hook.legacy();
     } else {
-        Err(InstallError::InOurFolder { from, to })
+        let from = place.script;
+        return Err(InstallError::InOurFolder { from, to });
     }
+    Ok(place)
+}
+
+/// Frees the place of a script in our own directory, and returns its path.
+fn make_room_in_ours(
+    plan: &ClonePlan<'_>,
+    event: &'static str,
+    changes: &mut Vec<String>,
+) -> Result<PathBuf, InstallError> {
+    let place = place_in_ours(plan, event)?;
+    if let Some(to) = place.moves_to {
+        script::rename(&place.script, &to)?;
+        let from = place.script.display();
+        changes.push(format!("moved {from} to {}", to.display()));
+    }
+    Ok(place.script)
 }
 
 /// Writes a hooks directory that passes every hook on to `plan.earlier`. Our own hooks run first.
 fn put_directory(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
     let layout = &plan.layout;
-    // Git looks for the hooks of a push from the git directory.
-    let earlier = plan.repo.git_dir().join(&plan.earlier);
-    let sensitive = relay::SENSITIVE_EVENTS
-        .into_iter()
-        .filter(|event| is_executable(&earlier.join(event)));
-    for event in HOOK_EVENTS.into_iter().chain(sensitive) {
+    for event in plan.events() {
         if is_our_event(event) {
             continue;
         }
-        let path = place_in_ours(plan, event, changes)?;
+        let path = make_room_in_ours(plan, event, changes)?;
         let text = relay::to_earlier(layout, event, &plan.earlier)?;
         script::write(&path, &text, layout.sharing, changes)?;
     }

@@ -128,15 +128,25 @@ impl HookFile {
         if self.is_badly_chained() {
             self.restore(changes)?;
         }
-        if !self.is_taken() {
-            return self.put(template, program, changes);
+        if self.is_taken() {
+            return self.check_room();
         }
+        self.put(template, program, changes)
+    }
+
+    /// Refuses if somebody else's hook has the place, and so did another one that we have moved.
+    pub fn check_room(&self) -> Result<(), InstallError> {
         let original = self.original();
-        if script::exists(&original) {
-            return Err(InstallError::TwoHooks {
-                hook: self.hook(),
-                original,
-            });
+        // The manager that has displaced our script would have moved the original there without us.
+        let has_other_place =
+            !self.is_taken() && self.displaced().iter().any(|it| script::is_ours(it));
+        if self.is_foreign()
+            && script::exists(&original)
+            && !self.is_copy_of_original()
+            && !has_other_place
+        {
+            let hook = self.hook();
+            return Err(InstallError::TwoHooks { hook, original });
         }
         Ok(())
     }
@@ -199,6 +209,7 @@ impl HookFile {
 
     /// Keeps somebody else's hook as the original, and removes displaced copies of our script.
     fn make_room(&self, changes: &mut Vec<String>) -> Result<(), InstallError> {
+        self.check_room()?;
         let (hook, original) = (self.hook(), self.original());
         let foreign = self.is_foreign();
         self.drop_copy_of_original()?;
@@ -214,9 +225,6 @@ impl HookFile {
         if !foreign {
             return Ok(());
         }
-        if script::exists(&original) {
-            return Err(InstallError::TwoHooks { hook, original });
-        }
         // The hook also stays in its place until ours replaces it, so that the place is never empty.
         if fs::hard_link(&hook, &original).is_err() {
             script::rename(&hook, &original)?;
@@ -231,13 +239,18 @@ impl HookFile {
 
     /// Removes the original if its manager has put the same hook in the place again.
     fn drop_copy_of_original(&self) -> Result<(), InstallError> {
-        // The original stays if one of the files cannot be read.
-        if let (Ok(hook), Ok(original)) = (fs::read(self.hook()), fs::read(self.original()))
-            && hook == original
-        {
+        if self.is_copy_of_original() {
             script::remove(&self.original())?;
         }
         Ok(())
+    }
+
+    /// Files that cannot be read count as different, so that the original stays.
+    fn is_copy_of_original(&self) -> bool {
+        match (fs::read(self.hook()), fs::read(self.original())) {
+            (Ok(hook), Ok(original)) => hook == original,
+            _ => false,
+        }
     }
 
     /// Removes our script, restores the original, and removes the script that runs the original.

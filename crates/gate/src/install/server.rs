@@ -175,6 +175,9 @@ pub fn install_server(
     if file.is_foreign() && !file.is_emptied() {
         return Err(InstallError::ForeignHook(file.hook()));
     }
+    for (event, _) in HOOKS {
+        HookFile::new(&layout, event).check_room()?;
+    }
     let ledger = choose_ledger(repo, options.ledger)?;
     let founded = check_ledger(repo, ledger)?;
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use git_quorum_core::id::Oid;
 
 use super::process::git::parse_oid;
+use super::process::user_hooks::HookCall;
 use super::{RefEdit, Repo, RepoError};
 
 /// Whether a branch has moved. The error has the cause, such as Git's words, or is empty.
@@ -62,10 +63,15 @@ impl Repo {
         // Some hooks read this file, whichever one they are given.
         let file = self.worktree_git_dir().join("COMMIT_EDITMSG");
         std::fs::write(&file, message).map_err(RepoError::io(&file))?;
-        let run = ["run", "--ignore-missing", "commit-msg", "--"];
-        let output = self.run_hooks(self.git("hook").args(run).arg(&file).shown())?;
-        if !output.status.success() {
-            return Ok(Err(output.message()));
+        let call = HookCall {
+            event: "commit-msg",
+            arguments: &[file.as_os_str()],
+            input: None,
+            // So Git tells a hook that no editor will open.
+            variables: &[("GIT_EDITOR", ":")],
+        };
+        if let Some(words) = self.refusal_of_hooks(&call)? {
+            return Ok(Err(words));
         }
         Ok(Ok(
             std::fs::read_to_string(&file).map_err(RepoError::io(&file))?
@@ -97,17 +103,17 @@ impl Repo {
                 .git("merge")
                 .args(["--quiet", "--ff-only"])
                 .args(careful);
-            let output = merge.arg(to.to_string()).shown().output()?;
-            if !output.status.success() {
+            let run = self.run_with_hooks("merge", merge.arg(to.to_string()))?;
+            if !run.has_passed() {
                 if let Some(old) = old {
                     self.undo_checkout(branch, old, to)?;
                 }
-                return Ok(Err(output.message()));
+                return Ok(Err(run.into_output(&self.own_dir).message()));
             }
             if self.is_on("submodule.recurse")? {
                 // As after `git pull`. If this fails, `git status` shows the submodule.
                 let update = ["update", "--quiet", "--recursive", "--checkout"];
-                self.git("submodule").args(update).output()?;
+                self.run_with_hooks("submodule", self.git("submodule").args(update))?;
             }
             return Ok(Ok(()));
         }

@@ -89,12 +89,16 @@ impl Repo {
             .collect();
         let settings = settings_of_user(start, &env, &locators)?;
         let respected = settings.iter().filter(|it| it.is_among(&RESPECTED));
-        let words: Vec<_> = respected.map(Setting::quoted).collect();
-        if !words.is_empty() {
-            env.set(PARAMETERS, os_string(&words.join(&b' ')));
+        if let Some(parameters) = as_parameters(respected) {
+            env.set_except_for_hooks(PARAMETERS, parameters);
         }
-        let set_aside = settings.iter().filter(|it| it.is_among(&SET_ASIDE));
-        env.set_aside(set_aside.map(Setting::name));
+        let (set_aside, others): (Vec<_>, Vec<_>) =
+            settings.iter().partition(|it| it.is_among(&SET_ASIDE));
+        if !set_aside.is_empty() {
+            env.set_for_hooks("GIT_CONFIG_COUNT", None);
+            env.set_for_hooks(PARAMETERS, as_parameters(others.into_iter()));
+        }
+        env.set_aside(set_aside.into_iter().map(Setting::name));
 
         // Nearly every command needs the settings too. So git lists them at the same time.
         let config = GitCommand::new(&env, start, "config").envs(locators.clone());
@@ -109,6 +113,7 @@ impl Repo {
         {
             found.work_dir = top;
         }
+        env.set_for_hooks("GIT_PREFIX", Some(prefix_of(start, &found.work_dir)));
         let mut repo = Repo::of(found, env);
         if let Ok(Ok(settings)) = settings {
             repo.settings = SettingsCache::of(settings);
@@ -180,6 +185,22 @@ impl Repo {
             }
         }
         Ok(())
+    }
+}
+
+/// Returns settings as the value of [`PARAMETERS`]. `None` if there are none.
+fn as_parameters<'a>(settings: impl Iterator<Item = &'a Setting>) -> Option<OsString> {
+    let words = Vec::from_iter(settings.map(Setting::quoted));
+    (!words.is_empty()).then(|| os_string(&words.join(&b' ')))
+}
+
+/// Returns where the user stands in a working tree, as Git tells it to hooks: `src/`, or nothing.
+fn prefix_of(start: &Path, top: &Path) -> OsString {
+    // Git has just started in that directory, so it can be read.
+    let here = start.canonicalize().unwrap_or_default();
+    match here.strip_prefix(top) {
+        Ok(below) => below.join("").into(),
+        Err(_) => OsString::new(),
     }
 }
 

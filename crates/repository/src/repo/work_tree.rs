@@ -2,6 +2,7 @@
 
 use git_quorum_core::id::Oid;
 
+use super::process::git;
 use super::working_trees::IN_PROGRESS;
 use super::{Repo, RepoError};
 
@@ -135,10 +136,15 @@ impl Repo {
             // `git switch -` would take Git's own words for a visit of this branch.
             .env("GIT_REFLOG_ACTION", "git-quorum: landed")
             .args(["--quiet", "--no-overwrite-ignore", &place]);
-        match switch.arg(to.to_string()).shown().run() {
-            // Git also fails after the move, with the status of a `post-checkout` hook.
-            Err(error) if self.resolve("HEAD")? != Some(to) => Err(error.into()),
-            _ => Ok(()),
+        let run = self.run_with_hooks("switch", switch.arg(to.to_string()))?;
+        if run.has_passed() {
+            return Ok(());
         }
+        // Git also fails after the move, with the status of a `post-checkout` hook.
+        if self.resolve("HEAD")? == Some(to) {
+            run.show();
+            return Ok(());
+        }
+        Err(git::failed("switch", &run.into_output(&self.own_dir)).into())
     }
 }

@@ -33,6 +33,8 @@ pub struct Error {
     hint: Option<Box<Hint>>,
     /// Whether the member's statement is signed, and waits in her lane for the next sync.
     is_kept: bool,
+    /// Whether no retry can help, although one can with other errors of this code.
+    is_lasting: bool,
     source: Option<Box<dyn std::error::Error + Send + Sync>>,
     /// The cause of an error that has no source to tell it.
     obstacle: Option<FileObstacle>,
@@ -52,6 +54,7 @@ impl Error {
             details: None,
             hint: None,
             is_kept: false,
+            is_lasting: false,
             source: None,
             obstacle: None,
         }
@@ -151,7 +154,18 @@ impl Error {
 
     /// Whether the same request can succeed later.
     pub fn retry(&self) -> Retry {
+        if self.is_lasting {
+            return Retry::Never;
+        }
         self.code.retry()
+    }
+
+    /// The same error, which the same request would get again. Its released code says otherwise.
+    pub(crate) fn lasting(self) -> Self {
+        Self {
+            is_lasting: true,
+            ..self
+        }
     }
 
     /// Whether a full disk can be the cause. Git does not always say so. Missing permissions stay.

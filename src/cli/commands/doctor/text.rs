@@ -77,6 +77,8 @@ pub(super) fn verdict(diagnosis: &Diagnosis, setting: Setting) -> String {
     let problems = counted(count, "problem");
     let has_ledger = diagnosis.ledger.is_some();
     let has_jj = diagnosis.findings.iter().any(|it| it.check == "jj");
+    let mut findings = diagnosis.findings.iter();
+    let lacks_hooks = findings.any(|it| it.check == "installed" && it.status == Status::Missing);
     let hooks = match setting {
         Setting::Server if count == 0 => {
             "The gate works: it refused every push that it should refuse.".to_owned()
@@ -86,6 +88,7 @@ pub(super) fn verdict(diagnosis: &Diagnosis, setting: Setting) -> String {
         Setting::LandingAccount if count == 0 => {
             "This clone is ready to land, and needs no hooks.".to_owned()
         }
+        _ if count == 0 && lacks_hooks => "This clone is ready, and needs no hooks.".to_owned(),
         _ if count == 0 && has_jj => "This clone's hooks work for Git, but not for jj.".to_owned(),
         _ if count == 0 => "This clone's hooks work.".to_owned(),
         _ if !has_ledger => "This clone is not set up yet.".to_owned(),

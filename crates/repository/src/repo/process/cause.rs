@@ -311,6 +311,14 @@ const REMOTE_PHRASES: &[(RemoteCause, &[&str])] = &[
             "No route to host",
             "Network is unreachable",
             "not available on this host",
+            // The server has stopped in the middle of its answer.
+            "hung up upon initial contact",
+            "expected flush after",
+            "expected response end packet",
+            "bytes of body are still expected",
+            "bytes of length header were received",
+            "RPC failed; curl ",
+            "RPC failed; HTTP 5",
         ],
     ),
 ];

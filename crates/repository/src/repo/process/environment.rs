@@ -1,8 +1,10 @@
-//! Decides which environment variables reach the `git` commands of this program.
+//! Decides which environment variables reach the `git` commands of this program, and which reach
+//! the user's hooks.
 //!
 //! Starts no process. [`Repo::of_user`](crate::repo::Repo::of_user) adds what the user of a command
 //! says to git.
 
+use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
@@ -34,6 +36,17 @@ const KEPT_PREFIXES: &[&str] = &[
     "GIT_TRACE",
 ];
 
+/// The caller's variables that her hooks do not get, by their prefixes.
+const HIDDEN_FROM_HOOKS: &[&str] = &[
+    "GIT_QUORUM_KEY",
+    "GIT_QUORUM_PASSPHRASE",
+    // These could name another working tree than ours, and are relative to where she stood.
+    "GIT_COMMON_DIR",
+    "GIT_DIR",
+    "GIT_INDEX_FILE",
+    "GIT_WORK_TREE",
+];
+
 /// The environment variables that commands run with: those of the caller, without those that could
 /// redirect `git` to other objects, refs, history or settings.
 #[derive(Debug, Clone)]
@@ -43,6 +56,8 @@ pub struct Environment {
     dropped: Vec<(OsString, OsString)>,
     /// The names of settings that the user made for one command, and that the command ignores.
     set_aside: Vec<String>,
+    /// The variables that differ for the user's hooks. `None` stands for one that they do not get.
+    of_hooks: BTreeMap<String, Option<OsString>>,
 }
 
 impl Environment {
@@ -54,7 +69,7 @@ impl Environment {
     pub fn of_process() -> Self {
         let mut env = Self::scrubbed(std::env::vars_os());
         if !io::stdin().is_terminal() {
-            env.set("GIT_TERMINAL_PROMPT", "0");
+            env.set_except_for_hooks("GIT_TERMINAL_PROMPT", "0");
         }
         env
     }
@@ -67,10 +82,11 @@ impl Environment {
             vars,
             dropped,
             set_aside: Vec::new(),
+            of_hooks: BTreeMap::new(),
         };
-        env.set("LC_ALL", "C");
-        env.set("GIT_NO_REPLACE_OBJECTS", "1");
-        env.set("GIT_NO_LAZY_FETCH", "1");
+        env.set_except_for_hooks("LC_ALL", "C");
+        env.set_except_for_hooks("GIT_NO_REPLACE_OBJECTS", "1");
+        env.set_except_for_hooks("GIT_NO_LAZY_FETCH", "1");
         env
     }
 
@@ -118,10 +134,45 @@ impl Environment {
         found.map_or_else(|| program.into(), OsString::from)
     }
 
+    /// Returns whether a program is on `PATH`.
+    pub(in crate::repo) fn has(&self, program: &str) -> bool {
+        self.find(program) != program
+    }
+
     /// Sets a variable for all commands.
     pub fn set(&mut self, name: &str, value: impl Into<OsString>) {
         self.unset(name);
         self.vars.push((name.into(), value.into()));
+    }
+
+    /// Sets a variable for our own commands. The user's hooks keep her value.
+    pub(in crate::repo) fn set_except_for_hooks(&mut self, name: &str, value: impl Into<OsString>) {
+        let hers = self.get(name).or(self.dropped(name)).map(OsStr::to_owned);
+        self.set_for_hooks(name, hers);
+        self.set(name, value);
+    }
+
+    /// Sets or removes a variable for the user's hooks only.
+    pub(in crate::repo) fn set_for_hooks(&mut self, name: &str, value: Option<OsString>) {
+        self.of_hooks.insert(name.to_owned(), value);
+    }
+
+    /// Returns the variables of the user's hooks: her own, without those that lead to a key.
+    pub(super) fn for_hooks(&self) -> Self {
+        let mut env = self.clone();
+        for (name, value) in &self.dropped {
+            let is_hidden = |prefix: &&str| name.as_encoded_bytes().starts_with(prefix.as_bytes());
+            if !HIDDEN_FROM_HOOKS.iter().any(is_hidden) && env.vars.iter().all(|it| it.0 != *name) {
+                env.vars.push((name.clone(), value.clone()));
+            }
+        }
+        for (name, value) in &self.of_hooks {
+            match value {
+                Some(value) => env.set(name, value),
+                None => env.unset(name),
+            }
+        }
+        env
     }
 
     /// Removes a variable for all commands.

@@ -241,8 +241,6 @@ pub struct GitCommand {
     watcher: Watcher,
     /// `None` if the command talks to no remote.
     limit: Option<TimeLimit>,
-    /// Whether its output goes to the terminal.
-    is_shown: bool,
 }
 
 impl GitCommand {
@@ -258,15 +256,14 @@ impl GitCommand {
             input: None,
             watcher: Watcher::default(),
             limit: None,
-            is_shown: false,
         }
     }
 
     /// Makes the command use this repository, without looking for one.
     pub fn git_dir(mut self, git_dir: &Path) -> Self {
         // A path below a file cannot exist, so git never finds a graft file.
-        self.env
-            .set("GIT_GRAFT_FILE", git_dir.join("config").join("no-grafts"));
+        let nowhere = git_dir.join("config").join("no-grafts");
+        self.env.set_except_for_hooks("GIT_GRAFT_FILE", nowhere);
         self.git_dir = Some(git_dir.to_owned());
         self
     }
@@ -373,10 +370,10 @@ impl GitCommand {
         self
     }
 
-    /// Gives the output of the command to the terminal, if there is one. The user's hooks may ask a question.
-    pub(in crate::repo) fn shown(mut self) -> Self {
-        self.is_shown = io::IsTerminal::is_terminal(&io::stderr());
-        self.with_her_hooks()
+    /// Returns the process with the variables of the user's hooks, for a command that starts some.
+    pub(super) fn for_hooks(mut self) -> Command {
+        self.env = self.env.for_hooks();
+        self.with_her_hooks().command(false)
     }
 
     /// Ends the command, with all processes that it starts, if it exceeds the limit.
@@ -496,18 +493,17 @@ impl GitCommand {
         } else {
             Stdio::null()
         });
-        if self.is_shown {
-            command.stdout(io::stderr());
-        } else {
-            command.stdout(Stdio::piped()).stderr(Stdio::piped());
-        }
+        command.stdout(Stdio::piped()).stderr(Stdio::piped());
         command
     }
 }
 
 /// Writes the input in a separate thread. Otherwise the child could wait for its output to be read
 /// while this process waits for its input to be read.
-fn feed(child: &mut Child, input: Option<Vec<u8>>) -> Option<std::thread::JoinHandle<()>> {
+pub(super) fn feed(
+    child: &mut Child,
+    input: Option<Vec<u8>>,
+) -> Option<std::thread::JoinHandle<()>> {
     let (mut stdin, input) = (child.stdin.take()?, input?);
     Some(std::thread::spawn(move || {
         // A failed write is ignored: the exit status of the child decides.

@@ -1,4 +1,4 @@
-//! Starts other programs: `git`, the hooks of a server, and commands on the files of a commit.
+//! Starts other programs: `git`, the hooks of a user or a server, and commands on the files of a commit.
 //!
 //! Chooses their environment, follows their progress, and finds out why they failed.
 
@@ -16,4 +16,5 @@ pub(super) mod server_hooks;
 pub(super) mod start_error;
 mod tether;
 pub(super) mod time_limit;
+pub(super) mod user_hooks;
 pub(super) mod watch;

@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 
 use super::configured::remote_label;
 use crate::failpoint;
-use crate::repo::process::git::{GitCommand, Output};
 use crate::repo::process::time_limit::{Deadline, TimeLimit};
 use crate::repo::{BadSetting, GitError, Repo, RepoError};
 
@@ -18,16 +17,6 @@ const DEFAULT_SYNC_TIMEOUT: Duration = Duration::from_secs(120);
 const QUICK_LISTING_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Repo {
-    /// Runs the user's hooks, whose time does not count toward any deadline.
-    pub(in crate::repo) fn run_hooks(&self, command: GitCommand) -> Result<Output, GitError> {
-        let started = Instant::now();
-        let output = command.output();
-        for deadline in self.deadline.iter().chain(&self.lock_deadline) {
-            deadline.postpone(started.elapsed());
-        }
-        output
-    }
-
     /// Moves the deadline by the time that `wait` takes. The deadline is for the remote, which is not
     /// to blame for a busy lock.
     #[doc(hidden)]

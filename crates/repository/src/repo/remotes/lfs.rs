@@ -1,4 +1,4 @@
-//! Uploads the files of Git LFS to a remote. Starts `git lfs` only for commits that have some.
+//! Uploads the files of Git LFS to a remote. Starts `git lfs` only in a clone that uses it.
 
 use git_quorum_core::id::Oid;
 use git_quorum_forge_types::GitAddress;
@@ -71,8 +71,23 @@ impl LfsUpload {
 }
 
 impl Repo {
-    /// Returns the upload that `git push` would start before it moves a ref from `old` to `new`.
-    /// Returns `None` if there is nothing to upload.
+    /// Returns what Git LFS would do before `git push` moves a ref from `old` to `new`: check the locks,
+    /// also on files that it does not store, and upload. Returns `None` if it would do nothing.
+    #[doc(hidden)]
+    pub fn lfs_pre_push(
+        &self,
+        remote: &str,
+        name: &str,
+        old: Option<Oid>,
+        new: Oid,
+    ) -> Result<Option<LfsUpload>, RepoError> {
+        if self.own_lfs_store()?.is_dir() && self.env.has("git-lfs") && self.runs_lfs(remote)? {
+            return Ok(Some(LfsUpload::new(self, remote, name, old, new)));
+        }
+        self.lfs_upload(remote, name, old, new)
+    }
+
+    /// The same, but returns `None` unless there are files to upload.
     #[doc(hidden)]
     pub fn lfs_upload(
         &self,
@@ -81,14 +96,15 @@ impl Repo {
         old: Option<Oid>,
         new: Oid,
     ) -> Result<Option<LfsUpload>, RepoError> {
-        // Git LFS uploads from that hook, so a clone without one, such as a panel's, uploads nothing.
-        if self.link(remote)?.refuses_lfs_files
-            || self.hooks_for(PRE_PUSH)? == Hooks::Absent
-            || !self.names_lfs_files(old, new)?
-        {
+        if !self.runs_lfs(remote)? || !self.names_lfs_files(old, new)? {
             return Ok(None);
         }
         Ok(Some(LfsUpload::new(self, remote, name, old, new)))
+    }
+
+    /// Git LFS works from `pre-push`, so it does nothing in a clone without that hook, such as a panel's.
+    fn runs_lfs(&self, remote: &str) -> Result<bool, RepoError> {
+        Ok(!self.link(remote)?.refuses_lfs_files && self.hooks_for(PRE_PUSH)? != Hooks::Absent)
     }
 
     /// Uploads the files that a branch needs after a push from `old` to `new`, for a panel.

@@ -1,13 +1,11 @@
 //! Runs the `pre-push` hooks without a push (ADR 0057). No push of this program runs them.
 
-use std::io::Write as _;
-
 use git_quorum_core::id::Oid;
 
-use super::transport::{checked, hook_message};
-use crate::repo::process::git::GitCommand;
+use super::transport::checked;
+use crate::repo::process::user_hooks::HookCall;
 use crate::repo::settings::present_hooks::Hooks;
-use crate::repo::{Repo, RepoError, is_executable};
+use crate::repo::{Repo, RepoError};
 
 pub(super) const PRE_PUSH: &str = "pre-push";
 
@@ -46,47 +44,17 @@ impl Repo {
             branch,
         } = push;
         let line = format!("{source} {commit} {branch} {}\n", commit.format().zero());
-        let parent = self.env.temp_dir();
-        let failed = RepoError::io(&parent);
-        let mut input;
-        let command =
-            if !self.enabled_config_hooks(PRE_PUSH)?.is_empty() && self.has_config_hooks()? {
-                input = tempfile::NamedTempFile::new_in(&parent).map_err(failed)?;
-                input.write_all(line.as_bytes()).map_err(failed)?;
-                self.git("hook")
-                    .args(["run", "--ignore-missing", "--to-stdin"])
-                    .arg(input.path())
-                    .args([PRE_PUSH, "--"])
-            } else {
-                let Some(command) = self.command_of_hook_file()? else {
-                    return Ok(None);
-                };
-                command.input(line.into_bytes())
-            };
-        let command = command
-            .args([checked(remote)?, &self.first_push_address(remote)?])
-            .env(PROPOSED_COMMIT, commit.to_string())
-            // The files must stay here if a later hook refuses.
-            .env("GIT_LFS_SKIP_PUSH", "1");
-        let output = self.run_hooks(command.shown())?;
-        if output.status.success() {
-            return Ok(None);
-        }
-        Ok(Some(hook_message(&output)))
-    }
-
-    /// Returns the command that runs the hook's file, or `None` if there is no such file.
-    ///
-    /// In Git 2.39, `git hook run` passes no input. An alias gets the same directory and variables.
-    fn command_of_hook_file(&self) -> Result<Option<GitCommand>, RepoError> {
-        let file = self.hooks_directory()?.join(PRE_PUSH);
-        if !is_executable(&file) {
-            return Ok(None);
-        }
-        let alias = self
-            .git("quorum-run-hook")
-            .config("alias.quorum-run-hook", "!:; exec");
-        Ok(Some(alias.arg(file)))
+        let address = self.first_push_address(remote)?;
+        self.refusal_of_hooks(&HookCall {
+            event: PRE_PUSH,
+            arguments: &[checked(remote)?.as_ref(), address.as_ref()],
+            input: Some(&line),
+            variables: &[
+                (PROPOSED_COMMIT, &commit.to_string()),
+                // The files must stay here if a later hook refuses.
+                ("GIT_LFS_SKIP_PUSH", "1"),
+            ],
+        })
     }
 
     /// Returns the address that Git names to the hooks of a push.

@@ -10,6 +10,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_forge_types::GitAddress;
 
 use crate::failpoint;
+use crate::interrupt;
 use crate::repo::process::cause::{
     Cause, RemoteCause, is_stopped_by_hook, reports_bad_ref, reports_forbidden,
 };
@@ -198,7 +199,8 @@ impl Repo {
             .config("protocol.file.allow", "always")
             .env("GIT_LFS_SKIP_PUSH", "1")
             .args(["--dry-run", "--", remote, checked_refspec(refspec)?]);
-        self.push_report(remote, &command.output()?)
+        let output = interrupt::while_hooks_run(|| command.output())?;
+        self.push_report(remote, &output)
     }
 
     pub(in crate::repo) fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
@@ -312,7 +314,7 @@ pub(super) fn is_rate_limited(output: &Output) -> bool {
 
 /// Returns what a hook printed that stopped a push. Git passes on its standard output and its
 /// standard error, and adds one line. That line is the message if the hook printed nothing.
-pub(super) fn hook_message(output: &Output) -> String {
+fn hook_message(output: &Output) -> String {
     let printed = output.text();
     let message = output.message();
     let own = message.lines().filter(|line| !is_stopped_by_hook(line));

@@ -5,11 +5,21 @@ use std::path::PathBuf;
 
 use crate::repo::process::git::GitCommand;
 use crate::repo::sharing::{FileKind, Sharing};
-use crate::repo::text::os_string;
+use crate::repo::text::{clean_bytes, os_string};
 use crate::repo::{Repo, RepoError, list_directory};
 
 /// The setting that names another directory for hooks.
 pub const HOOKS_PATH: &str = "core.hooksPath";
+
+/// The values of `core.hooksPath` that the caller's own git finds for one working tree.
+#[derive(Debug)]
+pub struct HooksPaths {
+    pub git_dir: PathBuf,
+    /// Those of the system, the user and the repository, in that order.
+    pub shared: Vec<PathBuf>,
+    /// The value of the working tree or the command. No setting of the repository replaces it.
+    pub overriding: Option<PathBuf>,
+}
 
 impl Repo {
     /// Returns whether the installed Git supports hooks in its settings, as Git 2.54 and newer do.
@@ -76,7 +86,8 @@ impl Repo {
 
     /// Returns all values of `core.hooksPath` for this working tree. Git uses the last one.
     pub fn hooks_paths(&self) -> Result<Vec<PathBuf>, RepoError> {
-        paths(self.git("config"))
+        let values = scoped_paths(self.git("config"))?;
+        Ok(Vec::from_iter(values.into_iter().map(|(_, path)| path)))
     }
 
     /// Returns the value of `core.hooksPath` that the caller's own git uses in each working tree.
@@ -84,10 +95,30 @@ impl Repo {
     /// Each item is the git directory of a working tree and its value, if the setting has one.
     pub fn hooks_path_in_worktrees(&self) -> Result<Vec<(PathBuf, Option<PathBuf>)>, RepoError> {
         let mut found = Vec::new();
+        for mut paths in self.hooks_paths_of_worktrees()? {
+            found.push((paths.git_dir, paths.overriding.or(paths.shared.pop())));
+        }
+        Ok(found)
+    }
+
+    /// Returns all values of `core.hooksPath` for each working tree.
+    #[doc(hidden)]
+    pub fn hooks_paths_of_worktrees(&self) -> Result<Vec<HooksPaths>, RepoError> {
+        let mut found = Vec::new();
         for git_dir in self.worktrees()? {
             let command = self.git_in(&git_dir, "config");
-            let last = paths(command.envs(self.env.dropped_settings()))?.pop();
-            found.push((git_dir, last));
+            let mut paths = HooksPaths {
+                git_dir,
+                shared: Vec::new(),
+                overriding: None,
+            };
+            for (scope, path) in scoped_paths(command.envs(self.env.dropped_settings()))? {
+                match scope.as_str() {
+                    "worktree" | "command" => paths.overriding = Some(path),
+                    _ => paths.shared.push(path),
+                }
+            }
+            found.push(paths);
         }
         Ok(found)
     }
@@ -104,16 +135,17 @@ impl Repo {
     }
 }
 
-fn paths(command: GitCommand) -> Result<Vec<PathBuf>, RepoError> {
-    let options = ["--null", "--type=path", "--get-all", HOOKS_PATH];
-    let Some(printed) = command.args(options).look_up()? else {
+/// Returns the values of `core.hooksPath`, each after Git's name for its scope.
+fn scoped_paths(command: GitCommand) -> Result<Vec<(String, PathBuf)>, RepoError> {
+    let options = ["--null", "--show-scope", "--type=path", "--get-all"];
+    let Some(printed) = command.args(options).arg(HOOKS_PATH).look_up()? else {
         return Ok(Vec::new());
     };
-    let values = printed.strip_suffix(b"\0").unwrap_or_default();
-    Ok(values
-        .split(|b| *b == 0)
-        .map(|it| os_string(it).into())
-        .collect())
+    let fields = Vec::from_iter(printed.split(|b| *b == 0));
+    let (rows, _) = fields.as_chunks::<2>();
+    Ok(Vec::from_iter(rows.iter().map(|[scope, path]| {
+        (clean_bytes(scope), os_string(path).into())
+    })))
 }
 
 /// Returns the hooks in the output of `git hook list`. A disabled hook has a word and a tab before

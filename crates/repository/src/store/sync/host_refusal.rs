@@ -14,7 +14,16 @@ use crate::repo::{Repo, TransportError, remote_label};
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// What forges say during an incident.
-const SERVER_ERRORS: [&str; 2] = ["Internal Server Error", "fatal error in commit_refs"];
+const SERVER_ERRORS: &[&str] = &[
+    // GitHub
+    "Internal Server Error",
+    "fatal error in commit_refs",
+    "Unable to determine if workflow can be created or updated due to timeout",
+    // GitLab
+    "500 Internal Server Error",
+    "Internal API error (5",
+    "Internal API unreachable",
+];
 
 /// Pushes, and pushes again after a pause if the host refuses. So a refusal by the host that this
 /// function returns is a rule. A gate gives its reasons as codes, and is not asked twice.

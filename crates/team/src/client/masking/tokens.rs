@@ -17,7 +17,7 @@ const FORMATS: &[Format] = &[
     Format(&["ghp_", "gho_", "ghr_", "ghs_", "ghu_"], Base62, 36..=ANY),
     Format(&["github_pat_"], UrlSafe, 82..=ANY),
     Format(&["glpat-", "gldt-", "glrt-", "glcbt-", "glptt-", "gloas-", "glagent-"], Dotted, 20..=ANY),
-    Format(&["glft-"], Dotted, 20..=ANY),
+    Format(&["glft-", "glffct-", "glimt-", "glrtr-", "glsoat-", "glwt-"], Dotted, 20..=ANY),
     Format(&["ATATT3", "ATCTT3"], UrlSafe, 150..=ANY), // Atlassian
     // Clouds
     Format(&["AKIA", "ASIA"], Capitals, 16..=16), // AWS
@@ -178,6 +178,11 @@ mod tests {
             token("sntrys_", 130) + &token("==_", 43),
             token("dckr_oat_", 32),
             token("glft-", 20),
+            token("glffct-", 20),
+            token("glimt-", 20),
+            token("glrtr-", 20),
+            token("glsoat-", 20),
+            token("glwt-", 20),
             token("eyJraWQi", 40) + &token(".eyJ", 40) + &token(".", 43),
         ] {
             let text = format!("KEY={whole}.");

@@ -1,7 +1,8 @@
 //! Testing the protections of a repository.
 
 use git_quorum_gate::doctor::{
-    Diagnosis, examine_bare_clone, examine_clone, examine_landing_account, examine_server,
+    Diagnosis, examine_bare_clone, examine_clone, examine_landing_account, examine_member_clone,
+    examine_server,
 };
 use git_quorum_repository::repo::Repo;
 
@@ -23,6 +24,8 @@ pub fn doctor(repo: &Repo) -> Result<Answer<Diagnosis>> {
         examine_server(repo)?
     } else if is_landing_account(repo)? {
         examine_landing_account(repo, remote?.as_deref())?
+    } else if let Some(member) = configured_member(repo)? {
+        examine_member_clone(repo, remote?.as_deref(), &member)?
     } else {
         examine_clone(repo, remote?.as_deref())?
     };

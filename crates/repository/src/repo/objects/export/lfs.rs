@@ -234,7 +234,7 @@ impl Repo {
         Ok(pointers)
     }
 
-    fn own_lfs_store(&self) -> Result<PathBuf, RepoError> {
+    pub(in crate::repo) fn own_lfs_store(&self) -> Result<PathBuf, RepoError> {
         // Git LFS starts a relative path in the git directory, and expands no `~`.
         let setting = self.config("lfs.storage")?.unwrap_or_default();
         let store = if setting.is_empty() { "lfs" } else { &setting };

@@ -1,5 +1,5 @@
 //! Does for a proposal what `git push` does before it sends a branch: runs the author's `pre-push`
-//! hooks, and uploads her files of Git LFS (ADR 0057).
+//! hooks, checks the locks of Git LFS, and uploads her large files (ADR 0057).
 //!
 //! Both can take minutes, so her key is free meanwhile. If either fails, nothing is signed.
 
@@ -51,7 +51,7 @@ pub(super) fn clear_for_push(
     let session = writer.session();
     let hooks_remote = own_hooks::remote_for_hooks(session, writer.remote_in_use())?;
     let upload = match writer.remote_in_use() {
-        Some(remote) => session.repo.lfs_upload(remote, name.as_str(), from, to)?,
+        Some(remote) => session.repo.lfs_pre_push(remote, name.as_str(), from, to)?,
         None => None,
     };
     if hooks_remote.is_none() && upload.is_none() {
@@ -105,7 +105,7 @@ fn upload_files(upload: &LfsUpload) -> Result<()> {
     upload.run().map_err(|cause| {
         let mut error = Error::from(cause);
         error.message = format!(
-            "Git LFS did not upload the files of the change, so nothing was proposed.\n{}",
+            "Git LFS has refused the change or failed to upload its files, so nothing was proposed.\n{}",
             error.message
         );
         error

@@ -1,8 +1,7 @@
 //! Shows a proposal to the author's own hooks (`ledger-spec/duties.md`, "The author's hooks and large
 //! files").
 //!
-//! Unlike Git, we wait for a job that a hook leaves in the background, unless that job redirects its
-//! output. These hooks run neither for the commit that `start` makes nor for the ledger's entries.
+//! These hooks run neither for the commit that `start` makes nor for the ledger's entries.
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
@@ -104,6 +103,7 @@ fn refused(hook: &str, words: &str) -> Error {
         format!("Your {hook} hook refuses the change, so nothing was proposed.\n  {words}");
     let advice = "fix what the hook refuses, and run the command again";
     Error::of(Code::Transport, HookRefusal(message.trim_end().to_owned()))
+        .lasting()
         .hint(advice)
         .details(serde_json::json!({ "hook": hook }))
 }

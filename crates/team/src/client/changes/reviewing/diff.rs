@@ -244,7 +244,9 @@ pub(crate) fn check_not_dropped(session: &Session, id: EntryId, commit: Oid) -> 
          ledger keeps the description and the reviews.",
         id.short()
     );
-    Err(Error::new(Code::Incomplete, message).next(NextStep::Show(id)))
+    Err(Error::new(Code::Incomplete, message)
+        .lasting()
+        .next(NextStep::Show(id)))
 }
 
 /// Fails if this clone lacks a commit.
