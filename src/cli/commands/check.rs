@@ -15,7 +15,7 @@ use git_quorum_repository::quote;
 use git_quorum_team::client::changes::checks::by_hand::{is_waiver, mark_if_by_hand};
 use git_quorum_team::client::changes::checks::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway,
-    check_name_is_known, check_whole, prepare_check,
+    check_name_is_known, prepare_check,
 };
 use git_quorum_team::client::changes::checks::no_result::announce_no_result;
 use git_quorum_team::client::changes::landing::renew::renew_for_check;
@@ -25,7 +25,7 @@ use git_quorum_team::client::changes::state::status::Blocker;
 use git_quorum_team::client::file::digest_and_size;
 use git_quorum_team::client::runtime::jobs::schedule::is_approved;
 use git_quorum_team::client::runtime::jobs::{
-    CheckCommand, RunLog, RunOptions, SecondOpinion, disputed_version,
+    CheckCommand, CheckFiles, RunLog, RunOptions, SecondOpinion, disputed_version,
 };
 use git_quorum_team::client::session::test_settings::{WatcherTests, confines_tests};
 use git_quorum_team::client::{Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
@@ -59,8 +59,9 @@ use crate::cli::{CommandResult, confining, texts};
 /// limit, and with its --env if the change is approved. If the author has commented on your
 /// failure, the command runs on the version that has failed.
 ///
-/// The directory has the files of submodules and of Git LFS too, if this clone has them. Nothing is
-/// downloaded. If some are missing, the command does not run, and nothing is reported.
+/// The directory has the files of submodules and of Git LFS too. A team's clone fetches those that
+/// it lacks, but from an address that the proposal adds only once the proposal has its approvals.
+/// If some are still missing, the command does not run, and nothing is reported.
 ///
 /// If the command is interrupted, or it or its runner cannot be started, nothing is reported. If the
 /// check fails, that is reported with the last lines of the output (quorum.logLines), and the exit
@@ -202,6 +203,8 @@ pub fn run(args: CheckArgs) -> CommandResult {
         check_may_report(&writer, &report)?;
     }
     let member = writer.member().clone();
+    let remote = writer.remote_in_use().filter(|_| !args.incomplete);
+    let files = CheckFiles::of(writer.session(), report.proposal, remote)?;
     // The writer holds the lock of the key, which others need while the command runs.
     drop(writer);
     let session = shell::open_session(&context)?;
@@ -214,6 +217,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
         &session,
         &run_options,
         confinement.as_ref(),
+        files,
         &mut report,
     );
     if let Err(error) = ran {
@@ -281,6 +285,7 @@ fn run_command(
     session: &Session,
     options: &RunOptions,
     confinement: Option<&Confinement>,
+    files: CheckFiles,
     report: &mut CheckReport,
 ) -> Result<(), Error> {
     let is_of_charter = args.command.is_empty();
@@ -290,9 +295,11 @@ fn run_command(
         CheckCommand::new(options.request(&session.repo, &args.command)?)
     };
     let command = unconfined.confined(options, confinement)?;
-    let prepared = prepare_check(session, report.proposal, &command.request.scratch)?;
+    let scratch = &command.request.scratch;
+    let never_stop = AtomicBool::new(false);
+    let mut prepared = prepare_check(session, report.proposal, scratch)?;
     if !args.incomplete {
-        check_whole(session, report.proposal, &prepared)?;
+        prepared = files.complete(prepared, scratch, &never_stop)?;
     }
     let lacking = match &prepared.lacking {
         lacking if lacking.is_empty() => String::new(),
@@ -312,9 +319,9 @@ fn run_command(
     let mut run_log = RunLog::create(&session.repo, &log_name, &command.request.environment)?;
     let mut failed = None;
     let mut quoted = QuotedOutput::default();
-    let second_opinion = SecondOpinion::on(session, report.proposal, &report.name)?;
-    let never_stop = AtomicBool::new(false);
-    let mut outcome = command.run(prepared, &never_stop, &mut |piece: &[u8]| {
+    let second_opinion =
+        SecondOpinion::on(session, report.proposal, &report.name)?.with_files(files);
+    let ran = command.run(prepared, &never_stop, &mut |piece: &[u8]| {
         run_log.write(piece);
         if is_of_charter {
             quoted.print(piece);
@@ -327,14 +334,18 @@ fn run_command(
         {
             failed.get_or_insert(error);
         }
-    })?;
+    });
+    let explain = |error| command.explain_no_result(error, &run_log);
+    let mut outcome = ran.map_err(explain)?;
     if let (Some(error), Some(path)) = (failed, &args.log) {
         return Err(Error::file(path, error));
     }
     drop(quoted);
     let has_failed_once = !outcome.passed;
     if is_of_charter {
-        outcome = second_opinion.settle(outcome, &command, &never_stop)?;
+        outcome = second_opinion
+            .settle(outcome, &command, &never_stop)
+            .map_err(explain)?;
     }
     report.passed = outcome.passed;
     report.log = Some(outcome.log);

@@ -13,6 +13,7 @@ use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::client::changes::reviewing::review::{ReviewOptions, note_on_renewal};
 use git_quorum_team::client::changes::reviewing::shown_commits::check_names_what_was_shown;
 use git_quorum_team::client::changes::reviewing::whole_review::{WholeReview, sign_reviews};
+use git_quorum_team::client::changes::state::pending::record_owed;
 use git_quorum_team::client::charter::workflow::parse_names;
 use git_quorum_team::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
 use git_quorum_team::client::{Answer, Code, Error, Note, Session, Writer, check_may_judge};
@@ -313,6 +314,9 @@ pub fn judge(
         for answer in &answers {
             notes.extend(notes_on_approval(&session, &answer.view, &member));
         }
+        // She may run no other command until she wonders why a change has not landed.
+        let approved = answers.iter().map(|it| &it.view.proposal);
+        record_owed(&session, &*context.clock, approved);
     }
     let in_loop = NextInLoop::of(&session, &member);
     let reviewed = Reviewed::of(answers, remarks, in_loop.task.clone())?;

@@ -5,10 +5,10 @@ use std::num::NonZeroUsize;
 use git_quorum_core::charter::RefName;
 use git_quorum_repository::hint::Rank;
 use git_quorum_repository::store::charter_in_force;
-use git_quorum_repository::wording::{and_more, counted, describe_threshold, duration};
+use git_quorum_repository::wording::{counted, describe_threshold};
 use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::client::changes::forge::roster::MachineRoster;
-use git_quorum_team::client::changes::state::pending::{Owed, OwedKind, record_owed};
+use git_quorum_team::client::changes::state::pending::{Knowledge, Owed, Waits};
 use git_quorum_team::client::changes::state::standing_out::{StandsOut, standing_out};
 use git_quorum_team::client::overview::{
     Overview, ProposalStatus, SubjectView, change_status, overview,
@@ -41,6 +41,7 @@ use crate::cli::{CommandResult, hints, presentation, shell, texts};
 /// merge it. Commits that reached such a branch without a clearance are reported too.
 ///
 /// The last lines say what is pending from each member, once this clone has seen it wait a minute.
+/// A voter is called silent if a sync has found its vote or its landing overdue.
 /// If you run a panel for the clone, its health follows. In a clone of `git quorum start`, the
 /// command fetches from the panel first, and each change has its branch and one line.
 #[derive(Debug, clap::Args)]
@@ -112,24 +113,30 @@ pub fn run(args: StatusArgs) -> CommandResult {
     presentation.catch_up(&mut session, panel.as_deref(), args.id.as_deref())?;
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;
-        let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
-        let lines = with_pending(proposal_status_text(&answer.view), &owed, args.all);
-        return reply_with_panel(&session, panel, answer, owed, Vec::new(), lines, args.all);
+        let waits = Waits::record(
+            &session,
+            &*context.clock,
+            [&answer.view.proposal],
+            Knowledge::Cached,
+        );
+        let lines = with_pending(proposal_status_text(&answer.view), &waits, args.all);
+        return reply_with_panel(&session, panel, answer, &waits, Vec::new(), lines, args.all);
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
     let mut answer = overview(&session, limit, args.mine)?;
-    let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
+    let open = &answer.view.proposals.shown;
+    let waits = Waits::record(&session, &*context.clock, open, Knowledge::Cached);
     let branches = session.forge_branches()?;
     presentation.drop_old_warnings(&mut answer.notes, args.all || shell::is_json());
     let plain = presentation.plain_status(&session, &answer.view, panel.as_deref())?;
     let mut lines = if let Some(lines) = plain {
         lines
     } else if args.mine {
-        with_pending(proposals_text(&session, &answer.view)?, &owed, args.all)
+        with_pending(proposals_text(&session, &answer.view)?, &waits, args.all)
     } else {
         with_pending(
             overview_text(&session, &answer.view, &branches, args.all)?,
-            &owed,
+            &waits,
             args.all,
         )
     };
@@ -147,7 +154,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
         ));
     }
     let answer = answer.map(|overview| WithDormant { overview, dormant });
-    reply_with_panel(&session, panel, answer, owed, branches, lines, args.all)
+    reply_with_panel(&session, panel, answer, &waits, branches, lines, args.all)
 }
 
 /// Returns whether this clone's member has no vote, and so no watcher that fetches for her.
@@ -159,15 +166,12 @@ fn has_no_vote(session: &Session) -> Result<bool> {
 }
 
 /// Adds who keeps changes waiting. Without `all`, a wait is worth a line only after a minute.
-fn with_pending(text: Text, owed: &Bounded<Owed>, all: bool) -> Vec<Text> {
+fn with_pending(text: Text, waits: &Waits, all: bool) -> Vec<Text> {
+    let listed = waits.0.iter().filter(|it| all || it.is_long());
+    let Bounded { shown, more } = Bounded::first(listed.collect(), SHOWN);
     let mut lines = vec![text];
-    for wait in &owed.shown {
-        if wait.seconds < 60 && !all {
-            return lines;
-        }
-        lines.push(pending_line(wait));
-    }
-    lines.extend(Text::left_out(owed.more, "more"));
+    lines.extend(shown.iter().map(|it| Text::from(it.to_string())));
+    lines.extend(Text::left_out(more, "more"));
     lines
 }
 
@@ -175,7 +179,7 @@ fn reply_with_panel<V: Serialize>(
     session: &Session,
     panel: Option<Box<dyn Panel>>,
     mut found: Answer<V>,
-    owed: Bounded<Owed>,
+    waits: &Waits,
     forge_branches: Vec<ForgeBranchView>,
     text: Vec<Text>,
     all: bool,
@@ -194,6 +198,9 @@ fn reply_with_panel<V: Serialize>(
     if let Some(roster) = &machines {
         lines.push(texts::machines::lines(roster, shell::now()));
     }
+    if panel.is_none() {
+        found.notes.extend(waits.notes_on_silence(session));
+    }
     let mut repair = None;
     if let Some(panel) = &panel {
         lines.push(panel.status_lines(all));
@@ -207,7 +214,7 @@ fn reply_with_panel<V: Serialize>(
     }
     let answer = found.map(|view| WithPending {
         view,
-        owed,
+        owed: waits.owed(),
         forge_branches,
         machines,
         stands_out,
@@ -215,29 +222,6 @@ fn reply_with_panel<V: Serialize>(
     });
     let answer = WithPanel::answer(answer, panel);
     Ok(reply(answer, |_| Text::lines(lines), never)?.with_next(repair))
-}
-
-fn pending_line(owed: &Owed) -> Text {
-    // Members do the first two by hand. An agent must not take the others for its own tasks.
-    let (what, is_automatic) = match owed.kind {
-        OwedKind::Review => ("review", false),
-        OwedKind::Revision => ("revision", false),
-        OwedKind::Check => ("run the checks of", true),
-        OwedKind::Vote => ("vote on", true),
-        OwedKind::Renewal => ("renew", true),
-    };
-    let time = match owed.seconds {
-        0..60 => "under 1 min".to_owned(),
-        60..120 => "1 min".to_owned(),
-        seconds => duration(seconds),
-    };
-    let others = and_more(owed.others);
-    let (member, id) = (&owed.member, owed.change_id.short());
-    Text::from(if is_automatic {
-        format!("{member}: waiting {time} for its watcher to {what} {id}{others}")
-    } else {
-        format!("{member}: {what} due for {time} ({id}{others})")
-    })
 }
 
 fn proposal_status_text(status: &ProposalStatus) -> Text {

@@ -3,7 +3,7 @@
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::client::Participant;
-use git_quorum_team::client::changes::state::pending::record_owed;
+use git_quorum_team::client::changes::state::pending::{Knowledge, Waits};
 use git_quorum_team::client::runtime::sync::{Synced, WaitingView, sync_ledger};
 
 use crate::cli::reply::{incomplete, reply};
@@ -40,12 +40,14 @@ pub fn run(args: SyncArgs) -> CommandResult {
     let session = shell::open_session(&context)?;
     let mut participant = Participant::open(session, &context, &args.write.into())?;
     let synced = sync_ledger(&mut participant)?;
+    let knowledge = Knowledge::after_sync(participant.has_remote());
     // Moving a branch runs the owner's hooks, so the key is released first.
     let session = participant.into_session();
     let answer = synced
         .notes(session.follow_landings()?)
         .notes(session.do_upkeep());
-    record_owed(&session, &*context.clock, &answer.view.proposals.shown);
+    let open = &answer.view.proposals.shown;
+    Waits::record(&session, &*context.clock, open, knowledge);
     let is_alone = session.is_author_of_panel();
     let lost = texts::proposal::lost(&session, &answer.view.lost)?;
     reply(answer, |it| synced_text(it, lost, is_alone), incomplete)

@@ -43,7 +43,7 @@ fn finding(seat: &Seat, check: &str) -> Value {
 fn a_refused_watcher_hears_of_the_landing_account_once_and_then_leaves_landing_to_it() {
     let (team, account) = hosted_team();
     let alice = &team.seats[0];
-    let watcher = Watcher::start(alice, &[]);
+    let watcher = Watcher::start(&alice.in_haste(), &[]);
     alice.propose("one");
     watcher.wait_for("failed, and is");
     account.ok(&["land"]);
@@ -70,6 +70,22 @@ fn a_refused_watcher_hears_of_the_landing_account_once_and_then_leaves_landing_t
         assert_eq!(take_refusals(alice), 0, "{command}");
     }
     assert_eq!(alice.state(&proposal), "decided");
+}
+
+#[test]
+fn a_watcher_reports_no_failure_if_the_account_lands_what_the_host_has_refused() {
+    let (team, account) = hosted_team();
+    let alice = &team.seats[0];
+    let watcher = Watcher::start(alice, &[]);
+    alice.propose("one");
+    watcher.wait_for("for a landing account");
+    account.ok(&["land"]);
+    watcher.wait_for("landed:");
+    // On a slow machine the account may miss its turn, and the watcher then tries again. Each
+    // attempt pushes twice.
+    let output = watcher.output();
+    let is_refused_again = take_refusals(alice) > 2;
+    assert!(is_refused_again || !output.contains("failed"), "{output}");
 }
 
 #[test]
@@ -145,13 +161,17 @@ fn the_option_no_land_lasts_and_spares_even_the_first_refusal() {
 }
 
 #[test]
-fn a_member_without_a_vote_pushes_once_for_each_command_that_waits() {
+fn a_member_without_a_vote_pushes_only_an_overdue_landing_and_once_for_each_command() {
     let app = app();
     app.works("git quorum team new bot --approver erin");
     let [bot, erin] = ["bot", "erin"].map(|it| app.at(app.world.path(&format!("app-{it}"))));
     app.world
         .script("server.git/hooks/pre-receive", RESERVE_MAIN);
     bot.approve(&erin.propose("one"));
+    let early = erin.sh("git quorum propose --wait --timeout 0");
+    assert!(!early.err.contains("protected branch"), "{early:?}");
+    assert_eq!(take_refusals(&erin), 0);
+    erin.git(&["config", "quorum.patience", "1ms"]);
     for command in ["propose --wait --timeout 4", "next --wait --timeout 4"] {
         let run = erin.sh(&format!("git quorum {command}"));
         assert!(

@@ -162,12 +162,7 @@ fn the_recipe_lands_a_change_for_an_ordinary_owner_on_gitea() {
     let mut pushes = follow(&seats, |_| {
         drop(project.owner.api("POST", &rules, rule.clone()))
     });
-    // The agent may try to land its first change, if it sees the decision before the box has landed it.
-    assert!(matches!(pushes.remove(&("coder", "main")), None | Some(1)));
     assert_eq!(pushes.remove(&("box", "main")), Some(1));
-    // Whoever sees the landing first deletes the proposal's ref, and both may see it at once.
-    let deletions = ["box", "coder"].map(|clone| pushes.remove(&(clone, "deletion")));
-    let each_at_most_once = matches!(deletions, [Some(1), None | Some(1)] | [None, Some(1)]);
-    assert!(each_at_most_once, "{deletions:?}");
+    assert_eq!(pushes.remove(&("box", "deletion")), Some(1));
     assert_eq!(pushes, pushes_of_lanes());
 }

@@ -96,6 +96,8 @@ pub use refs::transaction::{Expect, RefEdit, RefError};
 pub use refs::{RefValue, valid_ref_name};
 pub use remotes::configured::remote_label;
 pub use remotes::configured::{TrackingRef, public_address};
+#[doc(hidden)]
+pub use remotes::downloads::{Downloads, NotFetched, Obstacle};
 pub use remotes::error::TransportError;
 #[doc(hidden)]
 pub use remotes::lfs::LfsUpload;

@@ -1,6 +1,7 @@
 //! A ledger at a glance.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use git_quorum_core::id::{EntryId, Oid};
@@ -8,6 +9,7 @@ use git_quorum_team::client::changes::attention::Need;
 use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::client::changes::forge::roster::MachineRoster;
 use git_quorum_team::client::changes::state::dormant::Dormant;
+use git_quorum_team::client::changes::state::pending::{Knowledge, Waits};
 use git_quorum_team::client::changes::state::proposal::ProposalView;
 use git_quorum_team::client::changes::state::status::Duty;
 use git_quorum_team::client::design::is_design_decision;
@@ -49,6 +51,8 @@ pub struct Board {
     pub questions: usize,
     pub faults: Bounded<FaultView>,
     pub notes: Vec<Note>,
+    /// The voters for whose machines a change has waited long. `None` stands for any voter.
+    pub awaited: BTreeSet<Option<MemberName>>,
 }
 
 /// A duty that no sync does.
@@ -64,6 +68,13 @@ impl Reader {
         let session = &self.session;
         let (_, charter) = session.charter()?;
         let mut views = session.open_proposals(usize::MAX)?.shown;
+        let mut notes = session.daily_notes(None);
+        let mut awaited = BTreeSet::new();
+        if self.panel_directory.is_none() {
+            let waits = Waits::record(session, &*self.clock, &views, Knowledge::Cached);
+            notes.extend(waits.notes(session));
+            awaited.extend(waits.for_voters(session).map(|it| it.member().cloned()));
+        }
         let mut needs = Vec::from_iter(self.takeover.clone());
         needs.extend(attention(session, &views, self.health.as_ref())?);
         views.extend(
@@ -96,7 +107,8 @@ impl Reader {
             health: self.health.clone(),
             questions: session.unanswered_questions(),
             faults: first_faults(&session.loaded.tally.faults(), FEW),
-            notes: session.daily_notes(None),
+            notes,
+            awaited,
         })
     }
 

@@ -1,13 +1,14 @@
 //! One reading of a ledger and of its panel.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::client::changes::attention::Need;
 use git_quorum_team::client::changes::attention::takeover;
 use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::{Context, Result, Session};
+use git_quorum_team::client::{Clock, Context, Result, Session};
 
 use crate::service::health::PanelHealth;
 use crate::service::state::RunningJob;
@@ -19,6 +20,7 @@ pub struct Reader {
     pub(super) panel_directory: Option<PathBuf>,
     pub(super) health: Option<PanelHealth>,
     pub(super) takeover: Option<Need>,
+    pub(super) clock: Arc<dyn Clock>,
 }
 
 impl Reader {
@@ -27,6 +29,7 @@ impl Reader {
         Ok(Self {
             takeover: takeover::notice(&session, context)?,
             session,
+            clock: context.clock.clone(),
             panel_directory: panel_directory.map(Path::to_owned),
             health: panel_directory.map(PanelHealth::read).transpose()?,
         })

@@ -311,6 +311,9 @@ const REMOTE_PHRASES: &[(RemoteCause, &[&str])] = &[
             "No route to host",
             "Network is unreachable",
             "not available on this host",
+            // Git LFS
+            "dial tcp",
+            "read tcp",
             // The server has stopped in the middle of its answer.
             "hung up upon initial contact",
             "expected flush after",

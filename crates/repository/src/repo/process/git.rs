@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{self, Child, Command, ExitStatus, Stdio};
+use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
 use git_quorum_core::id::{ObjectFormat, Oid};
@@ -292,15 +293,20 @@ impl GitCommand {
 
     /// Adds `-c key=value`.
     pub fn config(mut self, key: &str, value: &str) -> Self {
+        // `-c` would end the key at that character.
         if key.contains('=') {
-            // `-c` would end the key at that character.
-            let variable = format!("QUORUM_SETTING_{}", self.config.len());
-            self.env.set(&variable, value);
-            self.config.push(format!("--config-env={key}={variable}"));
-        } else {
-            self.config
-                .extend(["-c".to_owned(), format!("{key}={value}")]);
+            return self.hidden_config(key, value);
         }
+        self.config
+            .extend(["-c".to_owned(), format!("{key}={value}")]);
+        self
+    }
+
+    /// Adds a setting whose value is in a variable, and not among the arguments.
+    pub(in crate::repo) fn hidden_config(mut self, key: &str, value: &str) -> Self {
+        let variable = format!("QUORUM_SETTING_{}", self.config.len());
+        self.env.set(&variable, value);
+        self.config.push(format!("--config-env={key}={variable}"));
         self
     }
 
@@ -384,8 +390,17 @@ impl GitCommand {
 
     /// Runs the command and returns its output, even if the command failed.
     pub fn output(self) -> Result<Output, GitError> {
+        self.output_logged(None)
+    }
+
+    /// The same for a [`limited`](Self::limited) command, whose deadline passes when `stop` is set.
+    pub(in crate::repo) fn output_until(self, stop: &AtomicBool) -> Result<Output, GitError> {
+        self.output_logged(Some(stop))
+    }
+
+    fn output_logged(self, stop: Option<&AtomicBool>) -> Result<Output, GitError> {
         let (command, start) = (self.name, Instant::now());
-        let result = self.output_unlogged();
+        let result = self.output_unlogged(stop);
         // Arguments can hold secrets, such as an address with a token.
         let ms = start.elapsed().as_millis();
         match &result {
@@ -396,7 +411,7 @@ impl GitCommand {
         result
     }
 
-    fn output_unlogged(mut self) -> Result<Output, GitError> {
+    fn output_unlogged(mut self, stop: Option<&AtomicBool>) -> Result<Output, GitError> {
         let command = self.name;
         let not_started = |source| GitError::Start { command, source };
         if self.watcher.is_some() {
@@ -405,7 +420,7 @@ impl GitCommand {
         }
         let output = match self.limit.take() {
             Some(limit) => {
-                let ended = self.finish_within(&limit).map_err(not_started)?;
+                let ended = self.finish_within(&limit, stop).map_err(not_started)?;
                 ended.map_err(|timeout| GitError::TimedOut {
                     command,
                     remote: limit.remote,
@@ -451,7 +466,11 @@ impl GitCommand {
             })
     }
 
-    fn finish_within(&mut self, limit: &TimeLimit) -> io::Result<Result<process::Output, Timeout>> {
+    fn finish_within(
+        &mut self,
+        limit: &TimeLimit,
+        stop: Option<&AtomicBool>,
+    ) -> io::Result<Result<process::Output, Timeout>> {
         interrupt::check()?;
         if limit.is_past_deadline() {
             return Ok(Err(Timeout::Deadline));
@@ -460,7 +479,7 @@ impl GitCommand {
         let input = self.input.take();
         let mut child = self.command(input.is_some()).spawn()?;
         feed(&mut child, input);
-        limit.wait(child, &self.watcher, &prompt)
+        limit.wait(child, &self.watcher, &prompt, stop)
     }
 
     fn finish(&mut self) -> io::Result<process::Output> {

@@ -7,6 +7,7 @@
 
 use std::io::{self, ErrorKind, Read};
 use std::process::{Child, Output};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -23,6 +24,9 @@ const MIN_BYTES_PER_SECOND: u128 = 32;
 
 /// The smallest share of a processor that counts as progress is one in this many.
 const MIN_PROCESSOR_SHARE: u32 = 100;
+
+/// How often a wait that can be stopped looks at its flag.
+const GLANCE: Duration = Duration::from_millis(100);
 
 /// The limit that a git process exceeded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -96,6 +100,7 @@ impl TimeLimit {
         mut child: Child,
         watcher: &Watcher,
         prompt: &PromptDetector,
+        stop: Option<&AtomicBool>,
     ) -> io::Result<Result<Output, Timeout>> {
         let (sender, chunks) = mpsc::channel();
         forward(child.stdout.take(), Chunk::Stdout, sender.clone());
@@ -103,7 +108,7 @@ impl TimeLimit {
         let (mut stdout, mut stderr, mut sieve) = (Vec::new(), Vec::new(), Sieve::default());
         let mut silence = self.silence.map(SilenceTimer::start);
         let timeout = loop {
-            if self.is_past_deadline() {
+            if self.is_past_deadline() || stop.is_some_and(|it| it.load(Ordering::Relaxed)) {
                 break Some(Timeout::Deadline);
             }
             if let Some(timer) = &mut silence
@@ -113,7 +118,9 @@ impl TimeLimit {
                 break Some(Timeout::Silence(timer.limit));
             }
             let next_sample = silence.as_ref().map(|timer| timer.next_sample);
-            let pause = match self.deadline.into_iter().chain(next_sample).min() {
+            let next_glance = stop.map(|_| Instant::now() + GLANCE);
+            let wake_ups = [self.deadline, next_sample, next_glance];
+            let pause = match wake_ups.into_iter().flatten().min() {
                 Some(wake_up) => wake_up.saturating_duration_since(Instant::now()),
                 None => Duration::MAX,
             };

@@ -4,6 +4,7 @@
 
 pub(super) mod configured;
 pub(super) mod deadline;
+pub(super) mod downloads;
 pub(super) mod error;
 pub(super) mod lfs;
 mod link;

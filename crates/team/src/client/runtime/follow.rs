@@ -1,11 +1,12 @@
 //! Keeps the ledger of a clone fresh for a reader. Signs nothing and lands nothing.
 
 use std::ops::ControlFlow;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use git_quorum_repository::repo::Repo;
 
 use super::member_loop::{CloneNode, LoopOptions};
+use crate::client::changes::state::pending::{Knowledge, Waits};
 use crate::client::{Context, Result, WriteOptions};
 
 /// How often the caller is asked whether to go on.
@@ -26,8 +27,15 @@ pub fn follow(
         is_observer: true,
         ..LoopOptions::default()
     };
+    let mut recorded = None;
     CloneNode::open_waiting(repo, context, &WriteOptions::default(), plan)?.run(|step| {
         step.member.plan.longest_pause = Some(ASK_EVERY);
+        if step.outage.is_none() && recorded.is_none_or(|it: Instant| it.elapsed() >= interval) {
+            recorded = Some(Instant::now());
+            let session = &step.member.session;
+            let open = session.open_proposals(usize::MAX)?.shown;
+            Waits::record(session, &*context.clock, &open, Knowledge::JustSynced);
+        }
         Ok(report(step.outage.map(|outage| outage.reason)))
     })
 }

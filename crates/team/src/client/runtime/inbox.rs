@@ -23,7 +23,7 @@ use crate::client::changes::forge::request::Requests;
 use crate::client::changes::reviewing::feedback::Feedback;
 use crate::client::changes::state::next::{Agenda, Task, TaskKind};
 use crate::client::changes::state::outvotable::Outvotable;
-use crate::client::changes::state::pending::record_owed;
+use crate::client::changes::state::pending::{Knowledge, Waits};
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::changes::state::stacks::waits_for_lower;
 use crate::client::error::Result;
@@ -167,7 +167,8 @@ fn until_news(
         let session = &step.member.session;
         session.refresh_queue()?;
         let open = session.open_proposals(usize::MAX)?.shown;
-        record_owed(session, &*context.clock, &open);
+        let knowledge = Knowledge::after_sync(step.outage.is_none());
+        Waits::record(session, &*context.clock, &open, knowledge);
         held = held_reviews(session, &name, &open, context.clock.now())?;
         step.member.plan.longest_pause = held.values().min().copied();
         let mut answer = new_tasks(&step, &name, &open, &held, request)?;

@@ -11,6 +11,7 @@ use git_quorum_core::ledger::LaneRef;
 use git_quorum_core::ledger::limits::RENEWAL_DISTANCE;
 use git_quorum_gate::RefusalCode;
 use git_quorum_repository::backoff::time_left;
+use git_quorum_repository::failpoint;
 use git_quorum_repository::store::{
     Purpose, PushOutcome, RefUpdate, holds_first_versions, kept_on_remote, purpose_of_ref,
 };
@@ -32,8 +33,15 @@ const PASSING_TROUBLE: Duration = Duration::from_secs(5);
 /// over ssh, at 100 ms a round trip.
 const TURN: Duration = Duration::from_secs(5);
 
+/// How long a watcher gives a landing account after its own first refusal. An idle account polls every
+/// ten seconds.
+const ACCOUNT_TURN: Duration = Duration::from_secs(15);
+
 /// For how many round timeouts a decision is left to a landing account.
 const ACCOUNT_TIMEOUTS: u32 = 10;
+
+/// After how many round timeouts a landing is overdue, so that a member without a vote tries it.
+const OVERDUE_TIMEOUTS: u32 = 6;
 
 /// A ref that is behind its decisions.
 struct Wait {
@@ -58,6 +66,8 @@ pub struct Lander {
     pub time_until_turn: Option<Duration>,
     /// The message with which the host has last refused a landing of this member.
     refusal: Option<String>,
+    /// When the host first refused a landing of this watcher.
+    first_refused: Option<i64>,
     /// Whether the remote has refused to delete proposal refs.
     keeps_proposals: bool,
 }
@@ -87,19 +97,36 @@ impl Lander {
         }
         let mut waits = self.waits(participant, now)?;
         if waits.is_empty() {
-            self.delete_spent_proposals(participant);
+            if !self.leaves_it_to_voters(participant)? {
+                self.delete_spent_proposals(participant);
+            }
             return Ok(());
         }
-        let reserved = self.waits_for_account(participant, &waits, now)?;
+        let reserved = self.left_to_others(participant, &waits, now)?;
+        let account_turn = failpoint::deadline(ACCOUNT_TURN);
+        let after_refusal = time_left(self.first_refused, account_turn, now);
         for (name, wait) in &mut waits {
-            wait.left = reserved.get(name).copied().unwrap_or(wait.left);
+            let own_turn = wait.left.max(after_refusal);
+            wait.left = reserved.get(name).copied().unwrap_or(own_turn);
         }
         let times = Vec::from_iter(waits.values().map(|it| it.left));
         self.time_until_turn = times.iter().copied().filter(|it| !it.is_zero()).min();
         if !times.contains(&Duration::ZERO) {
             return Ok(());
         }
-        self.try_to_land(participant, reserved.into_keys().collect())
+        let landed = self.try_to_land(participant, reserved.into_keys().collect());
+        // Only a refusal shows a voter that another account lands. If that account does, all is well.
+        if landed.is_err()
+            && self.refusal.is_some()
+            && self.stands_back
+            && self.takes_turns
+            && self.first_refused.is_none()
+        {
+            self.first_refused = Some(now);
+            self.time_until_turn = Some(account_turn);
+            return Ok(());
+        }
+        landed
     }
 
     fn try_to_land(
@@ -133,17 +160,23 @@ impl Lander {
     /// Returns whether this is a command that waits for a member without a vote. The voters' watchers
     /// land too, so her one push is only a help.
     fn tries_once(&self, participant: &Participant) -> Result<bool> {
-        let Some(member) = participant.member() else {
-            return Ok(false);
-        };
-        let (_, charter) = participant.session().charter()?;
-        Ok(self.stands_back && !self.takes_turns && !charter.votes(member))
+        Ok(self.stands_back && !self.takes_turns && lacks_vote(participant)?)
+    }
+
+    /// Returns whether this is a member without a vote, who lands only what is overdue and tidies
+    /// nothing. A forge would refuse her push, and she would read an error about a healthy landing.
+    fn leaves_it_to_voters(&self, participant: &Participant) -> Result<bool> {
+        Ok(self.stands_back && participant.has_remote() && lacks_vote(participant)?)
     }
 
     /// Returns what a member should know once the host has refused her landing.
     pub fn advice(&self) -> Option<Note> {
         let is_news = self.stands_back && self.refusal.is_some();
-        is_news.then(|| Note::ToDo(LandingForbidden.to_string()))
+        is_news.then(|| {
+            Note::ToDo(format!(
+                "The server has refused a landing. {LandingForbidden}"
+            ))
+        })
     }
 
     /// Starts the timers of new decisions, and returns the wait of each ref that is behind.
@@ -176,29 +209,34 @@ impl Lander {
         Ok(waits)
     }
 
-    /// Returns the refs that are left to a landing account now, each with the time that remains.
-    fn waits_for_account(
+    /// Returns the refs that are left to a landing account or to the voters now, each with the time
+    /// that remains.
+    fn left_to_others(
         &self,
         participant: &mut Participant,
         waits: &BTreeMap<RefName, Wait>,
         now: i64,
     ) -> Result<BTreeMap<RefName, Duration>> {
         let mut reserved = BTreeMap::new();
-        let limit = match participant.writer() {
-            Some(writer) if self.stands_back => {
-                writer.round_timeout()?.saturating_mul(ACCOUNT_TIMEOUTS)
-            }
+        let round_timeout = match participant.writer() {
+            Some(writer) if self.stands_back => writer.round_timeout()?,
             _ => return Ok(reserved),
         };
+        let leaves_it_to_voters = self.leaves_it_to_voters(participant)?;
         let mut answers = HostAnswers::of(participant.session(), participant.remote_name());
         for (name, wait) in waits {
-            if answers.is_reserved(name, participant.current(name.as_str())?) {
-                // This command's own timer still ends if the clone's file cannot be written.
-                let since = answers.start_waiting(name, wait.decision, wait.since);
-                let left = time_left(Some(since), limit, now);
-                if !left.is_zero() {
-                    reserved.insert(name.clone(), left);
-                }
+            let timeouts = if answers.is_reserved(name, participant.current(name.as_str())?) {
+                ACCOUNT_TIMEOUTS
+            } else if leaves_it_to_voters {
+                OVERDUE_TIMEOUTS
+            } else {
+                continue;
+            };
+            // This command's own timer still ends if the clone's file cannot be written.
+            let since = answers.start_waiting(name, wait.decision, wait.since);
+            let left = time_left(Some(since), round_timeout.saturating_mul(timeouts), now);
+            if !left.is_zero() {
+                reserved.insert(name.clone(), left);
             }
         }
         Ok(reserved)
@@ -246,6 +284,12 @@ impl Lander {
             self.keeps_proposals = matches!(outcome, Ok(PushOutcome::Refused { .. }));
         }
     }
+}
+
+/// Returns whether a participant is a member who does not vote.
+fn lacks_vote(participant: &Participant) -> Result<bool> {
+    let (_, charter) = participant.session().charter()?;
+    Ok(participant.member().is_some_and(|it| !charter.votes(it)))
 }
 
 /// Chooses among the members whose precommits made a decision, because they were there a moment ago.

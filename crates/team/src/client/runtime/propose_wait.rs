@@ -20,6 +20,7 @@ use crate::client::changes::proposing::owners_override::OwnersOverride;
 use crate::client::changes::proposing::propose::{Propose, ProposeOptions, submit};
 use crate::client::changes::proposing::propose_branch::{NewCommits, propose_branch};
 use crate::client::changes::reviewing::feedback::Feedback;
+use crate::client::changes::state::pending::{Knowledge, Waits};
 use crate::client::changes::state::progress::{Progress, Stage};
 use crate::client::changes::state::status::{Blocker, open_changes};
 use crate::client::session::author::{Author, with_proposer};
@@ -310,6 +311,9 @@ fn follow(
                 Progress::of(session, session.change_view(id)?)?
             }
         };
+        let knowledge = Knowledge::after_sync(step.outage.is_none());
+        let deciding = progress.built_on.as_ref().unwrap_or(&progress.proposal);
+        let waits = Waits::record(session, &*context.clock, [deciding], knowledge);
         // The receipt of a merge can arrive before its commit.
         let lacks_merge = match progress.commit {
             Some(commit) if progress.proposal.status.is_for_forge => {
@@ -348,6 +352,9 @@ fn follow(
             None => session.notes_on_setback(&progress.proposal)?,
         };
         feedback.leave_out(&progress.complaints);
+        if progress.stage == Stage::Pending {
+            notes.extend(waits.notes(session));
+        }
         let view = Awaited {
             feedback,
             id: progress.proposal.change_id,

@@ -16,6 +16,7 @@ use crate::client::answer::Answer;
 use crate::client::changes::proposing::parallel_work::ParallelWork;
 use crate::client::changes::state::lost::LostProposal;
 use crate::client::changes::state::origins::Origins;
+use crate::client::changes::state::pending::{Knowledge, Waits};
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -78,13 +79,14 @@ pub fn wait(
             ..LoopOptions::default()
         };
         let node = CloneNode::open_waiting(repo, context, options, plan)?;
-        until_settled(node, repo, request, &mut progress)
+        until_settled(node, repo, context, request, &mut progress)
     })
 }
 
 fn until_settled(
     node: CloneNode<'_>,
     repo: &Repo,
+    context: &Context,
     request: &Wait,
     progress: &mut impl FnMut(&Waited),
 ) -> Result<Answer<Waited>> {
@@ -152,6 +154,8 @@ fn until_settled(
         let goes_on = proposal.is_under_way()
             && stop.is_none()
             && !(may_be_author && session.is_stopped(proposal));
+        let knowledge = Knowledge::after_sync(view.outage.is_none());
+        let waits = Waits::record(session, &*context.clock, [proposal], knowledge);
         if goes_on && !step.is_last {
             progress(&view);
             step.member.await_change(id)?;
@@ -168,7 +172,7 @@ fn until_settled(
         } else if goes_on {
             Answer::no(Code::Timeout, view)
                 .next(next)
-                .notes(session.notes_on_watchers())
+                .notes(waits.notes(session))
         } else {
             let next = next.unwrap_or(NextStep::Show(proposal.change_id));
             if member == Some(&proposal.proposer) && proposal.status.waits_for_author() {

@@ -20,10 +20,11 @@ pub(crate) enum HostAnswer {
 }
 
 /// What the file holds about one ref of one remote.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Record {
-    answer: HostAnswer,
-    /// The last decision that was left to another account, and since when, in milliseconds since 1970.
+    /// `None` if this clone has never tried to land.
+    answer: Option<HostAnswer>,
+    /// The last decision that was left to others, and since when, in milliseconds since 1970.
     waiting: Option<(EntryId, i64)>,
 }
 
@@ -50,14 +51,13 @@ impl<'a> HostAnswers<'a> {
     /// Returns each ref on which this clone has tried to land, with the answer.
     pub fn list(&self) -> impl Iterator<Item = (&str, HostAnswer)> {
         let records = self.all.get(&self.remote).into_iter().flatten();
-        records.map(|(name, record)| (name.as_str(), record.answer))
+        records.filter_map(|(name, record)| Some((name.as_str(), record.answer?)))
     }
 
     /// Returns whether another account lands on a ref: the host has refused a decision from this
     /// clone, and the ref has got that decision all the same. `value` is the ref's value there.
     pub fn is_reserved(&self, name: &RefName, value: Option<Oid>) -> bool {
-        let Some(HostAnswer::Refused(decision)) = self.get(name.as_str()).map(|it| it.answer)
-        else {
+        let Some(HostAnswer::Refused(decision)) = self.get(name.as_str()).answer else {
             return false;
         };
         let tally = &self.session.loaded.tally;
@@ -72,19 +72,17 @@ impl<'a> HostAnswers<'a> {
     pub fn record(&mut self, name: &RefName, value: Option<Oid>, answer: HostAnswer) {
         if answer == HostAnswer::Accepted || !self.is_reserved(name, value) {
             let record = Record {
-                answer,
+                answer: Some(answer),
                 waiting: None,
             };
             self.set(name.as_str(), record);
         }
     }
 
-    /// Returns since when a decision has waited for another account. The first call starts that time,
+    /// Returns since when a decision has waited for others. The first call starts that time,
     /// and later commands go on with it.
     pub fn start_waiting(&mut self, name: &RefName, decision: EntryId, now: i64) -> i64 {
-        let Some(record) = self.get(name.as_str()) else {
-            return now;
-        };
+        let record = self.get(name.as_str());
         let since = match record.waiting {
             // A clock that was set back must not prolong the wait.
             Some((known, since)) if known == decision => since.min(now),
@@ -95,8 +93,12 @@ impl<'a> HostAnswers<'a> {
         since
     }
 
-    fn get(&self, name: &str) -> Option<Record> {
-        self.all.get(&self.remote)?.get(name).copied()
+    fn get(&self, name: &str) -> Record {
+        let records = self.all.get(&self.remote);
+        records
+            .and_then(|it| it.get(name))
+            .copied()
+            .unwrap_or_default()
     }
 
     fn set(&mut self, name: &str, record: Record) {

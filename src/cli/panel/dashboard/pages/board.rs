@@ -3,6 +3,7 @@
 use git_quorum_panel::service::dashboard::Reader;
 use git_quorum_panel::service::dashboard::board::Board;
 use git_quorum_panel::service::dashboard::progress::Progress;
+use git_quorum_repository::wording::with_and;
 use git_quorum_team::client::Result;
 use git_quorum_team::client::changes::attention::{Need, NeedKind};
 use maud::{Markup, html};
@@ -35,7 +36,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     let open_notes = reader.open_notes()?;
     let main = html! {
         header.heading {
-            h1 { (headline(count(&board))) }
+            h1 { (headline_of(&board)) }
         }
         // Without an owner, a red branch is nobody's need.
         @if board.needs.iter().all(|need| need.kind != NeedKind::RedMain) {
@@ -123,6 +124,19 @@ fn requests(board: &Board) -> Markup {
             }
         }
     }
+}
+
+/// A board on which changes wait for a machine must not read as if all were well.
+fn headline_of(board: &Board) -> String {
+    let needs = count(board);
+    if needs > 0 || board.awaited.is_empty() {
+        return headline(needs);
+    }
+    let names = board.awaited.iter().map(|voter| match voter {
+        Some(name) => name.as_str(),
+        None => "a watcher",
+    });
+    format!("Waiting for {}", with_and(names))
 }
 
 /// Says how many things need the owner.

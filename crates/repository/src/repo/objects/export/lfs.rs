@@ -30,11 +30,13 @@ const VERSIONS: [&str; 3] = [
 
 /// A file of a commit that looks like a pointer of Git LFS.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Pointer {
+pub(in crate::repo) struct Pointer {
     /// Where the pointer was written.
     pub path: PathBuf,
     /// The SHA-256 of the file itself.
-    content: Digest,
+    pub content: Digest,
+    /// How many bytes it says that the file has.
+    pub size: u64,
 }
 
 /// The directories in which Git LFS keeps files: that of a repository, then those of its sources.
@@ -54,11 +56,18 @@ pub(in crate::repo) fn is_filled(path: &Path) -> bool {
 impl Objects {
     /// Returns whether a file of a commit is a pointer of Git LFS.
     pub fn is_lfs_pointer(&self, file: TreeFile) -> Result<bool, RepoError> {
+        Ok(self.lfs_pointer(file)?.is_some())
+    }
+
+    pub(in crate::repo) fn lfs_pointer(
+        &self,
+        file: TreeFile,
+    ) -> Result<Option<Pointer>, RepoError> {
         if !file.is_regular() || self.size_of(file.oid)? >= POINTER_BYTES as u64 {
-            return Ok(false);
+            return Ok(None);
         }
         let bytes = self.expect(file.oid, ObjectKind::Blob)?;
-        Ok(Pointer::parse(Path::new(""), &bytes).is_some())
+        Ok(Pointer::parse(Path::new(""), &bytes))
     }
 }
 
@@ -73,10 +82,21 @@ impl Pointer {
             return None;
         }
         let content = lines.find_map(|line| line.strip_prefix("oid sha256:"))?;
+        let size = lines.find_map(|line| line.strip_prefix("size ")?.trim_end().parse().ok());
         Some(Self {
             path: path.to_owned(),
             content: content.trim_end().parse().ok()?,
+            size: size.unwrap_or(0),
         })
+    }
+
+    /// Returns the pointer as Git LFS writes it.
+    pub fn text(&self) -> String {
+        let [version, ..] = VERSIONS;
+        format!(
+            "{version}\noid sha256:{}\nsize {}\n",
+            self.content, self.size
+        )
     }
 
     /// Returns the path of the file in the first store that has it.
@@ -91,7 +111,7 @@ impl Pointer {
 
     /// Replaces the pointer by its file. Returns `false` if the stores lack the file, or have other
     /// bytes in its place.
-    pub fn fill(&self, stores: &Stores, budget: &mut Budget) -> Result<bool, RepoError> {
+    pub(super) fn fill(&self, stores: &Stores, budget: &mut Budget) -> Result<bool, RepoError> {
         let Some(mut stored) = self.open(stores) else {
             return Ok(false);
         };
@@ -200,6 +220,31 @@ impl Repo {
     pub fn add_lfs_file(&self, content: Digest, file: File) -> Result<(), RepoError> {
         let target = path_in(&self.own_lfs_store()?, content);
         keep(file, content, &target).map_err(RepoError::io(&target))
+    }
+
+    /// Copies the files of these pointers from another store, as far as it has them.
+    pub(in crate::repo) fn add_lfs_files(
+        &self,
+        pointers: &[Pointer],
+        store: &Path,
+    ) -> Result<(), RepoError> {
+        let stores = Stores(vec![store.to_owned()]);
+        for pointer in pointers {
+            if let Some(file) = pointer.open(&stores) {
+                self.add_lfs_file(pointer.content, file)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns those of the pointers whose files are in no store of this clone.
+    pub(in crate::repo) fn lacking_lfs_files(
+        &self,
+        pointers: &[Pointer],
+    ) -> Result<Vec<Pointer>, RepoError> {
+        let stores = self.lfs_store()?;
+        let lacking = pointers.iter().filter(|it| it.find(&stores).is_none());
+        Ok(lacking.cloned().collect())
     }
 
     /// Returns the pointers in `new` and its history that `old` lacks. Does not look for any if no

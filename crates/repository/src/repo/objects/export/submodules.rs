@@ -18,7 +18,7 @@ impl Repo {
     /// Returns the object databases of all submodules in this clone and its sources, also of
     /// submodules of submodules. Leaves out those that cannot be opened.
     pub(in crate::repo) fn submodules(&self) -> Vec<Objects> {
-        let mut directories = Vec::new();
+        let mut directories = vec![self.fetched_submodules()];
         // A linked worktree has submodules of its own.
         for git_dir in self.and_sources().flat_map(Repo::worktrees).flatten() {
             directories.push(git_dir.join("modules"));
@@ -72,8 +72,13 @@ impl Repo {
         trees
     }
 
+    /// Returns the directory with a repository for each commit of a submodule that a check has fetched.
+    pub(in crate::repo) fn fetched_submodules(&self) -> PathBuf {
+        self.quorum_dir().join("submodules")
+    }
+
     /// Returns the submodule with this git directory.
-    fn submodule(&self, directory: &Path) -> Repo {
+    pub(in crate::repo) fn submodule(&self, directory: &Path) -> Repo {
         let mut env = self.env.clone();
         // The settings of a submodule name its working tree, which can be gone.
         env.set("GIT_WORK_TREE", directory);

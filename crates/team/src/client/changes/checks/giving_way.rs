@@ -1,4 +1,5 @@
-//! What the ledger says about runs that took too long (`ledger-spec/steps.md`, "Giving way").
+//! What the ledger says about changes that must not hold up others: their runs took too long, or
+//! their files cannot be fetched (`ledger-spec/steps.md`, "Giving way").
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,6 +9,7 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::store::charter_in_force;
 
+use super::no_result::CANNOT_FETCH;
 use crate::client::changes::messages::notice_format::Notice;
 
 /// Returns how long a run may keep others waiting, after its change has given way `yields` times.
@@ -32,12 +34,26 @@ pub(crate) fn run_in(cause: &str) -> Option<u32> {
 
 /// Returns how often a change or a batch has given way, as far as a member believes that.
 pub(crate) fn yields(tally: &Tally, member: &MemberName, id: EntryId) -> u32 {
+    believed(tally, member, id, run_in)
+}
+
+/// Returns whether a member believes that a change or a batch has given way, or cannot get its files.
+fn has_stalled(tally: &Tally, member: &MemberName, id: EntryId) -> bool {
+    let either = |cause: &str| run_in(cause).or(cause.starts_with(CANNOT_FETCH).then_some(1));
+    believed(tally, member, id, either) > 0
+}
+
+/// Reads a number from the cause in a notice. `None` if the notice is about something else.
+type Claim = fn(&str) -> Option<u32>;
+
+/// Returns the highest number that the member itself has claimed, or enough holders of a check.
+fn believed(tally: &Tally, member: &MemberName, id: EntryId, claim: Claim) -> u32 {
     let Some(charter) = charter_in_force(tally) else {
         return 0;
     };
     let mut most = 0;
     for check in &charter.rules().checks {
-        let claims = claims(tally, charter, check, id);
+        let claims = claims(tally, charter, check, id, claim);
         let mut runs = Vec::from_iter(claims.values());
         runs.sort();
         let confirmed = runs.into_iter().nth_back(spare_holders(charter, check));
@@ -52,7 +68,7 @@ pub fn is_called_slow(tally: &Tally, id: EntryId) -> bool {
         let checks = &charter.rules().checks;
         checks
             .iter()
-            .any(|check| !claims(tally, charter, check, id).is_empty())
+            .any(|check| !claims(tally, charter, check, id, run_in).is_empty())
     })
 }
 
@@ -62,37 +78,38 @@ pub(crate) fn is_set_apart(tally: &Tally, member: &MemberName, id: EntryId) -> b
         .parts_or_itself(tally.first_version(id))
         .into_iter()
         .any(|change| {
-            yields(tally, member, change) > 0
+            has_stalled(tally, member, change)
                 || tally
                     .batches_with(change)
                     .any(|batch| is_unexplained(tally, member, batch))
         })
 }
 
-/// Returns whether a batch has given way, and none of its parts has done so alone.
+/// Returns whether a batch has stalled, and none of its parts has done so alone.
 fn is_unexplained(tally: &Tally, member: &MemberName, batch: EntryId) -> bool {
-    yields(tally, member, batch) > 0
+    has_stalled(tally, member, batch)
         && tally
             .parts(batch)
             .iter()
-            .all(|part| yields(tally, member, *part) == 0)
+            .all(|part| !has_stalled(tally, member, *part))
 }
 
 /// Returns whether a renewal or a batch leaves its slot to other changes.
 pub(crate) fn holds_no_slot(tally: &Tally, member: &MemberName, id: EntryId) -> bool {
     if tally.parts(id).is_empty() {
-        yields(tally, member, id) > 0
+        has_stalled(tally, member, id)
     } else {
         is_set_apart(tally, member, id)
     }
 }
 
-/// Returns the highest number of a run that each holder of a check says has given way.
+/// Returns the highest number that each holder of a check claims.
 fn claims<'a>(
     tally: &'a Tally,
     charter: &Charter,
     check: &Condition,
     id: EntryId,
+    claim: Claim,
 ) -> BTreeMap<&'a MemberName, u32> {
     // The notice about a batch stands on each of its parts.
     let commented = *tally.parts(id).first().unwrap_or(&id);
@@ -103,7 +120,7 @@ fn claims<'a>(
             cause,
             tested,
         }) = Notice::parse(&comment.text)
-            && let Some(run) = run_in(cause)
+            && let Some(run) = claim(cause)
             && let Some(signer) = charter.member(&entry.member)
             && name == check.name
             && check.by.include(signer)

@@ -2,17 +2,73 @@
 //! notice is a comment, which no rule reads.
 
 use std::error::Error as _;
+use std::fmt;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ProposalReport, Tally};
 use git_quorum_core::id::EntryId;
-use git_quorum_core::ledger::{Comment, Statement};
+use git_quorum_core::ledger::{Comment, Statement, limits};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{Lacking, NotFetched, Obstacle};
+use serde_json::json;
 
 use crate::client::Code;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::error::{Error, Result};
-use crate::client::excerpt::{REASON, start_of};
+use crate::client::excerpt::{clipped, start_of};
 use crate::client::session::writer::Writer;
+
+/// How the cause in a notice begins if the tester could not fetch the files.
+pub(super) const CANNOT_FETCH: &str = "it cannot fetch ";
+
+/// The longest reason that a status shows, in characters. Those that a tester writes are shorter.
+const REASON: usize = 2000;
+
+/// Why a tester still lacks files. The text names nothing of its machine.
+#[derive(Debug, thiserror::Error)]
+pub(crate) struct FilesNotFetched {
+    lacking: Lacking,
+    pub obstacle: Obstacle,
+}
+
+impl fmt::Display for FilesNotFetched {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let start = match self.obstacle {
+            Obstacle::NewAddress => "it has yet to fetch ",
+            _ => CANNOT_FETCH,
+        };
+        write!(f, "{start}{}. {}", self.lacking, self.obstacle)
+    }
+}
+
+impl FilesNotFetched {
+    /// Adds to the refusal of a check why its files could not be fetched.
+    pub fn explain(mut refusal: Error, lacking: Lacking, failure: &NotFetched) -> Error {
+        let obstacle = failure.obstacle;
+        refusal.message += &format!(" {obstacle}");
+        if !failure.words.is_empty() {
+            let words = quote::without_credentials(&failure.words);
+            refusal.message += &format!(" ({words})");
+        }
+        refusal.caused_by(Self { lacking, obstacle })
+    }
+
+    pub fn behind(error: &Error) -> Option<&Self> {
+        error.source()?.downcast_ref()
+    }
+}
+
+/// Attaches the end of a run's output, which has no secrets, to the error that the run has caused.
+pub(crate) fn with_output(error: Error, output: String) -> Error {
+    if output.is_empty() {
+        return error;
+    }
+    error.details(json!({ "output": output }))
+}
+
+pub(crate) fn output_of(error: &Error) -> Option<&str> {
+    error.details.as_ref()?.get("output")?.as_str()
+}
 
 /// A possible cause of a failure that a change is not to blame for.
 #[derive(Debug, thiserror::Error)]
@@ -56,7 +112,10 @@ pub fn no_result_notices(
     };
     // The message of the error may name paths of this machine, and the ledger keeps a text for ever.
     let branch = change.name.short();
-    let cause = match error.code {
+    if let Some(cause) = FilesNotFetched::behind(error) {
+        return notices_with_cause(tally, member, tested, check, &cause.to_string());
+    }
+    let mut cause = match error.code {
         _ if error
             .source()
             .is_some_and(|it| it.is::<FailedInConfinement>()) =>
@@ -68,6 +127,9 @@ pub fn no_result_notices(
         ),
         code => code.meaning().to_owned(),
     };
+    if let Some(output) = output_of(error) {
+        cause = clipped(format!("{cause}\n{output}"), limits::TEXT_BYTES - REASON);
+    }
     notices_with_cause(tally, member, tested, check, &cause)
 }
 
@@ -88,7 +150,7 @@ pub fn notices_with_cause(
     let mut notices = Vec::new();
     for proposal in tally.parts_or_itself(tested) {
         let mut earlier = tally.comments(proposal).into_iter();
-        if !earlier.any(|(entry, old)| entry.member == *member && old.text == text) {
+        if !earlier.any(|(entry, old)| entry.member == *member && says_the_same(&old.text, &text)) {
             let text = text.clone();
             notices.push(Statement::Comment(Comment { proposal, text }));
         }
@@ -96,22 +158,29 @@ pub fn notices_with_cause(
     notices
 }
 
-/// Returns a notice on a change by a holder that has still not reported on `tested`, which is
+/// Compares the cause and the tested version of two notices. The output between them differs from
+/// run to run.
+fn says_the_same(old: &str, new: &str) -> bool {
+    old.lines().next() == new.lines().next() && old.lines().last() == new.lines().last()
+}
+
+/// Returns the latest notice on a change by a holder that has still not reported on `tested`, which is
 /// its latest version or its batch.
 pub(crate) fn could_not_check(
     tally: &Tally,
     id: EntryId,
     tested: &ProposalReport,
 ) -> Option<String> {
-    let mut comments = tally.versions(id).flat_map(|it| tally.comments(it));
-    let (entry, notice) = comments.find(|(entry, comment)| {
+    let comments = tally.versions(id).flat_map(|it| tally.comments(it));
+    let notices = comments.filter(|(entry, comment)| {
         matches!(Notice::parse(&comment.text),
             Some(Notice::CouldNotCheck { tested: named, .. }) if named == tested.id)
             && tally
                 .due_checks(tested)
                 .iter()
                 .any(|due| due.holders.contains(&entry.member))
-    })?;
+    });
+    let (entry, notice) = notices.max_by_key(|(entry, _)| entry.seq)?;
     Some(format!(
         "{} {}",
         entry.member,

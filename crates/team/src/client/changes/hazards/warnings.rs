@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::objects::patch::Span;
+use git_quorum_repository::repo::public_address;
 use git_quorum_repository::store::is_dated_after;
 use git_quorum_repository::wording::counted;
 
@@ -51,6 +52,7 @@ impl Session {
                 quote::path(&*String::from_utf8_lossy(&path))
             ));
         }
+        warnings.extend(self.warnings_on_addresses(from, to)?);
         let hazards = self.hazards(from, to)?;
         for hazard in hazards.iter().take(HAZARDS_SHOWN) {
             warnings.push(format!("In this change, {hazard}."));
@@ -58,6 +60,23 @@ impl Session {
         if hazards.len() > HAZARDS_SHOWN {
             let more = counted(hazards.len() - HAZARDS_SHOWN, "more such file");
             warnings.push(format!("The change has {more}."));
+        }
+        Ok(warnings)
+    }
+
+    /// Names every address, however many there are, because an approval lets testers contact it.
+    fn warnings_on_addresses(&self, from: Oid, to: Oid) -> Result<Vec<String>> {
+        let mut warnings = Vec::new();
+        for new in self.loaded.objects().new_addresses(from, to)? {
+            let user = match &new.submodule {
+                Some(path) => format!("the submodule {}", quote::path(path)),
+                None => "Git LFS".to_owned(),
+            };
+            warnings.push(format!(
+                "The change gives {user} the new address {}, which testers contact once the \
+                 change is approved.",
+                quote::path(public_address(&new.address))
+            ));
         }
         Ok(warnings)
     }

@@ -13,9 +13,10 @@ use git_quorum_repository::repo::{Prepared, Repo};
 use git_quorum_repository::store::{Soundness, check_binding};
 
 use super::command::{CheckCommand, SecondOpinion};
+use super::files::CheckFiles;
 use super::log::{Logs, RunLog};
 use crate::client::changes::checks::check::{
-    CheckOutcome, check_whole, note_on_lacking, prepare_check, proposed_commit,
+    CheckOutcome, check_whole, note_on_lacking, prepare_check,
 };
 use crate::client::changes::checks::disputes::disputes;
 use crate::client::error::Result;
@@ -31,8 +32,9 @@ pub struct CheckRun {
     pub log: RunLog,
     command: CheckCommand,
     prepared: Prepared,
-    /// What the report says about missing files.
-    note: String,
+    commit: Oid,
+    /// Fetches what the files lack. `None` if the run is on no proposal.
+    files: Option<CheckFiles>,
     /// `None` if the run is on no proposal.
     second_opinion: Option<SecondOpinion>,
     /// Set when the first run has failed, before the runs that confirm it.
@@ -40,6 +42,7 @@ pub struct CheckRun {
 }
 
 impl CheckRun {
+    /// Prepares a run that fetches nothing. Fails at once if files are missing.
     pub fn on_proposal(
         session: &Session,
         proposal: EntryId,
@@ -47,17 +50,33 @@ impl CheckRun {
         command: CheckCommand,
         logs: &Logs,
     ) -> Result<Self> {
-        let prepared = prepare_check(session, proposal, &command.request.scratch)?;
-        check_whole(session, proposal, &prepared)?;
+        let run = Self::fetching(session, proposal, name, command, logs, None)?;
+        check_whole(session, proposal, &run.prepared)?;
+        Ok(run)
+    }
+
+    /// Prepares a run that first fetches what its files lack, in its own thread.
+    pub(super) fn fetching(
+        session: &Session,
+        proposal: EntryId,
+        name: &MemberName,
+        command: CheckCommand,
+        logs: &Logs,
+        remote: Option<&str>,
+    ) -> Result<Self> {
+        let files = CheckFiles::of(session, proposal, remote)?;
         let log_name = format!("{}.{name}", proposal.short());
         Ok(Self {
             name: name.clone(),
             has_failed: Arc::default(),
-            second_opinion: Some(SecondOpinion::on(session, proposal, name)?),
-            note: note_on_lacking(&prepared.lacking, proposed_commit(session, proposal)?),
+            prepared: prepare_check(session, proposal, &command.request.scratch)?,
+            second_opinion: Some(
+                SecondOpinion::on(session, proposal, name)?.with_files(files.clone()),
+            ),
+            commit: files.proposed,
+            files: Some(files),
             log: create_log(&session.repo, logs, &log_name, &command)?,
             command,
-            prepared,
         })
     }
 
@@ -75,7 +94,8 @@ impl CheckRun {
             name: name.clone(),
             has_failed: Arc::default(),
             second_opinion: None,
-            note: note_on_lacking(&prepared.lacking, commit),
+            commit,
+            files: None,
             prepared,
             log: create_log(repo, logs, &log_name, &command)?,
             command,
@@ -89,16 +109,24 @@ impl CheckRun {
 
     /// Runs the command, and confirms the failure of a proposal. Ends early when `stop` is set.
     pub fn run(self, stop: &AtomicBool) -> Result<CheckOutcome> {
-        let (command, mut log) = (self.command, self.log);
-        let mut outcome = command.run(self.prepared, stop, &mut |piece| log.write(piece))?;
+        let command = self.command;
+        let mut log = self.log;
+        let mut prepared = self.prepared;
+        if let Some(files) = &self.files {
+            prepared = files.complete(prepared, &command.request.scratch, stop)?;
+        }
+        let note = note_on_lacking(&prepared.lacking, self.commit);
+        let ran = command.run(prepared, stop, &mut |piece| log.write(piece));
+        let mut outcome = ran.map_err(|error| command.explain_no_result(error, &log))?;
         if !outcome.passed && !stop.load(Ordering::Relaxed) {
             self.has_failed.store(true, Ordering::Relaxed);
             log.keep(outcome.log);
         }
         if let Some(second_opinion) = self.second_opinion {
-            outcome = second_opinion.settle(outcome, &command, stop)?;
+            let settled = second_opinion.settle(outcome, &command, stop);
+            outcome = settled.map_err(|error| command.explain_no_result(error, &log))?;
         }
-        outcome.text += &self.note;
+        outcome.text += &note;
         if !outcome.passed {
             log.append_end(&mut outcome.text);
         }

@@ -7,13 +7,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use git_quorum_core::consensus::{Slot, State};
+use git_quorum_core::consensus::{Slot, State, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::backoff::Backoff;
 use git_quorum_repository::confine::Confinement;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::Repo;
+use git_quorum_repository::repo::{Obstacle, Repo};
 
 use super::check_run::{
     CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
@@ -26,9 +26,10 @@ use super::neighbours::Neighbours;
 use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
 use crate::client::changes::checks::check::{CheckOutcome, check};
-use crate::client::changes::checks::no_result::announce_no_result;
+use crate::client::changes::checks::no_result::{FilesNotFetched, announce_no_result, output_of};
 use crate::client::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::client::changes::state::stacks::is_tested_in_stack;
+use crate::client::changes::state::status::can_go_on;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::test_settings::may_reach_keys;
@@ -72,8 +73,16 @@ pub struct Checker {
     is_waiting: bool,
     /// The checks that ended without a result.
     given_up: BTreeMap<CheckOf, Backoff>,
+    /// The changes whose files could not be fetched, by their first versions. A renewal lacks them too.
+    unfetched: BTreeMap<EntryId, Unfetched>,
     /// The open proposals that match their objects.
     bound: BTreeSet<EntryId>,
+}
+
+/// When a tester tries again to fetch the files of a change.
+enum Unfetched {
+    OnceApproved,
+    After(Backoff),
 }
 
 /// A check that was started, and is not reported yet.
@@ -98,6 +107,7 @@ impl Checker {
             run: None,
             is_waiting: false,
             given_up: BTreeMap::new(),
+            unfetched: BTreeMap::new(),
             bound: BTreeSet::new(),
         }
     }
@@ -241,7 +251,14 @@ impl Checker {
         let command = CheckCommand::of_charter(session, proposal, name, &self.options)?
             .confined(&self.options, self.confinement.as_ref())?;
         let logs = Logs::of(&session.repo);
-        let run = CheckRun::on_proposal(session, proposal, name, command, &logs)?;
+        let run = CheckRun::fetching(
+            session,
+            proposal,
+            name,
+            command,
+            &logs,
+            writer.remote_in_use(),
+        )?;
         let text = describe_run(name, run.log.path());
         // Any member can propose a command that never ends, and that must hold nobody back.
         let mark = match &self.neighbours {
@@ -276,12 +293,22 @@ impl Checker {
         error: &Error,
         now: i64,
     ) -> Result<CheckNews> {
-        let backoff = self.given_up.entry(check.clone()).or_default();
-        backoff.fail(now, CHECK_BACKOFF.0, CHECK_BACKOFF.1);
         let proposal = check.0;
         let name = &check.1;
+        self.pause(&writer.session().loaded.tally, check, error, now);
         announce_no_result(writer, proposal, name, error)?;
         let id = writer.session().change_id(proposal).short();
+        if let Some(cause) = FilesNotFetched::behind(error) {
+            let text = match cause.obstacle {
+                Obstacle::NewAddress => format!("{name}: {cause}"),
+                _ => format!("{name}: {} The fetch is tried again.", error.message),
+            };
+            return Ok(CheckNews {
+                proposal,
+                stage: CheckStage::GivenUp,
+                text,
+            });
+        }
         let mut why = error.message.clone();
         // Another run would lack the same files. The further lines are about options of `check`.
         if error.code == Code::FilesMissing
@@ -291,11 +318,33 @@ impl Checker {
             let clone = quote::path(writer.session().repo.work_dir());
             why += &format!(" In {clone}, {first}.");
         }
+        let mut text = format!("{name}: {why} To run it again: git quorum check {id} {name}");
+        if let Some(output) = output_of(error) {
+            text += &format!("\n{output}");
+        }
         Ok(CheckNews {
             proposal,
             stage: CheckStage::GivenUp,
-            text: format!("{name}: {why} To run it again: git quorum check {id} {name}"),
+            text,
         })
+    }
+
+    /// Sets when a check without a result runs again.
+    fn pause(&mut self, tally: &Tally, check: &CheckOf, error: &Error, now: i64) {
+        let change = tally.first_version(check.0);
+        let obstacle = FilesNotFetched::behind(error).map(|it| it.obstacle);
+        if obstacle == Some(Obstacle::NewAddress) {
+            self.unfetched.insert(change, Unfetched::OnceApproved);
+            return;
+        }
+        let backoff = self.given_up.entry(check.clone()).or_default();
+        if let Some(Unfetched::After(of_earlier_version)) = self.unfetched.remove(&change) {
+            *backoff = of_earlier_version;
+        }
+        backoff.fail(now, CHECK_BACKOFF.0, CHECK_BACKOFF.1);
+        if obstacle.is_some() {
+            self.unfetched.insert(change, Unfetched::After(*backoff));
+        }
     }
 
     /// Returns the proposal and the check to run now. `None` if it is not the member's turn.
@@ -310,6 +359,7 @@ impl Checker {
         let is_open = |id| tally.state(id) == Some(State::Open) || is_tested_in_stack(tally, id);
         self.given_up
             .retain(|(id, _), _| is_open(*id) || !requested_runs(tally, *id).is_empty());
+        self.unfetched.retain(|id, _| can_go_on(tally, *id));
         self.bound.retain(|id| is_open(*id));
         let running = self.run.as_ref().map(|run| run.attempt.clone());
         // Most ticks come during such a run. They need neither the settings nor the file of turns.
@@ -365,7 +415,12 @@ impl Tester for Machine<'_> {
     }
 
     fn is_paused(&self, check: &CheckOf) -> bool {
-        let backoff = self.checker.given_up.get(check);
+        let tally = &self.session.loaded.tally;
+        let backoff = match self.checker.unfetched.get(&tally.first_version(check.0)) {
+            Some(Unfetched::OnceApproved) => return !is_approved(tally, check.0),
+            Some(Unfetched::After(backoff)) => Some(backoff),
+            None => self.checker.given_up.get(check),
+        };
         backoff.is_some_and(|it| !it.left(self.now).is_zero())
     }
 

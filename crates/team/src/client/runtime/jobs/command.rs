@@ -8,10 +8,12 @@ use std::time::{Duration, Instant};
 use git_quorum_core::charter::MemberName;
 
 use super::extra_files::ExtraFiles;
+use super::files::CheckFiles;
 use super::full_disk::{is_full, watching_disks};
+use super::log::RunLog;
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::check::{CheckOutcome, outcome_of};
-use crate::client::changes::checks::no_result::FailedInConfinement;
+use crate::client::changes::checks::no_result::{FailedInConfinement, with_output};
 use crate::client::changes::checks::retry::SECOND_RUN;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -145,21 +147,41 @@ impl CheckCommand {
         Ok(outcome)
     }
 
-    fn passes(&self, repo: &Repo, commit: Oid, stop: &AtomicBool) -> Result<bool> {
-        let prepared = repo.objects()?.prepare(commit, &self.request.scratch)?;
+    fn passes(&self, prepared: Prepared, stop: &AtomicBool) -> Result<bool> {
         Ok(self.run(prepared, stop, &mut |_| {})?.passed)
     }
 
-    fn confirm_failure(&self, repo: &Repo, before: Option<Oid>, stop: &AtomicBool) -> Result<()> {
-        match before {
-            Some(commit) if self.passes(repo, commit, stop)? => Ok(()),
-            _ if confine::split(&self.request.command).is_some() => {
-                let mut error = unconfirmed_failure(before);
-                error.message += &format!(" {FailedInConfinement}");
-                Err(error.caused_by(FailedInConfinement))
-            }
-            _ => Err(unconfirmed_failure(before)),
+    /// `prepare` writes the files of `before`.
+    fn confirm_failure(
+        &self,
+        before: Option<Oid>,
+        prepare: impl FnOnce(Oid) -> Result<Prepared>,
+        stop: &AtomicBool,
+    ) -> Result<()> {
+        if let Some(commit) = before
+            && self.passes(prepare(commit)?, stop)?
+        {
+            return Ok(());
         }
+        let mut error = unconfirmed_failure(before);
+        if confine::is_confined(&self.request.command) {
+            error.message += &format!(" {FailedInConfinement}");
+            return Err(error.caused_by(FailedInConfinement));
+        }
+        Err(error)
+    }
+
+    /// Adds the end of a run's output to the error that has left it without a result. Only a confined
+    /// run needs that, because nothing else says what the confinement has hidden.
+    pub fn explain_no_result(&self, error: Error, log: &RunLog) -> Error {
+        let mut output = String::new();
+        log.append_end(&mut output);
+        if confine::is_confined(&self.request.command)
+            && matches!(error.code, Code::CommandFailed | Code::NoCommand)
+        {
+            return with_output(error, output);
+        }
+        error
     }
 }
 
@@ -204,10 +226,7 @@ pub fn charter_command(
 
 /// The further runs that come before a failure of the charter's command is signed.
 pub struct SecondOpinion {
-    repo: Repo,
-    /// The value of the ref without the change.
-    before: Option<Oid>,
-    proposed: Option<Oid>,
+    files: CheckFiles,
     /// Whether no other holder could outweigh a failure.
     is_final: bool,
     is_batch: bool,
@@ -222,15 +241,17 @@ impl SecondOpinion {
         let is_final = due
             .iter()
             .any(|due| due.name == *check && due.has_no_spare_run);
-        let change = tally.ref_change(proposal);
         Ok(Self {
-            repo: session.repo.clone(),
-            before: change.and_then(|change| change.from),
-            proposed: change.and_then(|change| change.to),
+            files: CheckFiles::of(session, proposal, None)?,
             is_final,
             is_batch: !tally.parts(proposal).is_empty(),
             since: Instant::now(),
         })
+    }
+
+    /// Lets the further runs fetch what their files lack.
+    pub fn with_files(self, files: CheckFiles) -> Self {
+        Self { files, ..self }
     }
 
     /// Returns what to report after a first run. Its log stays that of the report.
@@ -247,14 +268,15 @@ impl SecondOpinion {
             return Ok(first);
         }
         let is_timed_out = self.since.elapsed() >= command.request.time_limit;
-        command.confirm_failure(&self.repo, self.before, stop)?;
+        let prepare = |commit| self.files.prepare(commit, &command.request.scratch, stop);
+        command.confirm_failure(self.files.before, prepare, stop)?;
         if !self.is_final && (self.is_batch || is_timed_out) {
             return Ok(first);
         }
-        match self.proposed {
-            Some(commit) if command.passes(&self.repo, commit, stop)? => Ok(passed_again(first)),
-            _ => Ok(first),
+        if command.passes(prepare(self.files.proposed)?, stop)? {
+            return Ok(passed_again(first));
         }
+        Ok(first)
     }
 }
 
@@ -277,5 +299,6 @@ pub fn confirm_failure(
         .into_iter()
         .filter_map(|is_approved| lasting_cache(repo, is_approved).ok())
         .find(|cache| request.environment.iter().any(|(_, value)| value == cache));
-    command.confirm_failure(repo, before, stop)
+    let prepare = |commit| Ok(repo.objects()?.prepare(commit, &request.scratch)?);
+    command.confirm_failure(before, prepare, stop)
 }

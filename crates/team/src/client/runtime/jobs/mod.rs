@@ -6,6 +6,7 @@ mod command;
 mod confined;
 mod due;
 mod extra_files;
+mod files;
 mod full_disk;
 mod job;
 mod log;
@@ -26,6 +27,8 @@ pub use confined::{describe_exposure, refuse_runner};
 pub use due::CheckId;
 pub use due::has_reported;
 pub use extra_files::ExtraFiles;
+#[doc(hidden)]
+pub use files::CheckFiles;
 pub use job::{Alarm, Job};
 pub use log::{Logs, RunLog, masked, without_colors};
 pub use trial::try_confined;

@@ -1,0 +1,154 @@
+//! Fetches the submodules and the files of Git LFS that a check needs (ADR 0077).
+//!
+//! A proposal can name any address in `.gitmodules` and `.lfsconfig`, and Git would go there with the
+//! tester's login. So until the proposal has its approvals, only the addresses of the clone and of the
+//! protected branch are used.
+
+mod failure;
+mod large_files;
+mod staging;
+mod submodules;
+
+use std::path::Path;
+use std::sync::atomic::AtomicBool;
+use std::time::{Duration, Instant};
+
+use git_quorum_core::id::Oid;
+
+pub use self::failure::{NotFetched, Obstacle};
+use crate::repo::objects::export::listing::key_below;
+use crate::repo::text::clean_bytes;
+use crate::repo::{Lacking, Objects, Prepared, Repo, RepoError};
+
+/// How long all downloads for one commit may take.
+const MAX_TIME: Duration = Duration::from_secs(30 * 60);
+
+/// The most bytes of Git LFS that are fetched for one commit.
+const MAX_BYTES: u64 = 8 << 30;
+
+/// The most submodules of one commit, with those inside of others.
+const MAX_SUBMODULES: usize = 256;
+
+/// Where a clone may fetch what the commits of one proposal need.
+#[derive(Debug, Clone)]
+pub struct Downloads {
+    pub repo: Repo,
+    /// The name or the address of the project's remote.
+    pub remote: String,
+    /// The present value of the protected ref. `None` if there is none.
+    pub landed: Option<Oid>,
+    /// Whether the addresses in the proposal may be used too.
+    pub is_approved: bool,
+}
+
+/// A commit, and the repository that has it.
+#[derive(Clone)]
+struct Version {
+    repo: Repo,
+    commit: Oid,
+}
+
+/// The project, or one of its submodules.
+struct Part {
+    /// Its directory. That of the project is empty.
+    path: Vec<u8>,
+    proposed: Version,
+    /// What the protected ref has at this path, if this clone has that too.
+    landed: Option<Version>,
+    /// The address of its repository. `None` if none may be used.
+    address: Option<String>,
+}
+
+/// The downloads for one commit.
+struct Run<'a> {
+    downloads: &'a Downloads,
+    stop: &'a AtomicBool,
+    deadline: Instant,
+    bytes_left: u64,
+    /// The object databases of all submodules that the clone has.
+    holders: Vec<Objects>,
+}
+
+impl Downloads {
+    /// Fetches what the prepared files of a commit lack, and writes them again into `parent`. Returns
+    /// the files, and why some are still missing. Ends early when `stop` is set.
+    pub fn complete(
+        &self,
+        mut prepared: Prepared,
+        commit: Oid,
+        parent: &Path,
+        stop: &AtomicBool,
+    ) -> Result<(Prepared, Option<NotFetched>), RepoError> {
+        let mut run = Run {
+            downloads: self,
+            stop,
+            deadline: Instant::now() + MAX_TIME,
+            bytes_left: MAX_BYTES,
+            holders: Vec::new(),
+        };
+        // Only the files of a submodule show which large files it needs, so there can be two rounds.
+        while !prepared.lacking.is_empty() {
+            let lacking = prepared.lacking.clone();
+            let failure = run.fetch(commit, &lacking).err();
+            drop(prepared);
+            prepared = self.repo.objects()?.prepare(commit, parent)?;
+            if failure.is_some() || prepared.lacking == lacking {
+                let why = failure.unwrap_or_else(|| Obstacle::Damaged.into());
+                return Ok((prepared, Some(why)));
+            }
+        }
+        Ok((prepared, None))
+    }
+}
+
+impl Run<'_> {
+    fn fetch(&mut self, commit: Oid, lacking: &Lacking) -> Result<(), NotFetched> {
+        self.holders = self.downloads.repo.submodules();
+        let mut pending = vec![self.project(commit)?];
+        let mut used = Vec::new();
+        while let Some(part) = pending.pop() {
+            let objects = part.proposed.repo.objects()?;
+            let mut gitlinks = Vec::new();
+            let mut pointers = Vec::new();
+            for changed in objects.changed_files(None, Some(part.proposed.commit))? {
+                let shown = clean_bytes(&key_below(&part.path, &changed.path));
+                match changed.new {
+                    Some(file) if file.is_submodule() => gitlinks.push((changed.path, file.oid)),
+                    Some(file) if lacking.large_files.binary_search(&shown).is_ok() => {
+                        pointers.extend(objects.lfs_pointer(file)?);
+                    }
+                    _ => {}
+                }
+            }
+            used.extend(gitlinks.iter().map(|(_, commit)| *commit));
+            if used.len() > MAX_SUBMODULES && !lacking.submodules.is_empty() {
+                return Err(Obstacle::TooManySubmodules.into());
+            }
+            pending.extend(self.fetch_submodules(&part, &gitlinks)?);
+            self.fetch_large_files(&part, pointers)?;
+        }
+        staging::prune(&self.downloads.repo, &used);
+        Ok(())
+    }
+
+    fn project(&self, commit: Oid) -> Result<Part, RepoError> {
+        let Downloads { repo, remote, .. } = self.downloads;
+        let objects = repo.objects()?;
+        let version = |commit| -> Result<Version, RepoError> {
+            Ok(Version {
+                repo: repo.clone(),
+                commit: objects.peel(commit)?,
+            })
+        };
+        let address = match repo.remote_directory(remote) {
+            Some(directory) => directory.to_string_lossy().into_owned(),
+            None => repo.fetch_address(remote)?,
+        };
+        Ok(Part {
+            path: Vec::new(),
+            proposed: version(commit)?,
+            landed: self.downloads.landed.map(version).transpose()?,
+            address: Some(address),
+        })
+    }
+}

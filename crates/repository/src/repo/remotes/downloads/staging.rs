@@ -1,0 +1,148 @@
+//! The repository in which one download runs, and the place where a fetched submodule stays.
+//!
+//! Each download gets a new repository. So it needs no lock, a kill leaves nothing half done, and
+//! neither the files nor the refs of the clone can give Git an address.
+
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use git_quorum_core::id::{ObjectFormat, Oid};
+use tempfile::TempDir;
+
+use super::{NotFetched, Run};
+use crate::repo::process::git::GitCommand;
+use crate::repo::process::time_limit::TimeLimit;
+use crate::repo::{Repo, RepoError, list_directory, remove_all};
+
+/// The age at which a fetched submodule is removed, by a download that has no use for it.
+const KEPT_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// The settings of the clone that say how to reach a server, by the starts of their keys.
+const TRANSPORT_SETTINGS: [&str; 7] = [
+    "core.askpass",
+    "core.sshcommand",
+    "credential.",
+    "http.",
+    "protocol.",
+    "ssh.",
+    "url.",
+];
+
+/// A new bare repository, which is removed with this value.
+pub(super) struct Staging<'a> {
+    run: &'a Run<'a>,
+    directory: TempDir,
+    /// What every command gets beside the user's global settings.
+    settings: Vec<(String, String)>,
+}
+
+impl<'a> Staging<'a> {
+    /// `more` are the starts of further keys to take from the settings of the clone.
+    pub fn new(run: &'a Run<'a>, format: ObjectFormat, more: &[&str]) -> Result<Self, RepoError> {
+        let repo = &run.downloads.repo;
+        // Inside the clone, so that the user's `includeIf "gitdir:"` applies, and a rename works.
+        let parent = staging_directory(repo);
+        let failed = RepoError::io(&parent);
+        repo.sharing()?.create_own_folder(&parent).map_err(failed)?;
+        let mut settings = own_settings(repo)?;
+        let starts = [&TRANSPORT_SETTINGS, more].concat();
+        settings.retain(|(key, _)| starts.iter().any(|start| key.starts_with(start)));
+        settings.extend(repo.no_hooks()?);
+        let staging = Self {
+            run,
+            directory: tempfile::tempdir_in(&parent).map_err(failed)?,
+            settings,
+        };
+        GitCommand::new(&repo.env, &parent, "init")
+            .configs(&repo.no_hooks()?)
+            .arg(format!("--object-format={}", format.name()))
+            .args(["--quiet", "--bare", "--template="])
+            .arg(staging.git_dir())
+            .run()?;
+        Ok(staging)
+    }
+
+    pub fn git_dir(&self) -> PathBuf {
+        self.directory.path().join("git")
+    }
+
+    /// Adds a setting for all later commands.
+    pub fn set(&mut self, key: &str, value: &str) {
+        self.settings.push((key.to_owned(), value.to_owned()));
+    }
+
+    pub fn git(&self, name: &'static str) -> GitCommand {
+        let mut command = self.run.downloads.repo.git_in(&self.git_dir(), name);
+        for (key, value) in &self.settings {
+            // A value can be a token, and other processes can read arguments.
+            command = command.hidden_config(key, value);
+        }
+        command
+    }
+
+    /// Runs a command that talks to `address`, within the limits of the run.
+    pub fn download(&self, command: GitCommand, address: &str) -> Result<(), NotFetched> {
+        let limit = TimeLimit {
+            deadline: Some(self.run.deadline),
+            ..self.run.downloads.repo.time_limit(address)?
+        };
+        let ended = command.limited(limit).output_until(self.run.stop);
+        match ended.map_err(RepoError::from)? {
+            output if output.status.success() => Ok(()),
+            output => Err(NotFetched::of(&output)),
+        }
+    }
+
+    /// Keeps the repository as the holder of a submodule's commit, and returns it.
+    pub fn keep(self, commit: Oid) -> Result<Repo, RepoError> {
+        let repo = &self.run.downloads.repo;
+        let parent = repo.fetched_submodules();
+        let target = parent.join(commit.to_string());
+        let failed = RepoError::io(&target);
+        repo.sharing()?.create_own_folder(&parent).map_err(failed)?;
+        // Another member of this clone may have been faster.
+        match fs::rename(self.git_dir(), &target) {
+            Err(error) if !target.is_dir() => Err(failed(error)),
+            _ => Ok(repo.submodule(&target)),
+        }
+    }
+}
+
+fn staging_directory(repo: &Repo) -> PathBuf {
+    repo.fetched_submodules().with_extension("new")
+}
+
+/// Returns the settings that only this clone has.
+fn own_settings(repo: &Repo) -> Result<Vec<(String, String)>, RepoError> {
+    let options = ["--null", "--show-scope", "--list"];
+    let listed = repo.git("config").args(options).run()?.text();
+    let fields = Vec::from_iter(listed.split('\0'));
+    let mut settings = Vec::new();
+    for [scope, setting] in fields.as_chunks::<2>().0 {
+        if matches!(*scope, "local" | "worktree") {
+            let (key, value) = setting.split_once('\n').unwrap_or((setting, "true"));
+            settings.push((key.to_owned(), value.to_owned()));
+        }
+    }
+    Ok(settings)
+}
+
+/// Removes old submodules other than the `used` ones, and what killed downloads have left.
+pub(super) fn prune(repo: &Repo, used: &[Oid]) {
+    // Whatever cannot be listed or removed only takes space, until the next download tries again.
+    let directories = [repo.fetched_submodules(), staging_directory(repo)];
+    for entry in directories
+        .iter()
+        .flat_map(|it| list_directory(it))
+        .flatten()
+    {
+        let is_used = used.iter().any(|it| entry.file_name() == *it.to_string());
+        if let Ok(written) = entry.metadata().and_then(|it| it.modified())
+            && written.elapsed().is_ok_and(|age| age > KEPT_FOR)
+            && !is_used
+        {
+            let _ = remove_all(&entry.path());
+        }
+    }
+}
