@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::account::notices::AcceptedDecision;
 use crate::account::{Acceptance, Acknowledgement, UnapprovedMove};
-use crate::{DecisionAudit, ObjectCheck, RefAudit, Violation};
+use crate::{DecisionAudit, ObjectCheck, RefAudit};
 
 /// Why a decision does not count as approved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -52,13 +52,13 @@ impl DoubtKind {
 pub struct Doubt {
     pub decision: EntryId,
     pub name: RefName,
-    flaw: Flaw,
+    pub(crate) flaw: Flaw,
     /// `None` unless enough members have accepted the decision.
     pub accepted: Option<Acceptance>,
 }
 
 #[derive(Debug, Clone)]
-enum Flaw {
+pub(crate) enum Flaw {
     Differs(BoundField),
     Unreadable(Arc<RepoError>),
 }
@@ -68,15 +68,6 @@ impl Doubt {
         match self.flaw {
             Flaw::Differs(_) => DoubtKind::Mismatch,
             Flaw::Unreadable(_) => DoubtKind::Unread,
-        }
-    }
-
-    /// Returns the violation that it is wherever it fails a verification.
-    pub fn violation(&self) -> Violation {
-        let proposal = self.decision;
-        match self.flaw.clone() {
-            Flaw::Differs(field) => Violation::DecisionDiffers { proposal, field },
-            Flaw::Unreadable(why) => Violation::DecisionUnreadable { proposal, why },
         }
     }
 }

@@ -12,7 +12,7 @@ use git_quorum_repository::store::BoundField;
 
 use super::backing::{Backing, Location, RefAudit};
 use super::decisions::{DecisionAudit, audit_decisions};
-use super::doubts::{Doubt, DoubtKind, doubts};
+use super::doubts::{Doubt, DoubtKind, Flaw, doubts};
 
 /// The caller's requirements for the values.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -162,7 +162,7 @@ fn violations(
     let of_decisions = doubts
         .iter()
         .filter(|doubt| is_failure(doubt, refs, policy))
-        .map(Doubt::violation);
+        .map(Violation::from);
     let broken = tally.broken(faults).into_iter();
     set_back
         .chain(of_values)
@@ -195,6 +195,16 @@ fn is_value_violation(audit: &RefAudit, refs: &[RefAudit], policy: Strictness) -
         }
         Backing::NothingDecided | Backing::NothingLanded | Backing::AgreementBroken => {
             policy.all_backed
+        }
+    }
+}
+
+impl From<&Doubt> for Violation {
+    fn from(doubt: &Doubt) -> Self {
+        let proposal = doubt.decision;
+        match doubt.flaw.clone() {
+            Flaw::Differs(field) => Self::DecisionDiffers { proposal, field },
+            Flaw::Unreadable(why) => Self::DecisionUnreadable { proposal, why },
         }
     }
 }

@@ -7,11 +7,11 @@ use git_quorum_team::client::charter::workflow::parse_paths;
 use git_quorum_team::client::evidence::acknowledge::{
     AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
 };
-use git_quorum_team::client::evidence::acknowledge_decision::DoubtedDecision;
-use git_quorum_team::client::evidence::acknowledge_move::{
-    self, AcknowledgeMove, AcknowledgedMove,
-};
+use git_quorum_team::client::evidence::acknowledge_move;
 use git_quorum_team::client::evidence::records::DoubtKind;
+use git_quorum_team::client::evidence::unapproved_move::{
+    AcknowledgeMove, AcknowledgedMove, DoubtedDecision,
+};
 use git_quorum_team::client::evidence::wording::{doubts, phrases};
 use git_quorum_team::client::{Code, WriteOptions, Writer, configured_owner};
 

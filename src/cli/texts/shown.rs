@@ -10,7 +10,7 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::client::changes::forge::repeated::Repeated;
-use git_quorum_team::client::changes::reviewing::background::review_base;
+use git_quorum_team::client::changes::reviewing::base::review_base;
 use git_quorum_team::client::changes::reviewing::change_view::{
     ChangeView, Extent, PatchView, ReviewMaterial,
 };

@@ -13,11 +13,10 @@ use git_quorum_core::ledger::LastDecision;
 use git_quorum_repository::repo::Ancestry;
 
 use super::accountant::Accountant;
-use super::acknowledgement::{Acknowledgement, UnapprovedMove};
+use super::acknowledgement::{Acceptance, Acknowledgement, UnapprovedMove};
 use super::books::{Book, Books, Mode};
 use super::cause::CommitStatus;
 use super::notices::{AcceptedMove, include_honest_member};
-use super::row::Acceptance;
 use super::starts::StartValue;
 
 /// The way of a ref from the start of its present protection to its first decision.

@@ -18,9 +18,9 @@ pub mod sightings;
 pub mod starts;
 
 pub use accountant::{Account, Accountant, ForgeMove};
-pub use acknowledgement::{Acknowledgement, UnapprovedMove};
+pub use acknowledgement::{Acceptance, Acknowledgement, UnapprovedMove};
 pub use books::{Book, Books};
 pub use cause::{Cause, Causes, CommitStatus, Way};
 pub use decided::{MIRROR_MERGE, is_mirror_merge, look_up, merged_from_forge};
 pub use first_move::FirstMove;
-pub use row::{Acceptance, EarlierVerdict, Fate, Row};
+pub use row::{EarlierVerdict, Fate, Row};

@@ -3,14 +3,10 @@
 use std::sync::Arc;
 
 use git_quorum_core::charter::MemberName;
-use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::time::rfc3339;
-use schemars::JsonSchema;
-use serde::Serialize;
 
+use super::acknowledgement::Acceptance;
 use super::cause::Cause;
-use super::dates::date_of;
 use super::sightings::Sighted;
 use crate::doubts::Doubt;
 
@@ -39,33 +35,6 @@ impl Row {
             doubt: None,
             sightings: Vec::new(),
             rejections: Vec::new(),
-        }
-    }
-}
-
-/// Who accepted a bypass afterwards, and why.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct Acceptance {
-    /// The owner, or the members that acknowledged it or approved the next decision.
-    pub by: Vec<MemberName>,
-    /// Their reasons, or the title and the first paragraph of that decision.
-    pub reason: String,
-    /// When, as they claim. Absent if only an earlier ledger knows.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub time: Option<String>,
-    /// That decision, or the entry that has completed the acknowledgement.
-    #[serde(skip)]
-    pub entry: EntryId,
-}
-
-impl Acceptance {
-    pub fn new(tally: &Tally, entry: EntryId, by: Vec<MemberName>, reason: String) -> Self {
-        let date = date_of(tally, tally.deciding_batch(entry).unwrap_or(entry));
-        Self {
-            by,
-            reason,
-            time: date.map(rfc3339),
-            entry,
         }
     }
 }

@@ -4,15 +4,12 @@
 use git_quorum_audit::account::notices::AcceptedDecision;
 use git_quorum_audit::doubts::{AcceptedDecisions, Doubt, DoubtKind, doubts};
 use git_quorum_audit::{DecisionAudit, audit_decision, audit_decisions};
-use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::objects::patch::{Pathspecs, Span};
-use schemars::JsonSchema;
-use serde::Serialize;
 
-use super::acknowledge_move::{AcknowledgeMove, AcknowledgedMove};
 use super::doubted::Expected;
 use super::findings::doubts::differing_files;
+use super::unapproved_move::{AcknowledgeMove, AcknowledgedMove, DoubtedDecision};
 use super::unexplained::MoveContent;
 use super::values::audited_values;
 use crate::client::changes::reviewing::change_view::{Extent, PatchView, ReviewMaterial};
@@ -24,17 +21,6 @@ use crate::client::{Code, Error, NextStep, Result};
 
 /// The fewest digits of an id.
 const ID_DIGITS: usize = 4;
-
-/// A decision that does not count as approved.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct DoubtedDecision {
-    /// The decided proposal.
-    pub id: EntryId,
-    /// Why it does not count.
-    pub doubt: DoubtKind,
-    /// The members whose votes decided it.
-    pub voters: Vec<MemberName>,
-}
 
 /// Returns the doubt about the decision that a request names by its id or its commit. `None` if it
 /// names none, or one that counts as approved.

@@ -2,122 +2,26 @@
 //! decision (`ledger-spec/accounts.md`, section 7), or a decision in doubt (`acknowledge_decision`).
 
 use git_quorum_audit::account::notices::Seen;
-use git_quorum_audit::account::{Acknowledgement, Books, FirstMove, UnapprovedMove};
+use git_quorum_audit::account::{Books, FirstMove};
 use git_quorum_audit::doubts::Doubt;
-use git_quorum_core::charter::{MemberName, RefName, Version};
+use git_quorum_core::charter::{RefName, Version};
 use git_quorum_core::id::Oid;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::repo::objects::patch::Span;
-use git_quorum_repository::wording::{required_signers, with_commas};
-use schemars::JsonSchema;
-use serde::Serialize;
+use git_quorum_repository::wording::with_commas;
 
-use super::acknowledge_decision::{self, DoubtedDecision, first_open_doubt, named_doubt};
+use super::acknowledge_decision::{self, first_open_doubt, named_doubt};
 use super::books::open_books;
 use super::earlier::Predecessor;
+use super::unapproved_move::{ABSENT, AcknowledgeMove, AcknowledgedMove};
 use super::unexplained::MoveContent;
-use crate::client::changes::reviewing::change_view::{Extent, ReviewMaterial};
+use crate::client::changes::reviewing::change_view::Extent;
 use crate::client::changes::reviewing::move_view::move_view;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::writer::Writer;
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, WriteOptions};
-
-/// The word for a ref that does not exist.
-const ABSENT: &str = "absent";
-
-/// A request to accept a move.
-#[derive(Debug, Clone)]
-pub struct AcknowledgeMove {
-    /// The ref. `None` means the only one that has such a move.
-    pub name: Option<String>,
-    /// The value to which the caller saw it lead, or `absent`, or the id of a decision. `None` means
-    /// any.
-    pub value: Option<String>,
-}
-
-/// A move without an approval, and who has accepted it.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct AcknowledgedMove {
-    /// The ref.
-    #[serde(rename = "ref")]
-    pub name: RefName,
-    /// The decision that has made the move, and does not count as approved. Absent if none has.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub decision: Option<DoubtedDecision>,
-    /// Where it stood before. `None` if it was absent, or if that is not known.
-    pub from: Option<Oid>,
-    /// Where the move has left it. `None` if it was deleted.
-    pub to: Option<Oid>,
-    /// What the move brought. For a mismatch, only the files that differ from what was approved.
-    pub content: MoveContent,
-    /// The members that have accepted it.
-    pub accepted_by: Vec<MemberName>,
-    /// How many voters must accept it, or how many holders of the approval rule.
-    pub quorum: usize,
-    /// The same in words.
-    #[serde(skip)]
-    pub needed: String,
-    /// The requirements whose holders have yet to accept it.
-    pub unmet: Vec<MemberName>,
-    /// Whether enough members have accepted it.
-    pub is_accepted: bool,
-    /// What `show` would print for a proposal of the same move. Absent once a reason is given.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub view: Option<ReviewMaterial>,
-}
-
-impl AcknowledgedMove {
-    pub(super) fn of(
-        session: &Session,
-        moved: UnapprovedMove<'_>,
-        signed: &Acknowledgement,
-        content: MoveContent,
-    ) -> Result<Self> {
-        let (_, charter) = session.charter()?;
-        let threshold = charter.approval_of_changes();
-        Ok(Self {
-            name: moved.name.clone(),
-            decision: None,
-            from: moved.from,
-            to: moved.to,
-            content,
-            quorum: threshold.needed(),
-            needed: required_signers(threshold),
-            unmet: moved.unmet_requirements(charter, signed),
-            is_accepted: signed.counts(),
-            accepted_by: signed.reasons.keys().cloned().collect(),
-            view: None,
-        })
-    }
-
-    fn of_first(session: &Session, first: &FirstMove<'_>) -> Result<Self> {
-        let objects = session.loaded.objects();
-        let content = match first.start {
-            Some(_) => MoveContent::of(objects, first.start_value(), first.found),
-            None => MoveContent::of_commits(objects, &first.commits()),
-        };
-        Self::of(
-            session,
-            first.as_unapproved(),
-            first.acknowledgement(),
-            content,
-        )
-    }
-
-    /// Returns the command that signs exactly this move, whatever reaches the ref meanwhile.
-    fn command(&self) -> String {
-        if let Some(decision) = &self.decision {
-            return format!("git quorum acknowledge {} -m REASON", decision.id.short());
-        }
-        format!(
-            "git quorum acknowledge {} --ref {} -m REASON",
-            self.to.map_or(ABSENT.to_owned(), |it| it.to_string()),
-            shell_word(self.name.as_str())
-        )
-    }
-}
 
 /// Returns whether `acknowledge` is about a ref in direct mode, and not about a forge's gaps.
 pub fn is_direct(session: &Session, request: &AcknowledgeMove) -> Result<bool> {
@@ -148,7 +52,7 @@ pub fn preview(
             let span = span_of(&session, first)?;
             Ok(AcknowledgedMove {
                 view: Some(move_view(&session, &first.name, span, extent)),
-                ..AcknowledgedMove::of_first(&session, first)?
+                ..describe_first(&session, first)?
             })
         })?,
     };
@@ -192,9 +96,7 @@ pub fn acknowledge(
     let session = writer.session();
     let view = match &doubt {
         Some(doubt) => acknowledge_decision::describe(session, doubt)?,
-        None => with_move(session, request, |it| {
-            AcknowledgedMove::of_first(session, it)
-        })?,
+        None => with_move(session, request, |it| describe_first(session, it))?,
     };
     let mut next = None;
     if !view.is_accepted {
@@ -204,6 +106,20 @@ pub fn acknowledge(
         )));
     }
     Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+}
+
+fn describe_first(session: &Session, first: &FirstMove<'_>) -> Result<AcknowledgedMove> {
+    let objects = session.loaded.objects();
+    let content = match first.start {
+        Some(_) => MoveContent::of(objects, first.start_value(), first.found),
+        None => MoveContent::of_commits(objects, &first.commits()),
+    };
+    AcknowledgedMove::of(
+        session,
+        first.as_unapproved(),
+        first.acknowledgement(),
+        content,
+    )
 }
 
 /// Appends the notice, unless the member has signed one.

@@ -37,6 +37,7 @@ pub mod register;
 mod row_facts;
 mod selection;
 pub mod spot_checks;
+pub mod unapproved_move;
 pub mod unexplained;
 mod values;
 pub mod verification;

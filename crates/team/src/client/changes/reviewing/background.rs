@@ -8,6 +8,7 @@ use git_quorum_repository::store::{DecidedAncestor, NamedCommit};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::base::decided_ancestor;
 use super::doubted_base::{DoubtedBase, approved_start};
 use super::unchecked::Unchecked;
 use crate::client::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
@@ -120,18 +121,4 @@ impl Background {
                 .as_ref()
                 .is_some_and(|it| it.decided_for.is_some())
     }
-}
-
-/// Returns the nearest decided ancestor of a new ref. `None` for any other proposal.
-pub(super) fn decided_ancestor(session: &Session, view: &ProposalView) -> Option<DecidedAncestor> {
-    if review_base(view).is_some() {
-        return None;
-    }
-    let name = view.subject.ref_name()?;
-    session.loaded.decided_ancestor(name, view.to?)
-}
-
-/// The last decided value on which a change builds. Nobody has reviewed a move that it accepts.
-pub fn review_base(view: &ProposalView) -> Option<Oid> {
-    view.accepts.map_or(view.from, |accepted| accepted.decided)
 }

@@ -13,7 +13,7 @@ use git_quorum_repository::repo::objects::patch::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::background::review_base;
+use super::base::review_base;
 use super::changed_below::{ChangeBelow, changed_below};
 use super::cited_lines::CitedLine;
 use super::commit_messages::{CommitMessage, commit_messages, tag_message};

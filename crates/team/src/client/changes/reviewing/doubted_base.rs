@@ -8,7 +8,7 @@ use git_quorum_repository::repo::{Objects, RepoError};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::background::{decided_ancestor, review_base};
+use super::base::{decided_ancestor, review_base};
 use super::compared::{decision_before, flawed_up_to};
 use crate::client::Result;
 use crate::client::changes::state::proposal::ProposalView;

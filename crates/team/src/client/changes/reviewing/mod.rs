@@ -1,6 +1,7 @@
 //! What a reviewer reads and signs: the view of a change, its discussion, and verdicts.
 
 pub mod background;
+pub mod base;
 pub mod change_view;
 pub mod changed_below;
 pub(crate) mod cited_answers;

@@ -10,7 +10,7 @@ use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::objects::patch::{FileChange, Span};
 use git_quorum_repository::repo::{Ancestry, Objects, if_usable};
 
-use super::background::review_base;
+use super::base::review_base;
 use super::doubted_base::DoubtedBase;
 use super::edit::Edit;
 use super::history::new_commits;

@@ -2,29 +2,17 @@
 
 use git_quorum_audit::doubts::{Doubt, DoubtKind};
 use git_quorum_audit::{Verification, Violation};
-use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::RepoError;
 
 use super::kind::FindingKind;
-use super::model::{AuditFinding, Basis, DecisionHead};
+use super::model::{AuditFinding, Basis, DecisionHead, DoubtFacts};
 use crate::client::changes::reviewing::merged::shown_paths;
 use crate::client::evidence::doubted::Expected;
 use crate::client::evidence::selection::Selection;
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::evidence::violation::Failure;
 use crate::client::session::Session;
-
-/// What a finding says about a decision in doubt.
-#[derive(Debug, Clone)]
-pub struct DoubtFacts {
-    pub doubt: Doubt,
-    pub head: DecisionHead,
-    /// The members whose votes decided it.
-    pub voters: Vec<MemberName>,
-    /// The files that differ from what the rules determine. Empty unless it is a mismatch.
-    pub differing: MoveContent,
-}
 
 /// Returns a finding for each doubt. No period hides an open one, because the voters choose the dates
 /// of their decision.

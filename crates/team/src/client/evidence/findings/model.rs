@@ -6,13 +6,13 @@ use std::sync::Arc;
 use git_quorum_audit::account::dates::date_of;
 use git_quorum_audit::account::sightings::Sighted;
 use git_quorum_audit::account::starts::StartValue;
+use git_quorum_audit::doubts::Doubt;
 use git_quorum_audit::weakening::RuleChange;
 use git_quorum_audit::{Location, Violation};
 use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern};
 use git_quorum_core::consensus::{Fault, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 
-use super::doubts::DoubtFacts;
 use super::kind::{FindingKind, Severity};
 use crate::client::evidence::amendments::AmendmentFact;
 use crate::client::evidence::earlier::EarlierLedger;
@@ -38,6 +38,17 @@ pub struct AuditFinding {
     pub proposal: Option<EntryId>,
     pub commits: Vec<Oid>,
     pub basis: Basis,
+}
+
+/// What a finding says about a decision in doubt.
+#[derive(Debug, Clone)]
+pub struct DoubtFacts {
+    pub doubt: Doubt,
+    pub head: DecisionHead,
+    /// The members whose votes decided it.
+    pub voters: Vec<MemberName>,
+    /// The files that differ from what the rules determine. Empty unless it is a mismatch.
+    pub differing: MoveContent,
 }
 
 /// What a finding rests on.

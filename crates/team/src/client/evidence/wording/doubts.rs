@@ -4,23 +4,22 @@ use git_quorum_audit::doubts::{Doubt, DoubtKind};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{and_more, with_and};
 
-use super::findings::decision;
 use super::phrases;
 use super::violations::violation;
-use crate::client::evidence::findings::doubts::DoubtFacts;
+use crate::client::evidence::findings::model::DoubtFacts;
 use crate::client::evidence::unexplained::MoveContent;
 
 pub(super) fn sentence(facts: &DoubtFacts, fails: bool) -> String {
     let doubt = &facts.doubt;
     if fails && doubt.kind() == DoubtKind::Unread {
-        return violation(&doubt.violation());
+        return violation(&doubt.into());
     }
     format!(
         "decision {} on {} {}: {}",
         doubt.decision.short(),
         doubt.name.short(),
         doubt.kind().words(),
-        decision(&facts.head)
+        phrases::decision(&facts.head)
     )
 }
 

@@ -1,14 +1,13 @@
 //! What each finding says: one line, and the details below it.
 
 use git_quorum_core::charter::RefName;
-use git_quorum_repository::quote::{Untrusted, first_few, without_credentials};
-use git_quorum_repository::time::rfc3339;
+use git_quorum_repository::quote::{first_few, without_credentials};
 use git_quorum_repository::wording::{counted, fault_kind, fault_rule, fault_sentence, with_and};
 
 use super::incidents::{self, position};
 use super::{doubts, handovers, phrases, rules, violations};
 use crate::client::evidence::findings::kind::FindingKind;
-use crate::client::evidence::findings::model::{AuditFinding, Basis, DecisionHead, SightedFate};
+use crate::client::evidence::findings::model::{AuditFinding, Basis, SightedFate};
 use crate::client::evidence::merges::branch::{BranchProblem, RewriteView};
 use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::{Note, SHOWN, describe_lane_event};
@@ -75,12 +74,12 @@ pub fn summary(finding: &AuditFinding) -> String {
              several changes were tested together",
             counted(*count, "change")
         ),
-        Basis::Uncompared(head, _) => decision(head),
+        Basis::Uncompared(head, _) => phrases::decision(head),
         Basis::Waiting(count) => format!(
             "{name} lacks {}. Either that has yet to land, or the ref was moved back",
             counted(*count, "later approved change")
         ),
-        Basis::Charter(head, ..) => charter(finding, decision(head)),
+        Basis::Charter(head, ..) => charter(finding, phrases::decision(head)),
         Basis::FirstCharter(ledger, _) => charter(
             finding,
             format!("at the handover to ledger {}", ledger.short()),
@@ -193,12 +192,6 @@ fn change(record: &ChangeRecord) -> String {
         phrases::commit(record),
         record.name.short()
     )
-}
-
-pub(super) fn decision(head: &DecisionHead) -> String {
-    let title = Untrusted(&head.title).quoted();
-    let date = rfc3339(head.date);
-    format!("{title} by {}, {}", head.author, phrases::day(&date))
 }
 
 fn rejection(record: &ChangeRecord) -> String {

@@ -5,13 +5,22 @@ use git_quorum_audit::account::{Acceptance, EarlierVerdict, Fate};
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::id::Oid;
 use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::time::rfc3339;
 use git_quorum_repository::wording::{and_more, counted, with_and, with_commas};
 
 use crate::client::Bounded;
+use crate::client::evidence::findings::model::DecisionHead;
 use crate::client::evidence::merges::commits::{AcceptedRange, AcknowledgementView};
 use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
 use crate::client::excerpt::{REASON, start_of};
+
+/// Names a decision by its title, author and day.
+pub(super) fn decision(head: &DecisionHead) -> String {
+    let title = Untrusted(&head.title).quoted();
+    let date = rfc3339(head.date);
+    format!("{title} by {}, {}", head.author, day(&date))
+}
 
 /// Says what became of a change, as the predicate of a sentence about it.
 pub fn what_became_of(record: &ChangeRecord) -> String {
