@@ -177,7 +177,7 @@ fn sentences(note: &Note) -> String {
             )
         }
         Note::TooLateToStop(proposal) => format!(
-            "This comes too late to stop the decision: a quorum has voted for {} already. To undo \
+            "This comes too late to stop the decision: the votes for {} are cast already. To undo \
              the change, propose a commit that reverts it. If you are in doubt, ask the members: \
              git quorum ask NAME -m QUESTION",
             proposal.short()

@@ -162,7 +162,7 @@ fn server_text(installed: &InstalledServer) -> String {
         );
     }
     let effect = if installed.founded {
-        "only a quorum can move a protected branch"
+        "a protected branch moves only to what was decided"
     } else {
         "it protects nothing until a member pushes the ledger"
     };

@@ -56,7 +56,7 @@ The panel opens a pull request for your change, and merges it after CI. '#17' wo
 
 /// The line that leads an agent to this command.
 pub const AGENTS_LINE: &str =
-    "Changes here need a quorum: run `git quorum prime` first, and follow it.";
+    "Changes here need approval: run `git quorum prime` first, and follow it.";
 
 /// How many protected refs are named.
 const REFS_SHOWN: usize = 3;

@@ -73,6 +73,9 @@ pub fn quorum_size(size: usize) -> String {
 /// Writes how many members vote, how many of them may be faulty, and how many make a quorum.
 pub fn describe_threshold(voters: usize, faulty: usize, quorum: usize) -> String {
     let members = counted(voters, "voting member");
+    if voters == 1 {
+        return format!("{members}, which must be honest and running");
+    }
     format!("{members}, {faulty} may be faulty, {}", quorum_size(quorum))
 }
 

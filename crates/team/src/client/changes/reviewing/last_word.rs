@@ -91,7 +91,7 @@ fn too_late(session: &Session, id: EntryId) -> Note {
         return Note::TooLateToStop(id);
     }
     Note::ToDo(format!(
-        "This comes too late: a quorum has voted for the design decision {}, so it holds until it is \
+        "This comes too late: the votes for the design decision {} are cast, so it holds until it is \
          replaced or withdrawn with a reason. Run `git quorum decide TOPIC CHOICE -m WHY` or \
          `git quorum withdraw TOPIC -m WHY`. If the owner has rejected it, run \
          `git quorum answer TOPIC ANSWER -m WHY` instead.",
