@@ -6,7 +6,6 @@ use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use git_quorum_repository::interrupt::EchoGuard;
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::state::{StateError, StateRoot};
 use git_quorum_repository::signer::{PassphraseSource, Secret};
@@ -91,17 +90,14 @@ fn variable(name: &str) -> Option<std::ffi::OsString> {
 }
 
 /// Asks for the passphrase of the key in a file. `None` if nobody can be asked.
-fn ask(key: &Path) -> io::Result<Option<Secret>> {
+pub fn ask(key: &Path) -> io::Result<Option<Secret>> {
     if !has_terminal() {
         return Ok(None);
     }
     // The members of a watcher run in threads, and must ask one after another.
     let _turn = io::stdin().lock();
-    super::progress::clear();
-    let prompt = format!("Passphrase for {}: ", quote::path(key));
-    let _echo = EchoGuard::start();
-    let typed = rpassword::prompt_password(prompt)?;
-    Ok(Some(typed.into_bytes().into()))
+    let typed = super::terminal::hidden(&format!("Passphrase for {}: ", quote::path(key)))?;
+    Ok(Some(typed.as_bytes().to_vec().into()))
 }
 
 /// Whether somebody can be asked. Both conditions are needed: a process whose input is a pipe may

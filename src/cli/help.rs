@@ -196,7 +196,7 @@ pub const FILES: &[Row] = &[
     ),
     (
         "<git dir>/quorum/",
-        "Caches and timers, which may be deleted. In a clone, `hooks/`, `chained/` and `hooks.config` in it are the installed hooks: keep them.",
+        "Caches, timers and unsigned reviews, which may be deleted. In a clone, `hooks/`, `chained/` and `hooks.config` in it are the installed hooks: keep them.",
     ),
     (
         "$XDG_STATE_HOME/git-quorum/",

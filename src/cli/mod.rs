@@ -1,6 +1,7 @@
 //! The command line: one file for each command. Arguments become requests to the client, and its
 //! responses become text or JSON. Does not know the rules of deciding.
 
+mod approver_keys;
 mod clean;
 #[cfg(test)]
 mod command_lines;
@@ -32,6 +33,7 @@ mod sandbox;
 mod shell;
 mod style;
 mod table;
+mod terminal;
 mod text_input;
 mod texts;
 mod usage;

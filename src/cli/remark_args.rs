@@ -29,6 +29,10 @@ pub struct RemarkArgs {
 }
 
 impl RemarkArgs {
+    pub fn are_given(&self) -> bool {
+        !self.remark.is_empty() || self.remarks.is_some()
+    }
+
     /// Reads the remarks. `text_file` is where the command's other text comes from.
     pub fn read(&self, text_file: Option<&PathBuf>) -> Result<Vec<TypedRemark>, Failure> {
         let mut remarks = Vec::new();

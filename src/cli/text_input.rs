@@ -16,7 +16,7 @@ const INPUT_BYTES: usize = 1 << 20;
 
 /// Removes colours and other control characters, so that an entry can hold the output of tests.
 /// Tabs and line ends stay.
-fn plain_text(text: &str) -> String {
+pub fn plain_text(text: &str) -> String {
     let lines = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut plain = strip_str(&lines).to_string();
     plain.retain(|c| !c.is_control() || matches!(c, '\n' | '\t'));

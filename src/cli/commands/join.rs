@@ -14,6 +14,7 @@ use git_quorum_team::client::setup::join_request::{
 };
 use git_quorum_team::client::{Answer, Code, Session, WriteOptions, parse_name};
 
+use crate::cli::approver_keys::{ApproverKeys, PassphraseArgs};
 use crate::cli::hints;
 use crate::cli::reply::{incomplete, never, reply};
 use crate::cli::shell::{self, WriteArgs};
@@ -44,10 +45,12 @@ pub struct JoinArgs {
     #[arg(long, requires = "request", conflicts_with = "approver")]
     author: bool,
     #[command(flatten)]
+    passphrase: PassphraseArgs,
+    #[command(flatten)]
     write: WriteArgs,
 }
 
-fn request(options: &WriteOptions, wishes: Wishes) -> CommandResult {
+fn request(options: &WriteOptions, wishes: Wishes, keys: &ApproverKeys) -> CommandResult {
     let opened = shell::open_repo();
     let known = match (&options.member, &opened) {
         (None, Ok(repo)) => configured_member(repo)?,
@@ -59,7 +62,8 @@ fn request(options: &WriteOptions, wishes: Wishes) -> CommandResult {
     };
     let name = parse_name(member)?;
     let mut answer = match (opened, &options.key) {
-        (Ok(repo), _) => request_to_join(&repo, &shell::context(), &name, options, wishes)?,
+        (Ok(repo), _) => request_to_join(&repo, &shell::context(), &name, options, wishes, keys)?
+            .notes(keys.notes()),
         // A key that exists can be passed on without a clone.
         (Err(_), Some(file)) => Answer::yes(JoinRequest {
             needs: RequestNeeds::Proposal,
@@ -138,7 +142,7 @@ pub fn run(args: JoinArgs) -> CommandResult {
             new_key: args.new_key,
             duty,
         };
-        return request(&options, wishes);
+        return request(&options, wishes, &ApproverKeys::new(&args.passphrase));
     }
     let repo = shell::open_repo()?;
     let request = Join {

@@ -41,7 +41,7 @@ mod propose;
 mod questions;
 mod queue;
 mod reject;
-mod review;
+pub(super) mod review;
 mod schema;
 mod show;
 mod spot_checks;

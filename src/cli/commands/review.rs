@@ -25,7 +25,7 @@ use super::next_task::NextInLoop;
 use super::trial::TrialArgs;
 use crate::cli::notes::{add_new, describe};
 use crate::cli::output::note_if_possible;
-use crate::cli::panel::{self, ProgramReview};
+use crate::cli::panel::{self, PageReview, ProgramReview};
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::remark_args::{RemarkArgs, check_text_at, echo};
 use crate::cli::reply::{never, reply};
@@ -33,9 +33,14 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, Failure, Reply, texts};
+use crate::cli::{CommandResult, Failure, Reply, terminal, texts};
 
-/// Approve or reject a proposal, or abstain, and push.
+/// Review changes in your browser, or sign a verdict and push.
+///
+/// Without a verdict, on a terminal, this opens the page of one change, or of all that wait for you.
+/// You write remarks and verdicts there. The terminal then lists them, and signs only after you have
+/// confirmed. In a working tree that is no approver's, it takes the only approver whose key is on
+/// this machine, if that key has a passphrase.
 ///
 /// Votes that become due are cast at once. An approval needs all commits of the proposal in this
 /// clone, and they must be what the proposal says. It is refused when the author has withdrawn or
@@ -46,10 +51,10 @@ use crate::cli::{CommandResult, Failure, Reply, texts};
 /// The output ends with your next task, or with the command that waits for one.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("verdict").args(["approve", "reject", "abstain"]))]
-#[command(group = clap::ArgGroup::new("word").required(true).multiple(true).args(["approve", "reject", "abstain", "run", "with"]))]
+#[command(group = clap::ArgGroup::new("word").requires("id").multiple(true).args(["approve", "reject", "abstain", "run", "with"]))]
 pub struct ReviewArgs {
     /// The proposal's id; the first digits are enough.
-    id: String,
+    id: Option<String>,
     /// The change is good.
     #[arg(long)]
     approve: bool,
@@ -62,9 +67,26 @@ pub struct ReviewArgs {
     #[command(flatten)]
     approval: ApprovalArgs,
     #[command(flatten)]
+    page: PageArgs,
+    #[command(flatten)]
     program: ProgramArgs,
     #[command(flatten)]
     judgement: JudgementArgs,
+}
+
+/// How the page is served.
+#[derive(Debug, clap::Args)]
+#[group(conflicts_with = "word")]
+struct PageArgs {
+    /// Keep the page open, and let the browser notify you of each new change.
+    #[arg(long)]
+    wait: bool,
+    /// The port of the page [default: a free one].
+    #[arg(long, value_name = "N")]
+    port: Option<u16>,
+    /// Only print the address of the page.
+    #[arg(long)]
+    no_open: bool,
 }
 
 /// What an approval says beyond its verdict.
@@ -165,6 +187,10 @@ impl JudgementArgs {
 
 pub const EXAMPLES: Examples = &[
     (
+        "git quorum review",
+        "Read all that waits for you in your browser.",
+    ),
+    (
         "git quorum review 1f3a --approve -m 'It says hello.' --evidence 'cargo test: 12 passed'",
         "Approve what you have checked, and say how.",
     ),
@@ -185,8 +211,13 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::either::<Reviewed, DryRun>();
 
 pub fn run(args: ReviewArgs) -> CommandResult {
+    let has_verdict = args.approve || args.reject || args.abstain || args.judgement.run.is_some();
+    let id = match args.id.clone() {
+        Some(id) if has_verdict || args.program.with.is_some() => id,
+        _ => return open_page(args),
+    };
     if let Some(reviewer) = &args.program.with {
-        return judge_by_program(reviewer, &args.id, &args.program, args.judgement);
+        return judge_by_program(reviewer, &id, &args.program, args.judgement);
     }
     let verdict = if args.abstain {
         Verdict::Abstain
@@ -195,7 +226,34 @@ pub fn run(args: ReviewArgs) -> CommandResult {
     } else {
         Verdict::Approve
     };
-    judge(&[args.id], args.judgement, verdict, args.approval)
+    judge(&[id], args.judgement, verdict, args.approval)
+}
+
+fn open_page(args: ReviewArgs) -> CommandResult {
+    let ReviewArgs {
+        approval,
+        judgement,
+        ..
+    } = &args;
+    let has_words = judgement.text.is_some()
+        || judgement.file.is_some()
+        || judgement.seen.is_some()
+        || !judgement.evidence.is_empty()
+        || judgement.remarks.are_given();
+    let amends = approval.anyway || approval.overrides || !approval.overrule.is_empty();
+    if has_words || amends || !terminal::has_person() {
+        let message = "A verdict is required: --approve, --reject, --abstain, --run or --with.";
+        let hint = "add one; a person at a terminal can run `git quorum review` alone, to review in \
+                    her browser";
+        return Err(Failure::of_code(Code::Usage, message).hint(hint));
+    }
+    panel::review_in_page(PageReview {
+        proposal: args.id,
+        waits: args.page.wait,
+        port: args.page.port.unwrap_or(0),
+        opens_browser: !args.page.no_open,
+        write: args.judgement.write.into(),
+    })
 }
 
 fn judge_by_program(

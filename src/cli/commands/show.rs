@@ -181,22 +181,10 @@ fn show_revision(session: &Session, typed: &str, old: &str, reader: Reader<'_>) 
     let mut answer = since_up_to(session, typed, old, reader.extent.patch_bytes())?;
     let since = Some(answer.view.since);
     let shown = change_view(session, typed, Reader { since, ..reader })?;
-    let patch = patch_of(&answer.view);
+    let patch = PatchView::from(&answer.view);
     let text = text_of(session, &shown.view, Some(&patch), reader);
     answer.notes = shown.notes;
     let change = shown.view;
     let revision = answer.map(|since| Revision { since, change });
     Ok(reply(revision, |_| text, never)?.with_notes(patch::warnings(&patch.stat)))
-}
-
-fn patch_of(since: &Since) -> PatchView {
-    let difference = since.difference.as_ref();
-    PatchView {
-        since: Some(since.since),
-        merged_with: since.merged_with,
-        text: difference.map(|it| it.text.clone()).unwrap_or_default(),
-        // Files differ without a patch if one of the two deletes the ref.
-        is_cut: difference.map_or(!since.files.shown.is_empty(), |it| it.is_cut),
-        stat: difference.map(|it| it.stat.clone()).unwrap_or_default(),
-    }
 }

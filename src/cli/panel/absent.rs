@@ -4,6 +4,7 @@
 
 use std::path::Path;
 
+use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::client::changes::attention::Need;
 use git_quorum_team::client::changes::attention::takeover::notice;
@@ -12,7 +13,7 @@ use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::client::changes::state::progress::Progress;
 use git_quorum_team::client::{Answer, Code, Error, Result, Session};
 
-use super::interface::{Panel, ProgramReview};
+use super::interface::{PageReview, Panel, ProgramReview};
 use crate::cli::style::Text;
 use crate::cli::{CommandResult, shell};
 
@@ -59,6 +60,19 @@ pub fn prompt(_: ProgramReview<'_>) -> Result<String> {
 
 pub fn review(_: ProgramReview<'_>) -> Result<(Answer<ProposalAnswer>, String)> {
     Err(refusal())
+}
+
+pub fn review_in_page(request: PageReview) -> CommandResult {
+    let id = request
+        .proposal
+        .as_deref()
+        .map_or("ID".to_owned(), quote::shell_word);
+    let message = "This build of git-quorum has no pages for a browser.";
+    let hint = format!(
+        "review in the terminal:\n  git quorum next\n  git quorum show {id}\n  \
+         git quorum approve {id} -m WHY\n  git quorum reject {id} -m WHY --remarks FILE"
+    );
+    Err(Error::new(Code::Usage, message).hint(hint).into())
 }
 
 pub fn stop_service() -> CommandResult {

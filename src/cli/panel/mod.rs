@@ -5,14 +5,14 @@
 
 mod interface;
 
-pub use interface::{Panel, ProgramReview};
+pub use interface::{PageReview, Panel, ProgramReview};
 
 #[cfg(not(feature = "panel"))]
 mod absent;
 #[cfg(not(feature = "panel"))]
 pub use absent::{
     Health, await_delivery, commands, export, finish_moves, has_directory, of_clone, prompt,
-    remove, require, review, roster, stop_service, takeover,
+    remove, require, review, review_in_page, roster, stop_service, takeover,
 };
 
 #[cfg(feature = "panel")]
@@ -32,6 +32,8 @@ mod person;
 #[cfg(feature = "panel")]
 mod program_review;
 #[cfg(feature = "panel")]
+mod review;
+#[cfg(feature = "panel")]
 mod stop;
 #[cfg(feature = "panel")]
 mod texts;
@@ -40,5 +42,6 @@ pub use self::{
     forge_wait::await_delivery,
     local::{Health, finish_moves, of_clone, require, roster, takeover},
     program_review::{prompt, review},
+    review::review_in_page,
     stop::{export, has_directory, remove, stop_service},
 };

@@ -5,17 +5,17 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use git_quorum_panel::start::{Person, Site};
-use git_quorum_repository::interrupt::EchoGuard;
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::PassphraseSource;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::client::Result;
 use zeroize::Zeroizing;
 
 use crate::cli::panel::home::home;
 use crate::cli::run_options::host;
+use crate::cli::terminal::{self, failed, hidden};
 use crate::cli::{CommandResult, environment, progress, shell};
 
-/// How often she may try to type one new passphrase twice.
+/// How often she may give an empty passphrase.
 const ATTEMPTS: usize = 3;
 
 /// Asks for the owner's passphrase once in a run. No variable can provide it, because agents see those.
@@ -97,20 +97,13 @@ impl Person for Terminal {
     fn new_passphrase(&self) -> Result<Zeroizing<String>> {
         self.tell("You are the owner. Your key gets a passphrase, which no agent may learn.");
         for _ in 0..ATTEMPTS {
-            let first = hidden("New passphrase: ").map_err(failed)?;
-            if first.is_empty() {
-                self.tell("The passphrase cannot be empty.");
-            } else if first == hidden("The same again: ").map_err(failed)? {
-                let _ = self.0.set(first.clone());
-                return Ok(first);
-            } else {
-                self.tell("The two passphrases differ.");
+            if let Some(passphrase) = terminal::new_passphrase()? {
+                let _ = self.0.set(passphrase.clone());
+                return Ok(passphrase);
             }
+            self.tell("The passphrase cannot be empty.");
         }
-        Err(Error::new(
-            Code::NotConfirmed,
-            "No passphrase was chosen, so nothing was created.",
-        ))
+        Err(terminal::no_passphrase())
     }
 
     fn show_progress(&self, line: &str) {
@@ -118,18 +111,6 @@ impl Person for Terminal {
     }
 
     fn tell(&self, line: &str) {
-        progress::clear();
-        // A closed standard error must not stop the command.
-        let _ = writeln!(io::stderr(), "{}", quote::line(line));
+        terminal::tell(&quote::line(line));
     }
-}
-
-fn hidden(prompt: &str) -> io::Result<Zeroizing<String>> {
-    progress::clear();
-    let _echo = EchoGuard::start();
-    rpassword::prompt_password(prompt).map(Zeroizing::new)
-}
-
-fn failed(error: io::Error) -> Error {
-    Error::file("the terminal".as_ref(), error)
 }

@@ -216,7 +216,7 @@ pub fn evidence(items: &[String]) -> String {
 }
 
 /// Completes "reports that the check".
-pub(super) fn check_result(report: &CheckReport) -> &'static str {
+pub fn check_result(report: &CheckReport) -> &'static str {
     if !report.passed {
         "fails"
     } else if NoCi::of(&report.evidence).is_some() {

@@ -127,24 +127,38 @@ pub(super) fn add_earlier_change(
         heading += &format!(": {}", Untrusted(&change.title).last_field());
     }
     page.line(Role::Pending, heading);
-    let mut texts = Vec::from_iter(change.rejections.iter().map(|it| &it.reasons));
-    // The discussion of other work would only distract.
-    if change.applies || page.is_full {
-        if change.discussion.more > 0 {
-            page.line(
-                Role::Faint,
-                counted(change.discussion.more, "earlier remark"),
-            );
-        }
-        texts.extend(&change.discussion.shown);
+    if (change.applies || page.is_full) && change.discussion.more > 0 {
+        page.line(
+            Role::Faint,
+            counted(change.discussion.more, "earlier remark"),
+        );
     }
-    texts.sort_by_key(|it| it.position);
-    for text in texts {
-        add_earlier_text(page, change, text);
+    for text in earlier_texts(change, page.is_full) {
+        let limit = match text.verdict {
+            Some(Verdict::Reject) if change.applies => REASON_CHARS,
+            Some(Verdict::Approve) => SUPPORT_CHARS,
+            _ => TEXT_CHARS,
+        };
+        let (role, verb) = earlier_verb(change, text);
+        page.line(role, format!("{}{verb}", text.member));
+        page.quoted(&Untrusted(&text.text).barred(), limit);
+        page.cited_line(text.entry, &text.text);
     }
 }
 
-fn add_earlier_text(page: &mut Page, change: &EarlierChange, text: &SignedText) {
+/// Returns the rejections of an earlier change and its discussion, in their order.
+pub fn earlier_texts(change: &EarlierChange, is_full: bool) -> Vec<&SignedText> {
+    let mut texts = Vec::from_iter(change.rejections.iter().map(|it| &it.reasons));
+    // The discussion of other work would only distract.
+    if change.applies || is_full {
+        texts.extend(&change.discussion.shown);
+    }
+    texts.sort_by_key(|it| it.position);
+    texts
+}
+
+/// Returns what follows the name of the member who wrote one of these texts.
+pub fn earlier_verb(change: &EarlierChange, text: &SignedText) -> (Role, String) {
     let mut rejections = change.rejections.iter();
     let held = rejections.find(|it| text.verdict.is_some() && it.reasons.entry == text.entry);
     let (role, what) = match (text.verdict, held.map(|it| it.approved_later)) {
@@ -158,22 +172,16 @@ fn add_earlier_text(page: &mut Page, change: &EarlierChange, text: &SignedText) 
         (Some(Verdict::Abstain), None) => (Role::Heading, "abstained".to_owned()),
         (None, None) => (Role::Heading, "commented on it".to_owned()),
     };
-    let limit = match text.verdict {
-        Some(Verdict::Reject) if change.applies => REASON_CHARS,
-        Some(Verdict::Approve) => SUPPORT_CHARS,
-        _ => TEXT_CHARS,
-    };
     let whose = if held.is_some_and(|it| it.by_author) {
         ", its own author,"
     } else {
         ""
     };
-    page.line(role, format!("{}{whose} {what}", text.member));
-    page.quoted(&Untrusted(&text.text).barred(), limit);
-    page.cited_line(text.entry, &text.text);
+    (role, format!("{whose} {what}"))
 }
 
-fn relation(change: &EarlierChange) -> String {
+/// Says what ties an earlier change to the one that is shown.
+pub fn relation(change: &EarlierChange) -> String {
     let id = change.change_id.short();
     match (change.link, change.applies) {
         (Link::SameChange, true) => format!("the same change was rejected before, as {id}"),

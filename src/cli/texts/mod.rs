@@ -1,6 +1,7 @@
 //! Views that several commands show, as text for people.
 
 pub mod bypass;
+pub mod cautions;
 pub mod claims;
 pub mod conflict_queue;
 pub mod decision_record;
@@ -10,7 +11,7 @@ pub mod entry;
 pub mod event;
 pub mod fault;
 pub mod flow;
-mod judgements;
+pub mod judgements;
 pub mod machines;
 pub mod merges;
 pub mod needs;

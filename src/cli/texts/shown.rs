@@ -14,11 +14,11 @@ use git_quorum_team::client::changes::reviewing::base::review_base;
 use git_quorum_team::client::changes::reviewing::change_view::{
     ChangeView, Extent, PatchView, ReviewMaterial,
 };
-use git_quorum_team::client::changes::reviewing::changed_below::{ChangeBelow, EventBelow};
 use git_quorum_team::client::changes::reviewing::show::AboutProposal;
 use git_quorum_team::client::changes::state::proposal::ProposalView;
 use git_quorum_team::client::{Bounded, SHOWN};
 
+use super::cautions::{self, Caution, Quotation};
 use super::judgements::{add_earlier_change, add_judgement};
 use super::page::{Page, REASON_CHARS, TEXT_CHARS};
 use super::{entry, patch, proposal, question};
@@ -46,19 +46,9 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) 
     add_commits(&mut page, material, Some(&said_above));
     add_discussion(&mut page, about, material);
     page.section();
-    if is_rewrite {
-        page.line(Role::Bad, "REWRITES HISTORY");
-    }
-    add_background(&mut page, about, material);
-    add_facts(&mut page, material);
+    add_cautions(&mut page, cautions::of_proposal(view));
+    add_cautions(&mut page, cautions::of_material(material));
     add_checks(&mut page, about);
-    for discount in &entry.discounted {
-        let line = format!(
-            "a statement of its entry does not count: {}",
-            discount.reason
-        );
-        page.line(Role::Bad, line);
-    }
     add_history(&mut page, material);
     if page.is_cut {
         let id = about.proposal.change_id.short();
@@ -100,8 +90,7 @@ pub fn move_text(name: &RefName, material: &ReviewMaterial, extent: Extent) -> T
         add_earlier_change(&mut page, change, Some(name), None);
     }
     page.section();
-    add_warnings(&mut page, material);
-    add_facts(&mut page, material);
+    add_cautions(&mut page, cautions::of_material(material));
     add_history(&mut page, material);
     if page.is_cut {
         page.line(Role::Plain, "uncut: run the same command with --full");
@@ -208,39 +197,23 @@ fn add_discussion(page: &mut Page, about: &AboutProposal, material: &ReviewMater
     }
 }
 
-fn add_background(page: &mut Page, about: &AboutProposal, material: &ReviewMaterial) {
-    let mut background = about.background.clone();
-    if let Some(contains) = &mut background.contains {
-        // The lines above have said what it revises.
-        contains.shown.retain(|it| !it.is_revised);
-    }
-    for fact in patch::background(&background) {
-        page.line(Role::Pending, fact);
-    }
-    add_warnings(page, material);
-}
-
-fn add_warnings(page: &mut Page, material: &ReviewMaterial) {
-    if let Some(why) = &material.unreadable {
-        page.line(
-            Role::Bad,
-            format!("this view is incomplete: {}", quote::continued(why)),
-        );
-    }
-    for warning in &material.warnings {
-        page.line(Role::Bad, format!("warning: {}", quote::continued(warning)));
-    }
-}
-
-fn add_facts(page: &mut Page, material: &ReviewMaterial) {
-    for (heading, items) in material.facts_about_files() {
-        page.line(Role::Pending, heading);
-        page.quoted(&Untrusted(&items.join("\n")).barred(), REASON_CHARS);
-    }
-    for failure in &material.facts.earlier_failures {
-        page.line(Role::Pending, "an earlier version failed a check");
-        let report = page.start_and_end(failure);
-        page.quoted(&report, TEXT_CHARS);
+fn add_cautions(page: &mut Page, cautions: Vec<Caution>) {
+    for caution in cautions {
+        page.line(caution.role, caution.sentence);
+        match caution.quotation {
+            Quotation::None => {}
+            Quotation::Items(items) => page.quoted(&Untrusted(&items).barred(), REASON_CHARS),
+            Quotation::Report(text) => {
+                let report = page.start_and_end(&text);
+                page.quoted(&report, TEXT_CHARS);
+            }
+            Quotation::AddedLines(lines) => {
+                for line in lines {
+                    let added = format!("+{}", visible(&line));
+                    page.lines(Text::from("\n    | ").with(Role::Good, added));
+                }
+            }
+        }
     }
 }
 
@@ -255,29 +228,9 @@ fn add_checks(page: &mut Page, about: &AboutProposal) {
 
 /// Adds what the commits add and the result lacks.
 fn add_history(page: &mut Page, material: &ReviewMaterial) {
-    let history = &material.history_only;
-    if history.is_empty() {
-        return;
-    }
     page.section();
-    page.line(
-        Role::Pending,
-        "not in the patch, but it would stay in the history",
-    );
-    for file in &history.files {
-        page.line(Role::Plain, format!("adds {file}"));
-        for line in &file.lines {
-            page.lines(Text::from("\n    | ").with(Role::Good, format!("+{}", visible(line))));
-        }
-    }
-    if history.unread_commits > 0 {
-        let commits = counted(history.unread_commits, "commit");
-        page.line(
-            Role::Bad,
-            format!("and whatever is in {commits} beyond this view's limit"),
-        );
-    }
-    page.is_cut |= history.is_cut() && page.cuts;
+    add_cautions(page, cautions::of_history(material));
+    page.is_cut |= material.history_only.is_cut() && page.cuts;
 }
 
 /// Says what a shortened patch is compared with, and what it leaves out.
@@ -303,26 +256,21 @@ fn add_comparison(
         );
         page.line(Role::Heading, format!("{comparison}; {whole}"));
     }
-    for change in &material.changed_below {
-        page.line(Role::Pending, change_below(change));
+    let offers = [
+        ("your comment", material.commented_on),
+        ("the version that you were shown", material.last_shown),
+    ];
+    for (start, old) in offers {
+        if let Some(old) = old {
+            let id = view.change_id.short();
+            let command = format!("git quorum show {id} --since {}", old.short());
+            page.line(
+                Role::Heading,
+                format!("what is new since {start}: {command}"),
+            );
+        }
     }
-    if let Some(old) = material.commented_on {
-        let line = format!(
-            "what is new since your comment: git quorum show {} --since {}",
-            view.change_id.short(),
-            old.short()
-        );
-        page.line(Role::Heading, line);
-    }
-    for file in &material.not_repeated {
-        page.line(
-            Role::Pending,
-            format!(
-                "does not show again the earlier edits of {}",
-                patch::file_line(file)
-            ),
-        );
-    }
+    add_cautions(page, cautions::of_comparison(material));
 }
 
 fn add_patch(page: &mut Page, patch: &PatchView) {
@@ -336,17 +284,6 @@ fn add_patch(page: &mut Page, patch: &PatchView) {
         page.section();
     }
     page.lines(patch::lines(&patch.text, &patch.stat));
-}
-
-fn change_below(change: &ChangeBelow) -> String {
-    let id = change.change_id.short();
-    let event = match (change.revision, change.event) {
-        (Some(revision), _) => format!("{id} was revised as {}", revision.short()),
-        (None, EventBelow::Added) => format!("{id} was added"),
-        (None, _) => format!("{id} was dropped"),
-    };
-    let title = Untrusted(&change.title).last_field();
-    format!("below it, {event}, so the files that both edit have their whole patches: {title}")
 }
 
 /// Adds what the proposal does to the value that it expects, if the patch above starts elsewhere.

@@ -56,6 +56,12 @@ impl Request {
         pairs.find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
     }
 
+    /// Returns the value of a parameter of the query, without its escapes.
+    pub fn decoded_parameter(&self, name: &str) -> Option<String> {
+        let mut pairs = url::form_urlencoded::parse(self.inner.uri().query()?.as_bytes());
+        pairs.find_map(|(key, value)| (key == name).then(|| value.into_owned()))
+    }
+
     /// Returns a header. `None` if it is missing or not ASCII.
     pub fn header(&self, name: &str) -> Option<&str> {
         self.inner.headers().get(name)?.to_str().ok()

@@ -137,7 +137,7 @@ fn steps_in_clone(charter: &Charter, member: &MemberName) -> Vec<String> {
 }
 
 /// Returns the steps of members that each have a directory on this machine.
-fn steps_in_directories(team: &Team, charter: &Charter) -> [String; 2] {
+fn steps_in_directories(team: &Team, charter: &Charter) -> Vec<String> {
     let checks = if team.checks { " --checks" } else { "" };
     let mut watch = format!("{WATCH}, by running:");
     for member in &team.members {
@@ -147,5 +147,13 @@ fn steps_in_directories(team: &Team, charter: &Charter) -> [String; 2] {
         }
     }
     let work = "Each member works in its own directory, where `git quorum prime` says what to do.";
-    [watch, work.to_owned()]
+    let mut steps = vec![watch, work.to_owned()];
+    let mut here = approvers(charter);
+    here.retain(|name| team.members.iter().any(|it| it.name == **name));
+    if let [approver] = here.as_slice() {
+        steps.push(format!(
+            "To review changes as {approver}, run: git quorum review"
+        ));
+    }
+    steps
 }

@@ -22,6 +22,7 @@ use serde::Serialize;
 use super::instructions::{steps, summary};
 use super::member_args::Members;
 use super::test_advice::advice_on_tests;
+use crate::cli::approver_keys::{ApproverKeys, PassphraseArgs};
 use crate::cli::commands::init::parse_version;
 use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
@@ -37,7 +38,7 @@ use crate::cli::{CommandResult, Failure, shell};
 /// A member that you give as NAME=KEY works elsewhere, and gets that line from
 /// `git quorum join --as NAME --request`. If you give only one name without a key, this clone
 /// belongs to that member. Otherwise each member on this machine gets a worktree. New keys go to
-/// the directory of the sign state, and have no passphrase.
+/// the directory of the sign state. On a terminal, it asks for a passphrase for an approver's key.
 ///
 /// By default, a quorum of the voters must approve each change. With --approvals N, it needs N
 /// approvers, or N voters if there are no approvers. The author's own approval counts only if the
@@ -104,12 +105,18 @@ pub struct NewArgs {
     lines: Vec<String>,
     #[command(flatten)]
     policy: PolicyArgs,
+    #[command(flatten)]
+    passphrase: PassphraseArgs,
 }
 
 pub const EXAMPLES: Examples = &[
     (
         "git quorum team new box --approver ann=ann.pub --approver ben=ben.pub \\\n    --author coder=coder.pub --approvals 1 --check 'make test'",
         "The tests must pass, and one other person must approve. This machine tests and votes.",
+    ),
+    (
+        "git quorum team new box --approver ann --author coder --approvals 1 --check 'make test'",
+        "You are ann, and approve what your agent proposes on this machine.",
     ),
     (
         "git quorum team new alice bob=bob.pub carol=carol.pub dave=dave.pub --kind human",
@@ -185,7 +192,8 @@ fn check_format(args: &NewArgs) -> std::result::Result<(), Failure> {
 
 fn make_team(args: NewArgs) -> CommandResult {
     let repo = shell::open_repo()?;
-    let context = shell::context();
+    let keys = ApproverKeys::new(&args.passphrase);
+    let context = keys.context();
     let mut members = Members::parse(&args.names)?;
     let approvers = members.include(&args.approver)?;
     let authors = members.include(&args.author)?;
@@ -221,8 +229,9 @@ fn make_team(args: NewArgs) -> CommandResult {
         policy: args.policy.edits()?,
         has_defaults: true,
         program: Some(install::this_program()?),
+        passphrases: Some(Box::new(keys.clone())),
     };
-    let made = new_team_with(&repo, &context, &request, &options)?;
+    let made = new_team_with(&repo, &context, &request, &options)?.notes(keys.notes());
     let session = Session::open(repo, &context)?;
     let (_, charter) = session.charter()?;
     let mut answer = made.map(|team| MadeTeam {

@@ -174,6 +174,9 @@ fn check_key(session: &Session, subject: &Subject, options: &WatchOptions) -> Re
     context.passphrase =
         Arc::new(file.map_or_else(PassphraseSource::none, |it| PassphraseSource::file(&it)));
     let identity = Identity::resolve(&tree, &write)?;
+    if identity.is_locked_approver(session, &context)? {
+        return Ok(());
+    }
     match identity.signer(session, &context) {
         Ok(_) => Ok(()),
         Err(error) if error.code == Code::Passphrase => {

@@ -1,23 +1,18 @@
 //! `git quorum dashboard`: serves the dashboard of this clone's ledger on loopback.
 
-use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use git_quorum_panel::http::{Request, Response, Server, Token};
+use git_quorum_panel::http::Token;
 use git_quorum_panel::start::dashboard_of;
-use git_quorum_repository::hint::Hint;
 use git_quorum_repository::interrupt;
-use git_quorum_repository::repo::Repo;
-use git_quorum_repository::store::lazily_despite_damage;
-use git_quorum_team::client::runtime::follow::follow;
-use git_quorum_team::client::{Code, Context, Error, Session};
+use git_quorum_team::client::{Error, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::cli::output::print_one;
-use crate::cli::panel::dashboard::{Site, Source};
+use crate::cli::panel::dashboard::{Site, Source, bind};
 use crate::cli::panel::home::home;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, shell};
@@ -74,12 +69,16 @@ pub fn run(args: DashboardArgs) -> CommandResult {
     }
     // A clone without a ledger fails here, and not in the browser.
     Session::open(repo.clone(), &shell::context())?;
-    let source = source(&repo, args.panel)?;
-    let (server, token) = (bind(args.port)?, Token::random()?);
+    let panel_directory = args.panel.as_deref().map(shell::absolute).transpose()?;
+    if let Some(directory) = &panel_directory {
+        std::fs::read_dir(directory).map_err(|error| Error::file(directory, error))?;
+    }
+    let source = Source::of(&repo, panel_directory);
+    let server = bind(args.port, "git quorum dashboard")?;
+    let token = Token::random()?;
     let site = Arc::new(Site::new(&token.path()));
     if source.panel_directory.is_none() {
-        let (site, interval) = (site.clone(), Duration::from_secs(args.interval));
-        std::thread::spawn(move || fetch_while_open(&site, &repo, interval));
+        site.fetch_while_open(repo, Duration::from_secs(args.interval));
     }
     site.live.set_ledgers(vec![source]);
 
@@ -87,60 +86,6 @@ pub fn run(args: DashboardArgs) -> CommandResult {
     let url = token.url(server.port());
     let address = Reply::new(DashboardAddress { url: url.clone() }, url)?;
     print_one("dashboard", &address, shell::is_json()).map_err(|_| Failure::silent())?;
-    let handler = move |request| respond(&site, &token, &request);
-    let served = server.run(handler, || interrupt::check().is_err());
-    served.map_err(|error| Error::internal(format!("The server has failed: {error}.")))?;
+    site.serve(server, token)?;
     Ok(Reply::silent())
-}
-
-fn source(repo: &Repo, panel: Option<PathBuf>) -> Result<Source, Failure> {
-    let panel_directory = panel.as_deref().map(shell::absolute).transpose()?;
-    if let Some(directory) = &panel_directory {
-        std::fs::read_dir(directory).map_err(|error| Error::file(directory, error))?;
-    }
-    let name = repo.work_dir().file_name().unwrap_or_default();
-    Ok(Source {
-        name: name.to_string_lossy().into_owned(),
-        clone: repo.worktree_git_dir().to_owned(),
-        panel_directory,
-    })
-}
-
-fn bind(port: u16) -> Result<Server, Error> {
-    Server::bind(port).map_err(|error| {
-        let message = format!("Cannot listen on port {port} of 127.0.0.1: {error}.");
-        let next = Hint::after("let the system choose a port", "git quorum dashboard");
-        Error::new(Code::BadInput, message).hint(next)
-    })
-}
-
-fn respond(site: &Site, token: &Token, request: &Request) -> Response {
-    let (shown, rest) = request.split_path();
-    if !token.matches(shown) {
-        return Response::text(403, "Open the address that `git quorum dashboard` printed.");
-    }
-    site.respond(rest, request)
-}
-
-fn fetch_while_open(site: &Site, repo: &Repo, interval: Duration) {
-    let context = Context {
-        progress: Default::default(),
-        ..shell::context()
-    };
-    let report = |outage| {
-        site.live.set_outage(outage);
-        if site.live.has_open_page() {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        }
-    };
-    loop {
-        site.live.wait_for_page();
-        let followed = lazily_despite_damage(|| follow(repo, &context, interval, report));
-        if let Err(error) = followed {
-            site.live.set_outage(Some(error.message));
-            std::thread::sleep(interval);
-        }
-    }
 }

@@ -4,11 +4,23 @@ use git_quorum_panel::http::Response;
 use git_quorum_repository::quote;
 use maud::{DOCTYPE, Markup, html};
 
+use super::desk::Desk;
 use super::parts::{line, notice};
 use super::route::Links;
 
 /// The name, type and content of each file that pages load.
-pub const ASSETS: [(&str, &str, &str); 4] = [
+pub const ASSETS: [(&str, &str, &str); 7] = [
+    ("review.css", "text/css", include_str!("assets/review.css")),
+    (
+        "review.js",
+        "text/javascript",
+        include_str!("assets/review.js"),
+    ),
+    (
+        "patch.js",
+        "text/javascript",
+        include_str!("assets/patch.js"),
+    ),
     ("style.css", "text/css", include_str!("assets/style.css")),
     ("live.js", "text/javascript", include_str!("assets/live.js")),
     ("calm.svg", "image/svg+xml", include_str!("assets/calm.svg")),
@@ -25,6 +37,8 @@ pub struct Document {
     /// How many things need the owner. The tab shows that.
     pub needs: usize,
     pub main: Markup,
+    /// A reviewer's controls, which no update of the page replaces. Empty for other readers.
+    pub controls: Markup,
 }
 
 /// The ledger that a page is about.
@@ -33,18 +47,28 @@ pub struct Place<'a> {
     pub links: Links,
     /// Seconds since 1970.
     pub now: u64,
+    /// `None` unless a reviewer reads the page.
+    pub desk: Option<&'a Desk>,
+    /// The key of the patch that an open page has already.
+    pub known_patch: Option<&'a str>,
 }
 
 pub struct Frame<'a> {
     pub base: &'a str,
     /// Why fetching fails.
     pub outage: Option<&'a str>,
+    /// As in [`Place`].
+    pub known_patch: Option<&'a str>,
 }
 
 impl Document {
     pub fn new(title: impl Into<String>, main: Markup) -> Self {
-        let (title, needs) = (title.into(), 0);
-        Self { title, needs, main }
+        Self {
+            title: title.into(),
+            needs: 0,
+            main,
+            controls: Markup::default(),
+        }
     }
 }
 
@@ -66,6 +90,11 @@ impl Frame<'_> {
                     link rel="icon" href={ (base) "/assets/" (icon) ".svg" };
                     link rel="stylesheet" href={ (base) "/assets/style.css" };
                     script defer src={ (base) "/assets/live.js" } {}
+                    script defer src={ (base) "/assets/patch.js" } {}
+                    @if !document.controls.0.is_empty() {
+                        link rel="stylesheet" href={ (base) "/assets/review.css" };
+                        script defer src={ (base) "/assets/review.js" } {}
+                    }
                 }
                 body data-events=(events) {
                     (self.header(place))
@@ -75,6 +104,7 @@ impl Frame<'_> {
                         }
                         (document.main)
                     }
+                    (document.controls)
                 }
             }
         };

@@ -3,9 +3,11 @@
 //! The server renders each page whole. An open page listens to a stream that only says "something
 //! has changed", and then loads itself again. So nothing runs while no page is open.
 //!
-//! No request signs or changes anything, because agents can reach loopback too. The caller checks
-//! the token.
+//! No request signs anything, because agents can reach loopback too. With a [`Desk`], the pages get
+//! controls for a review, and requests can save its drafts.
 
+mod desk;
+mod drafts;
 mod frame;
 mod live;
 mod pages;
@@ -14,5 +16,9 @@ mod route;
 mod site;
 mod source;
 
-pub(crate) use site::Site;
+pub(super) use desk::{Desk, Handover, Outcome, Submission};
+pub(super) use drafts::{Choice, Draft, Drafts};
+pub(super) use pages::headline;
+pub(super) use route::Links;
+pub(crate) use site::{Site, bind};
 pub(crate) use source::Source;

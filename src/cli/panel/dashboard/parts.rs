@@ -9,6 +9,7 @@ use git_quorum_team::client::{parse_date, rfc3339};
 use maud::{Markup, html};
 
 use crate::cli::clean;
+use crate::cli::style::Role;
 
 /// How a state feels. A colour and a shape show it, and words always stand beside them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,6 +22,17 @@ pub enum Tone {
     Ready,
     Waiting,
     Quiet,
+}
+
+impl From<Role> for Tone {
+    fn from(role: Role) -> Self {
+        match role {
+            Role::Good => Self::Good,
+            Role::Bad | Role::Error => Self::Bad,
+            Role::Pending => Self::Attention,
+            _ => Self::Quiet,
+        }
+    }
 }
 
 impl Tone {
@@ -59,16 +71,17 @@ pub fn line(text: &str) -> Markup {
 
 /// The same as [`line`], and sets what stands between two backticks as code.
 pub fn sentence(text: &str) -> Markup {
-    let quoted = quote::line(text);
-    let parts = Vec::from_iter(quoted.split('`'));
-    if parts.len() % 2 == 0 || quoted.contains("``") {
-        return line(text);
+    html! { bdi { (with_code(&quote::line(text))) } }
+}
+
+fn with_code(text: &str) -> Markup {
+    let parts = Vec::from_iter(text.split('`'));
+    if parts.len() % 2 == 0 || text.contains("``") {
+        return html! { (text) };
     }
     html! {
-        bdi {
-            @for (index, part) in parts.iter().enumerate() {
-                @if index % 2 == 1 { code { (part) } } @else { (part) }
-            }
+        @for (index, part) in parts.iter().enumerate() {
+            @if index % 2 == 1 { code { (part) } } @else { (part) }
         }
     }
 }
@@ -108,6 +121,24 @@ pub fn author(
 /// Shows untrusted text with its line breaks.
 pub fn prose(text: &str) -> Markup {
     html! { @if !text.trim().is_empty() { p.prose { (clean(text.trim())) } } }
+}
+
+/// The same as [`prose`], and sets as code what stands between backticks, or between lines of three.
+pub fn paragraphs(text: &str) -> Markup {
+    let cleaned = clean(text.trim());
+    let lines = Vec::from_iter(cleaned.lines());
+    let blocks = Vec::from_iter(lines.split(|it| *it == "```"));
+    let has_pairs = blocks.len() % 2 == 1;
+    let blocks = if has_pairs { blocks } else { vec![&lines[..]] };
+    html! {
+        @for (index, block) in blocks.iter().enumerate().filter(|(_, it)| !it.is_empty()) {
+            @if index % 2 == 1 {
+                pre.output { (block.join("\n")) }
+            } @else {
+                p.prose { (with_code(&block.join("\n"))) }
+            }
+        }
+    }
 }
 
 /// Shows what a program printed.

@@ -2,7 +2,11 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
+use git_quorum_panel::service::dashboard::change::Comparison;
 use git_quorum_panel::service::dashboard::transcript::Kind;
+
+/// The first segment of the paths that take POST requests.
+pub const DESK: &str = "desk";
 
 /// What a path asks for. Its texts are untrusted, and are only ever compared.
 #[derive(Debug, PartialEq, Eq)]
@@ -13,6 +17,8 @@ pub enum Route<'a> {
     Events(Option<&'a str>),
     Asset(&'a str),
     Page(&'a str, Page<'a>),
+    /// The lines of a file in this version. The query has its path.
+    File(&'a str, EntryId),
 }
 
 /// A page about one ledger.
@@ -23,7 +29,9 @@ pub enum Page<'a> {
     History(u16),
     /// A page of the design decisions, from 0.
     Design(u16),
-    Change(&'a str),
+    /// What waits for the reviewer.
+    Waiting,
+    Change(&'a str, Comparison),
     /// The log of a check that fails on the main branch.
     BranchLog(&'a str),
     Transcript {
@@ -46,7 +54,12 @@ impl<'a> Route<'a> {
             [key, "landed", number] => Self::Page(key, Page::History(number.parse().ok()?)),
             [key, "design", number] => Self::Page(key, Page::Design(number.parse().ok()?)),
             [key, "log", check] => Self::Page(key, Page::BranchLog(check)),
-            [key, "change", id] => Self::Page(key, Page::Change(id)),
+            [key, "change", id] => Self::Page(key, Page::Change(id, Comparison::Usual)),
+            [key, "change", id, "whole"] => Self::Page(key, Page::Change(id, Comparison::Whole)),
+            [key, "change", id, "since"] => {
+                Self::Page(key, Page::Change(id, Comparison::SinceRead))
+            }
+            [key, "files", version] => Self::File(key, version.parse().ok()?),
             [key, "change", change, name, file] => {
                 let kind = Kind::ALL.into_iter().find(|it| it.as_str() == file)?;
                 Self::Page(key, Page::Transcript { change, name, kind })
@@ -58,13 +71,25 @@ impl<'a> Route<'a> {
 
 /// Makes the addresses of one ledger's pages.
 pub struct Links {
+    base: String,
     board: String,
 }
 
 impl Links {
     pub fn new(base: &str, key: &str) -> Self {
-        let board = format!("{base}/{key}");
-        Self { board }
+        Self {
+            base: base.to_owned(),
+            board: format!("{base}/{key}"),
+        }
+    }
+
+    /// Returns where a reviewer's page sends its drafts.
+    pub fn desk(&self) -> String {
+        format!("{}/{DESK}", self.base)
+    }
+
+    pub fn files(&self, version: EntryId) -> String {
+        format!("{}/files/{version}", self.board)
     }
 
     pub fn board(&self) -> &str {

@@ -21,6 +21,16 @@ pub(crate) struct Source {
 }
 
 impl Source {
+    /// Returns the ledger of a clone, under the name of its directory.
+    pub fn of(repo: &Repo, panel_directory: Option<PathBuf>) -> Self {
+        let name = repo.work_dir().file_name().unwrap_or_default();
+        Self {
+            name: name.to_string_lossy().into_owned(),
+            clone: repo.worktree_git_dir().to_owned(),
+            panel_directory,
+        }
+    }
+
     /// Returns the part of an address that names the ledger. Names are neither unique nor harmless.
     pub fn key(&self) -> String {
         Digest::of(self.clone.as_os_str().as_encoded_bytes()).short()

@@ -1,8 +1,11 @@
 //! The long stories that go with `tests/program/e2e/dashboard/`.
 
 mod browser;
+mod her_key;
+mod review;
 mod service;
 mod tab;
+mod terminal;
 
 use std::time::Duration;
 

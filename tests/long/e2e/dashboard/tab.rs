@@ -115,6 +115,43 @@ impl Tab {
         self.press(json!({"key": "Enter", "windowsVirtualKeyCode": 13, "text": "\r"}));
     }
 
+    pub fn escape_key(&mut self) {
+        self.press(json!({"key": "Escape", "windowsVirtualKeyCode": 27}));
+    }
+
+    /// Presses a key for each character.
+    pub fn keys(&mut self, characters: &str) {
+        for key in characters.chars() {
+            self.press(json!({"key": key, "text": key}));
+        }
+    }
+
+    pub fn type_text(&mut self, text: &str) {
+        self.call("Input.insertText", json!({"text": text}));
+    }
+
+    /// Presses the mouse on one element, and releases it on another or on the same.
+    pub fn drag(&mut self, from: &str, to: &str) {
+        self.eval(&format!(
+            "document.querySelector({from:?}).scrollIntoView({{block: 'center'}});
+             new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))"
+        ));
+        for (kind, selector) in [
+            ("mousePressed", from),
+            ("mouseMoved", to),
+            ("mouseReleased", to),
+        ] {
+            let mut event = self.eval(&format!(
+                "(({{x, y}}) => ({{x: x + 8, y: y + 8}}))
+                 (document.querySelector({selector:?}).getBoundingClientRect())"
+            ));
+            event["type"] = kind.into();
+            event["button"] = "left".into();
+            event["clickCount"] = 1.into();
+            self.call("Input.dispatchMouseEvent", event);
+        }
+    }
+
     fn press(&mut self, mut key: Value) {
         for kind in ["keyDown", "keyUp"] {
             key["type"] = kind.into();

@@ -173,6 +173,45 @@ fn two_commands_approve_the_unchanged_levels_of_a_revised_stack() {
 }
 
 #[test]
+fn show_offers_what_is_new_since_the_version_that_was_only_shown() {
+    let (team, levels) = stack(&["one"]);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let revise = |old: &str| {
+        alice.commit("one", old);
+        id(&alice.ok(&["propose", "--replaces", old]))
+    };
+    bob.ok(&["show", &levels[0]]);
+    let last = revise(&revise(&levels[0]));
+    let offer = format!(
+        "git quorum show {} --since {}",
+        &last[..12],
+        &levels[0][..12]
+    );
+    assert_in_order(&bob.run(&["show", &last]).out, &[&offer, "+++ b/one"]);
+}
+
+#[test]
+fn a_tag_repeats_no_rejection_whose_revision_has_landed() {
+    let options = ["--format=5", "--protect=refs/tags/*"];
+    let team = Team::with_options(&["alice", "bob"], &options);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let first = alice.propose("one");
+    bob.ok(&["reject", &first, "-m", "OLD-REASON"]);
+    alice.commit("one", "right");
+    let revision = id(&alice.ok(&["propose", "--replaces", &first]));
+    assert!(bob.run(&["show", &revision]).out.contains("OLD-REASON"));
+    bob.ok(&["approve", &revision]);
+    team.settle(&revision);
+    alice.ok(&["land"]);
+    let tag = id(&alice.ok(&["propose", "--onto", "refs/tags/v1", "-m", "Release"]));
+    let view = bob.run(&["show", &tag]).out;
+    assert!(
+        view.contains("Release") && !view.contains("OLD-REASON"),
+        "{view}"
+    );
+}
+
+#[test]
 fn a_reader_hears_first_that_her_review_is_not_needed() {
     let team = Team::new(&FOUR);
     let [alice, bob, carol, dave] = [0, 1, 2, 3].map(|it| &team.seats[it]);

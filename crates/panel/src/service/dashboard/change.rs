@@ -1,129 +1,146 @@
-//! Everything about one change: how far it is, what members said, and its patch.
+//! Everything about one change: the view that `show` prints, and what only a panel knows of it.
 
 use std::collections::BTreeSet;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::objects::patch::{NumberedFile, Pathspecs};
+use git_quorum_repository::repo::ObjectKind;
 use git_quorum_team::client::changes::attention::{Need, need_of_change, owner_of};
-use git_quorum_team::client::changes::messages::notices::standing_comments;
-use git_quorum_team::client::changes::reviewing::background::Background;
-use git_quorum_team::client::changes::reviewing::diff::patch_of;
+use git_quorum_team::client::changes::reviewing::change_view::{
+    self, ChangeView, Extent, PatchView, change_view,
+};
 use git_quorum_team::client::changes::reviewing::finding_likeness::latest_forms;
 use git_quorum_team::client::changes::reviewing::finding_state::{TrackedFinding, findings_of};
-use git_quorum_team::client::changes::reviewing::findings::SignedFinding;
-use git_quorum_team::client::changes::reviewing::show::charter_difference;
+use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
+use git_quorum_team::client::changes::reviewing::shown_commits::{LastRead, last_read};
+use git_quorum_team::client::changes::reviewing::since::since_up_to;
+use git_quorum_team::client::changes::reviewing::unchanged_levels::levels_of_stack;
 use git_quorum_team::client::changes::state::proposal::ProposalView;
 use git_quorum_team::client::changes::state::versions::replaced_changes;
 use git_quorum_team::client::evidence::facts::{ProposalFacts, proposal_facts};
 use git_quorum_team::client::{Error, Result};
 
 use super::Reader;
+use super::annotations::{Annotation, annotations};
 use super::progress::Progress;
 use super::transcript::Transcript;
 use crate::service::state::Usage;
 
-/// How much of a patch a page has, in bytes.
-const PATCH_BYTES: usize = 300_000;
+/// The largest file of which a page shows more lines than its patch has, in bytes.
+const FILE_BYTES: u64 = 4 << 20;
 
 pub struct Change {
+    pub view: ChangeView,
+    /// The patch of the view, or its difference from an earlier version.
+    pub patch: Option<PatchView>,
+    /// The earlier version with which the reader can compare it.
+    pub earlier: Option<LastRead>,
+    /// What members have said about its lines.
+    pub annotations: Vec<Annotation>,
+    /// Says that it has landed, is rejected, or has its approvals.
+    pub needs_no_review: Option<String>,
+    /// The open levels of its stack, from the bottom up. Empty if it stands alone.
+    pub levels: Vec<ProposalView>,
     pub progress: Progress,
+    /// How it was decided.
     pub record: ProposalFacts,
     /// The commit that it has or will have on its ref. `None` while only the forge knows that.
     pub commit: Option<Oid>,
     /// What it needs from the owner.
     pub need: Option<Need>,
-    pub comments: Vec<Comment>,
-    /// The findings in each member's latest review, the blocking ones first.
-    pub findings: Vec<SignedFinding>,
     /// The findings of this change, and then of those that it replaces.
     pub tracked: Vec<TrackedFinding>,
     /// What reviewers have used for all of these.
     pub usage: Option<Usage>,
-    pub background: Background,
-    pub content: Content,
     pub transcripts: Vec<Transcript>,
 }
 
-pub struct Comment {
-    pub entry: EntryId,
-    pub member: MemberName,
-    /// Seconds since 1970.
-    pub time: u64,
-    pub text: String,
-}
-
-/// What a proposal changes.
-pub enum Content {
-    /// The patch of the first version. Reviewers read that one, so findings name its lines.
-    Proposed(Vec<NumberedFile>),
-    /// The patch of a renewal, because the commits of the first version are not here.
-    Renewed(Vec<NumberedFile>),
-    /// The changes of a charter in words. Empty for an answer.
-    Words(Vec<String>),
-    Unreadable(Error),
+/// Where the patch of a page starts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Comparison {
+    /// At the version that the reader has judged, as in `show`. Otherwise it is whole.
+    Usual,
+    Whole,
+    /// At the last version that she has read.
+    SinceRead,
 }
 
 impl Reader {
-    /// Reads the change of which any version begins with these digits.
-    pub fn change(&self, typed: &str) -> Result<Change> {
+    /// Reads the change of which any version begins with these digits. `member` is its reviewer.
+    pub fn change(
+        &self,
+        typed: &str,
+        member: Option<&MemberName>,
+        comparison: Comparison,
+    ) -> Result<Change> {
         let (session, tally) = (&self.session, &self.session.loaded.tally);
-        let view = session.view(session.change(typed)?)?;
-        let record = proposal_facts(tally, session.loaded.objects(), view.id)
-            .ok_or_else(|| Error::internal(format!("Proposal {} has no record.", view.id)))?;
-        let need = match owner_of(session.charter()?.1) {
-            Some(owner) if view.status.blocker.is_some() => need_of_change(session, owner, &view)?,
+        let proposal = session.view(session.change(typed)?)?;
+        let version = proposal.id.to_string();
+        let earlier = last_read(session, proposal.id, member);
+        let since = match (comparison, earlier) {
+            (Comparison::SinceRead, Some(earlier)) => Some(earlier.version),
+            (Comparison::Usual, Some(earlier)) if earlier.is_judged => Some(earlier.version),
             _ => None,
         };
-        let (charter, id) = (session.charter()?.1, view.change_id);
+        let reader = change_view::Reader {
+            member,
+            extent: Extent::Full,
+            since,
+        };
+        let mut view = change_view(session, &version, reader)?.view;
+        let patch = match since {
+            Some(old) => {
+                let difference = since_up_to(session, &version, &old.to_string(), usize::MAX)?;
+                Some(PatchView::from(&difference.view))
+            }
+            None => view.material.as_mut().and_then(|it| it.patch.take()),
+        };
+        let record = proposal_facts(tally, session.loaded.objects(), proposal.id)
+            .ok_or_else(|| Error::internal(format!("Proposal {version} has no record.")))?;
+        let (charter, id) = (session.charter()?.1, proposal.change_id);
+        let need = match owner_of(charter) {
+            Some(owner) if proposal.status.blocker.is_some() => {
+                need_of_change(session, owner, &proposal)?
+            }
+            _ => None,
+        };
         let versions = [id].into_iter().chain(replaced_changes(tally, id));
         let mut ids = BTreeSet::new();
         let mut tracked = Vec::from_iter(versions.flat_map(|it| findings_of(tally, charter, it)));
         tracked.retain(|it| ids.insert(it.id.clone()));
         Ok(Change {
+            annotations: annotations(session, &view),
+            view,
+            patch,
+            earlier,
+            needs_no_review: why_no_review(session, &proposal, member),
+            levels: levels_of_stack(session, proposal.id)?,
             tracked: latest_forms(&tracked),
             usage: self.health.as_ref().and_then(|it| it.usage_of(tally, id)),
-            commit: if view.status.is_for_forge {
-                session.decided_value(view.id)
+            commit: if proposal.status.is_for_forge {
+                session.decided_value(proposal.id)
             } else {
                 record.cherry_pick.or(record.to)
             },
             record,
             need,
-            comments: self.comments(view.id),
-            findings: self.session.findings_in(view.id, |_| true),
-            background: Background::of(session, &view)?,
-            content: self.content(&view),
-            transcripts: self.transcripts(&view)?,
-            progress: self.progress(view)?,
+            transcripts: self.transcripts(&proposal)?,
+            progress: self.progress(proposal)?,
         })
     }
 
-    fn comments(&self, id: EntryId) -> Vec<Comment> {
-        let tally = &self.session.loaded.tally;
-        let all = standing_comments(tally, id).into_iter();
-        all.map(|(entry, comment)| Comment {
-            entry: entry.id,
-            member: entry.member.clone(),
-            time: entry.time,
-            text: comment.text.clone(),
-        })
-        .collect()
-    }
-
-    fn content(&self, view: &ProposalView) -> Content {
-        if view.subject.ref_name().is_none() {
-            return Content::Words(charter_difference(&self.session.loaded.tally, view.id));
+    /// Returns a file of the commit that a version proposes. `None` if it is missing or too large.
+    pub fn proposed_file(&self, version: EntryId, path: &str) -> Result<Option<Vec<u8>>> {
+        let loaded = &self.session.loaded;
+        let Some(commit) = loaded.tally.ref_change(version).and_then(|it| it.to) else {
+            return Ok(None);
+        };
+        let objects = loaded.objects();
+        match objects.entry_at(commit, path.as_bytes())? {
+            Some(file) if file.is_regular() && objects.size_of(file.oid)? <= FILE_BYTES => {
+                Ok(Some(objects.expect(file.oid, ObjectKind::Blob)?))
+            }
+            _ => Ok(None),
         }
-        self.files(view.change_id)
-            .map(Content::Proposed)
-            .or_else(|_| self.files(view.id).map(Content::Renewed))
-            .unwrap_or_else(Content::Unreadable)
-    }
-
-    fn files(&self, version: EntryId) -> Result<Vec<NumberedFile>> {
-        let view = self.session.view(version)?;
-        let patch = patch_of(&self.session, &view, None, Pathspecs::default())?;
-        Ok(patch.numbered(PATCH_BYTES)?)
     }
 }

@@ -269,9 +269,11 @@ impl<'a> CloneNode<'a> {
     pub fn tick(&mut self, ticker: &mut Ticker) -> Result<Tick> {
         let tick = ticker.tick(self, self.context.clock.now())?;
         let participant = self.participant.take();
-        if let Some(Participant::Member(writer)) = &participant {
-            self.name = Some(writer.member().clone());
-            self.waiting = writer.waiting().to_vec();
+        if let Some(participant) = &participant
+            && let Some(member) = participant.member()
+        {
+            self.name = Some(member.clone());
+            self.waiting = participant.waiting().to_vec();
         }
         self.has_worked |= ticker.outage.is_none();
         self.adopt(participant, tick.failure.is_some());

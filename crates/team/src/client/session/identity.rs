@@ -2,6 +2,7 @@
 //! is the key for commits.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use git_quorum_core::charter::{Charter, MemberName, PublicKey};
 use git_quorum_core::consensus::Tally;
@@ -12,6 +13,7 @@ use git_quorum_repository::signer::{Signer, SignerError, read_public};
 use git_quorum_repository::store::charter_in_force;
 
 use super::backend;
+use crate::client::approver::is_approver;
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
@@ -109,6 +111,13 @@ impl Identity {
         let signer = match self.open(key, charter.is_owner(&self.member), context) {
             // Finding the old key would not help.
             Err(error) if error.code == Code::NoKey && former.is_some() => return Err(no_member()),
+            // The usual advice, a variable or an ssh-agent, would let her agents approve.
+            Err(error) if error.code == Code::Passphrase && is_approver(charter, &self.member) => {
+                return Err(error.hint(format!(
+                    "{} must run this command in a terminal, and type the passphrase there",
+                    self.member
+                )));
+            }
             opened => opened?,
         };
         if signer.public() != *key.bytes() {
@@ -124,6 +133,20 @@ impl Identity {
             return Err(Error::new(Code::WrongKey, message));
         }
         Ok((key, signer))
+    }
+
+    /// Returns whether this is an approver whose key opens only if she types its passphrase. She has
+    /// no duties, so only a command that she means to sign with should ask her.
+    pub fn is_locked_approver(&self, session: &Session, context: &Context) -> Result<bool> {
+        if !is_approver(session.charter()?.1, &self.member) {
+            return Ok(false);
+        }
+        let silent = Context {
+            passphrase: Arc::new(context.passphrase.without_prompt()),
+            ..context.clone()
+        };
+        let opened = self.signer(session, &silent);
+        Ok(opened.is_err_and(|error| error.code == Code::Passphrase))
     }
 
     /// Returns the directory of the member's sign state.

@@ -8,6 +8,7 @@ use git_quorum_core::consensus::Waiting;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::store::{PushOutcome, RefUpdate};
 
+use super::identity::Identity;
 use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote as _};
 use super::writer::Writer;
 use crate::client::context::{Context, WriteOptions};
@@ -27,10 +28,14 @@ pub enum Participant {
 pub struct Observer {
     session: Session,
     remote: Option<GitRemote>,
+    /// The approver whose key stays locked. What she has signed before is pushed all the same.
+    approver: Option<MemberName>,
 }
 
 impl Participant {
     /// Opens a member if the options or the clone name one, else an observer. Fetches.
+    ///
+    /// An approver whose key needs a passphrase is not asked for it, and takes part as an observer.
     pub fn open(
         mut session: Session,
         context: &Context,
@@ -38,6 +43,10 @@ impl Participant {
     ) -> Result<Participant> {
         let configured = configured_member(&session.repo)?;
         if options.member.is_some() || configured.is_some() {
+            let identity = Identity::resolve(&session.repo, options)?;
+            if identity.is_locked_approver(&session, context)? {
+                return Observer::open(session, options, Some(identity.member));
+            }
             let writer = Writer::open(session, context, options)?;
             return Ok(Participant::Member(Box::new(writer)));
         }
@@ -49,11 +58,8 @@ impl Participant {
 
     /// Opens an observer, also in the clone of a member. Fetches.
     #[doc(hidden)]
-    pub fn observe(mut session: Session, options: &WriteOptions) -> Result<Participant> {
-        let remote = session.exchange_remote(options)?.map(GitRemote::new);
-        let mut observer = Observer { session, remote };
-        observer.refresh()?;
-        Ok(Participant::Observer(Box::new(observer)))
+    pub fn observe(session: Session, options: &WriteOptions) -> Result<Participant> {
+        Observer::open(session, options, None)
     }
 
     /// Returns the session, which holds the loaded ledger.
@@ -85,11 +91,11 @@ impl Participant {
         self.remote().is_some()
     }
 
-    /// The member that signs. `None` for an observer.
+    /// The member that takes part. `None` for an observer that is no locked approver.
     pub fn member(&self) -> Option<&MemberName> {
         match self {
             Participant::Member(writer) => Some(writer.member()),
-            Participant::Observer(_) => None,
+            Participant::Observer(observer) => observer.approver.as_ref(),
         }
     }
 
@@ -198,6 +204,21 @@ impl Participant {
 }
 
 impl Observer {
+    fn open(
+        mut session: Session,
+        options: &WriteOptions,
+        approver: Option<MemberName>,
+    ) -> Result<Participant> {
+        let remote = session.exchange_remote(options)?.map(GitRemote::new);
+        let mut observer = Self {
+            session,
+            remote,
+            approver,
+        };
+        observer.refresh()?;
+        Ok(Participant::Observer(Box::new(observer)))
+    }
+
     fn refresh(&mut self) -> Result<()> {
         match &mut self.remote {
             Some(remote) => remote.fetch_into(&mut self.session),
@@ -206,7 +227,7 @@ impl Observer {
     }
 
     fn push_updates(&mut self, updates: &[RefUpdate]) -> Result<()> {
-        if updates.is_empty() {
+        if updates.is_empty() && self.approver.is_none() {
             return Ok(());
         }
         let Some(remote) = &mut self.remote else {
@@ -215,7 +236,7 @@ impl Observer {
         let name = remote.name().to_owned();
         let mut last = PushReply::default();
         for _ in 0..PUSH_TRIES {
-            match remote.push_from(&mut self.session, None, updates)? {
+            match remote.push_from(&mut self.session, self.approver.as_ref(), updates)? {
                 PushOutcome::Behind { reasons, lines } => {
                     last = PushReply::new(reasons, lines);
                     remote.fetch_into(&mut self.session)?;

@@ -10,8 +10,8 @@ use git_quorum_repository::store::fetch_genesis;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::keygen::keygen;
-use crate::client::approver::needs_no_watcher;
+use super::keygen::{ChoosePassphrase, keygen_with};
+use crate::client::approver::{is_approver, needs_no_watcher};
 use crate::client::charter::approvers::has_people;
 use crate::client::session::identity::replacement;
 use crate::client::session::own_key::{
@@ -113,6 +113,7 @@ pub fn request_to_join(
     asked: &MemberName,
     options: &WriteOptions,
     wishes: Wishes,
+    passphrases: &dyn ChoosePassphrase,
 ) -> Result<Answer<JoinRequest>> {
     let session = look_at_ledger(repo, context, options);
     let mut charter = None;
@@ -139,7 +140,13 @@ pub fn request_to_join(
         key
     } else {
         let directory = new_directory(context, new_nonce()?)?;
-        OwnKey::read(keygen(&directory, name)?.view.private)?
+        let approves = wishes.duty == Some(NonVoter::Approver)
+            || charter.is_some_and(|it| is_approver(it, name));
+        OwnKey::read(
+            keygen_with(&directory, name, approves.then_some(passphrases))?
+                .view
+                .private,
+        )?
     };
     record_request(repo, &key.file)?;
     let mut notes = Vec::new();

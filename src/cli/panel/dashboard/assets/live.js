@@ -10,7 +10,8 @@ function morph(old, fresh) {
     if (old.nodeValue !== fresh.nodeValue) old.nodeValue = fresh.nodeValue;
     return;
   }
-  if (old.isEqualNode(fresh)) return;
+  // The server leaves out a patch that the page has already.
+  if (fresh.hasAttribute("data-kept") || old.isEqualNode(fresh)) return;
   for (const name of new Set([...old.getAttributeNames(), ...fresh.getAttributeNames()])) {
     // The reader decides what is open.
     if (name === "open") continue;
@@ -45,11 +46,14 @@ function morphChildren(old, fresh) {
 function show(text) {
   const fresh = new DOMParser().parseFromString(text, "text/html");
   const focused = document.activeElement;
+  // A page about a failure must not take away the patch in which she is writing.
+  if (document.getElementById("patch") && !fresh.getElementById("patch")) throw new Error("no patch");
   morph(document.querySelector("main"), fresh.querySelector("main"));
   morph(document.querySelector("link[rel=icon]"), fresh.querySelector("link[rel=icon]"));
   document.title = fresh.title;
   // An element that moves loses the focus.
   if (focused !== document.activeElement) focused?.focus({ preventScroll: true });
+  document.dispatchEvent(new Event("refreshed"));
 }
 
 function setConnected(isConnected) {
@@ -71,7 +75,8 @@ async function refresh() {
     isStale = false;
     const start = performance.now();
     try {
-      show(await (await fetch(location.pathname)).text());
+      const patch = document.getElementById("patch")?.dataset.key;
+      show(await (await fetch(location.pathname + (patch ? `?patch=${patch}` : ""))).text());
       setConnected(true);
     } catch {
       setConnected(false);
@@ -82,14 +87,27 @@ async function refresh() {
 }
 
 let events = null;
+let listensWhileHidden = false;
 
 // A browser opens six connections to a server at most. So a hidden tab gives up its stream.
 function listen() {
   events?.close();
-  if (document.hidden) return;
+  if (document.hidden && !listensWhileHidden) return;
   events = new EventSource(document.body.dataset.events);
   events.onmessage = refresh;
   events.onerror = () => setConnected(false);
+}
+
+function listenWhileHidden() {
+  listensWhileHidden = true;
+  listen();
+}
+
+function stopListening() {
+  events?.close();
+  clearInterval(ageTimer);
+  document.removeEventListener("visibilitychange", listen);
+  setConnected(false);
 }
 
 async function copy(button) {
@@ -103,6 +121,6 @@ async function copy(button) {
 document.documentElement.classList.add("scripted");
 document.addEventListener("click", ({ target }) => target.matches("button.copy") && copy(target));
 document.addEventListener("visibilitychange", listen);
-setInterval(refresh, AGE_MS);
+const ageTimer = setInterval(refresh, AGE_MS);
 setConnected(true);
 listen();

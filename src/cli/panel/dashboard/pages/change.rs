@@ -2,7 +2,7 @@
 
 use git_quorum_core::id::EntryId;
 use git_quorum_panel::service::dashboard::Reader;
-use git_quorum_panel::service::dashboard::change::Change;
+use git_quorum_panel::service::dashboard::change::{Change, Comparison};
 use git_quorum_panel::service::dashboard::progress::StepKind;
 use git_quorum_panel::service::dashboard::transcript::Kind;
 use git_quorum_repository::wording::duration;
@@ -10,20 +10,31 @@ use git_quorum_team::client::evidence::facts::DecisionFact;
 use git_quorum_team::client::{NextStep, Result};
 use maud::{Markup, html};
 
+use super::controls::{bypasses, change_bar, live_state};
 use super::findings::findings;
+use super::material::{authors_words, cautions};
 use super::needs::Card;
 use super::patch::content;
 use super::remarks::remarks;
 use super::status::{label, step_words};
 use crate::cli::panel::dashboard::frame::{Document, Place};
 use crate::cli::panel::dashboard::parts::{
-    ago, author, branch, hint, line, notice, prose, request, seconds,
+    ago, author, branch, hint, line, notice, request, seconds,
 };
 use crate::cli::texts::{self, decision_record};
 use crate::cli::{hints, panel};
 
-pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> {
-    let change = reader.change(id)?;
+pub fn change(
+    reader: &Reader,
+    place: &Place<'_>,
+    id: &str,
+    comparison: Comparison,
+) -> Result<Document> {
+    let change = reader.change(id, place.desk.map(|it| &it.member), comparison)?;
+    let waiting = place
+        .desk
+        .map(|it| reader.waiting(&it.member))
+        .transpose()?;
     let (view, record) = (&change.progress.view, &change.record);
     let (tone, words) = label(view);
     let main = html! {
@@ -41,22 +52,60 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
                 @if let Some(usage) = &change.usage { span { (panel::texts::usage(usage, "of reviewers")) } }
                 @if let Some(words) = texts::proposal::waits_for(view) { (line(&words)) }
             }
-            (prose(&record.text))
         }
-        @if record.rewrite { (notice("This change rewrites history.")) }
-        @for fact in texts::patch::background(&change.background) { (notice(&fact)) }
+        @if let Some(sentence) = &change.needs_no_review { (notice(sentence)) }
+        @if let (Some(desk), Some(waiting)) = (place.desk, &waiting) {
+            (bypasses(waiting))
+            (live_state(waiting, Some(view), place, desk))
+        }
+        @if view.subject.ref_name().is_some() && view.to.is_none() { (notice("This change DELETES its ref.")) }
+        (cautions(&change))
         div.columns {
             div {
                 @if let Some(need) = &change.need { section #needs { (Card::of_need(need).render(place)) } }
                 @if let Some(decision) = &record.decision { (why(&change, decision, place)) }
+                (authors_words(&change, place))
                 (findings("Findings", &change.tracked, place))
                 (remarks(&change, place))
             }
-            aside { (steps(&change, place)) (relatives(&change, place)) }
+            aside { (stack(&change, place)) (steps(&change, place)) (relatives(&change, place)) }
         }
-        (content(&change))
+        (content(&change, place))
     };
-    Ok(Document::new(&view.title, main))
+    let mut document = Document::new(&view.title, main);
+    // She judges a charter or an answer in her terminal.
+    if let Some(desk) = place.desk
+        && view.subject.ref_name().is_some()
+    {
+        document.controls = change_bar(view, desk, place);
+    }
+    Ok(document)
+}
+
+/// Lists the levels of the change's stack, from the top down.
+fn stack(change: &Change, place: &Place<'_>) -> Markup {
+    html! {
+        @if !change.levels.is_empty() {
+            section #stack {
+                h2 { "Stack" }
+                ol.roster {
+                    @for level in change.levels.iter().rev() {
+                        @let (tone, words) = label(level);
+                        @let draft = place.desk.and_then(|it| it.draft(level.change_id));
+                        li {
+                            (tone.icon())
+                            @if level.change_id == change.progress.view.change_id {
+                                b aria-current="page" { (line(&level.title)) }
+                            } @else {
+                                a href=(place.links.change(level.change_id)) { (line(&level.title)) }
+                            }
+                            p.meta { span { (words) } @if let Some(draft) = draft { span { (draft.in_short()) } } }
+                        }
+                    }
+                }
+            }
+        }
+    }
 }
 
 fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Markup {

@@ -2,17 +2,21 @@
 
 mod board;
 mod change;
+mod changed_words;
+mod controls;
 mod design;
 mod failure;
 mod findings;
 mod history;
 mod index;
+mod material;
 mod needs;
 mod patch;
 mod remarks;
 mod sidebar;
 mod status;
 mod transcript;
+mod waiting;
 
 pub use board::board;
 pub use change::change;
@@ -21,3 +25,4 @@ pub use failure::{failure, not_found};
 pub use history::history;
 pub use index::index;
 pub use transcript::{branch_log, transcript};
+pub use waiting::{headline, waiting};

@@ -1,103 +1,94 @@
-//! What a change changes: its patch, with each finding below its line.
+//! What a change changes: its files, and their patches with each remark below its line.
 
-use git_quorum_panel::service::dashboard::change::{Change, Content};
+use std::ops::Range;
+
+use git_quorum_core::id::Digest;
+use git_quorum_panel::service::dashboard::annotations::Annotation;
+use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_repository::repo::objects::patch::{
-    Coverage, LineKind, NumberedFile, NumberedLine, visible,
+    FileStat, LineKind, NumberedFile, NumberedLine, visible,
 };
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::changes::reviewing::findings::{Finding, SignedFinding};
+use git_quorum_team::client::changes::reviewing::change_view::PatchView;
+use git_quorum_team::client::changes::reviewing::remark::{Lines, Remark};
 use maud::{Markup, html};
 
-use crate::cli::hints;
-use crate::cli::panel::dashboard::parts::{command, hint, line, prose, sentence};
+use super::changed_words::changed_words;
+use crate::cli::panel::dashboard::frame::Place;
+use crate::cli::panel::dashboard::parts::{line, paragraphs};
 use crate::cli::texts::patch::file_facts;
 
-/// A file with more lines starts closed, unless it has findings.
-const OPEN_LINES: usize = 500;
+/// Returns what the section of the patch depends on. A page that has this key need not load it again.
+///
+/// A reviewer keeps the version that she is reading, whatever happens, until she reloads the page.
+pub fn key(change: &Change, place: &Place<'_>) -> String {
+    match place.desk {
+        Some(_) => "pinned".to_owned(),
+        None => format!(
+            "{}-{}",
+            change.progress.view.id.short(),
+            change.annotations.len()
+        ),
+    }
+}
 
-pub fn content(change: &Change) -> Markup {
+pub fn content(change: &Change, place: &Place<'_>) -> Markup {
+    let key = key(change, place);
+    if place.known_patch == Some(&key) {
+        return html! { section #patch data-key=(key) data-kept {} };
+    }
+    let material = change.view.material.as_ref();
     html! {
-        section #patch {
-            @match &change.content {
-                Content::Proposed(files) => (patch(change, files, &change.findings)),
-                Content::Renewed(files) => {
-                    (patch(change, files, &[]))
-                    p.more { "This is the patch of a renewal. The commits that reviewers read are not here." }
-                },
-                Content::Words(changes) if changes.is_empty() => {},
-                Content::Words(changes) => {
-                    h2 { "Changes of the rules" }
-                    ul.card.padded { @for words in changes { li { (line(words)) } } }
-                },
-                Content::Unreadable(error) => {
-                    h2 { "Patch" }
-                    div.card.padded { (prose(&error.message)) (hint(&hints::after(error))) }
-                },
+        section #patch data-key=(key) data-files=(place.links.files(change.progress.view.id)) {
+            @if let Some(patch) = &change.patch { (files(change, patch, place)) }
+            @if let Some(patch) = material.and_then(|it| it.patch_from_ref.as_ref()) {
+                h2 { "The whole patch from the value that it expects the ref to have" }
+                @for file in NumberedFile::all_in(&patch.text, &patch.stat) {
+                    details.card.file open { summary { (name(&file.stat)) } (table(&file, &[])) }
+                }
             }
         }
     }
 }
 
-/// Returns the id of the element that shows a finding in the patch. `None` if there is none.
-pub fn anchor(change: &Change, finding: &Finding) -> Option<String> {
-    let Content::Proposed(files) = &change.content else {
-        return None;
-    };
-    let index = change
-        .findings
-        .iter()
-        .position(|it| it.finding == *finding)?;
-    let is_in_patch = files.iter().any(|file| is_about(finding, file));
-    is_in_patch.then(|| finding_id(index))
+/// Returns the id of the element that shows a remark in the patch. `None` if there is none.
+pub fn anchor(change: &Change, remark: &Remark) -> Option<String> {
+    let mut annotations = change.annotations.iter();
+    let index = annotations.position(|it| it.remark == *remark)?;
+    let path = remark.place.file.trim_start_matches("./");
+    let mut files = change.patch.iter().flat_map(|it| &it.stat);
+    files
+        .any(|it| it.path == path)
+        .then(|| annotation_id(index))
 }
 
-fn finding_id(index: usize) -> String {
+fn annotation_id(index: usize) -> String {
     format!("finding-{index}")
 }
 
-fn is_about(finding: &Finding, file: &NumberedFile) -> bool {
-    finding.file.trim_start_matches("./") == file.stat.path
-}
-
-fn is_at(finding: &Finding, line: &NumberedLine) -> bool {
-    finding.line.is_some() && finding.line == line.kind.new_number()
-}
-
-fn patch(change: &Change, files: &[NumberedFile], findings: &[SignedFinding]) -> Markup {
-    let id = change.progress.view.change_id.short();
+fn files(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup {
+    let files = NumberedFile::all_in(&patch.text, &patch.stat);
+    let added: usize = patch.stat.iter().map(|it| it.added).sum();
+    let removed: usize = patch.stat.iter().map(|it| it.removed).sum();
     html! {
-        h2 { "Patch" span.count { (counted(files.len(), "file")) } }
-        @for file in files { (file_patch(file, findings)) }
-        @if files.iter().any(|file| file.stat.shown != Coverage::Whole) {
-            p.more { "The patch is too long for this page. Read all of it before you judge:" }
-            (command(&format!("git quorum diff {id} --full")))
+        header.toolbar {
+            h2 { "Patch" span.count { (counted(files.len(), "file")) " " (size(added, removed)) } }
+            (comparisons(change, patch, place))
         }
-    }
-}
-
-fn file_patch(file: &NumberedFile, findings: &[SignedFinding]) -> Markup {
-    let mut own = Vec::from_iter(findings.iter().enumerate());
-    own.retain(|(_, it)| is_about(&it.finding, file));
-    // A finding may be about the whole file, or about a line that the patch does not show.
-    let (placed, unplaced): (Vec<_>, Vec<_>) = own
-        .iter()
-        .partition(|(_, it)| file.lines.iter().any(|line| is_at(&it.finding, line)));
-    html! {
-        details.card.file open[file.lines.len() <= OPEN_LINES || !own.is_empty()] {
-            summary {
-                code { (line(&file.stat.label)) }
-                span.meta {
-                    @if !own.is_empty() { span { (counted(own.len(), "finding")) } }
-                    span { (file_facts(&file.stat)) }
+        @if files.is_empty() {
+            p.card.empty {
+                @match patch.since {
+                    Some(old) if !patch.is_cut => { "It proposes the same contents as " code { (old.short()) } "." },
+                    Some(_) => "One of the two versions deletes the ref.",
+                    None => "It changes no file.",
                 }
             }
-            @for (index, signed) in unplaced { (finding(index, signed, true)) }
-            @if file.stat.shown != Coverage::Whole { p.empty { "Its lines are left out." } }
-            table.diff {
-                @for line in &file.lines {
-                    (row(line))
-                    @for (index, signed) in placed.iter().filter(|(_, it)| is_at(&it.finding, line)) {
-                        tr { td colspan="3" { (finding(*index, signed, false)) } }
+        } @else {
+            div.files data-whole[patch.since.is_none()] {
+                nav.tree aria-label="Files" { (tree(&files)) }
+                div {
+                    @for (index, file) in files.iter().enumerate() {
+                        (file_patch(index, file, change, place))
                     }
                 }
             }
@@ -105,30 +96,171 @@ fn file_patch(file: &NumberedFile, findings: &[SignedFinding]) -> Markup {
     }
 }
 
-fn row(line: &NumberedLine) -> Markup {
-    let (class, sign, old, new) = match line.kind {
-        LineKind::Remark => ("hunk", "", None, None),
-        LineKind::Kept { old, new } => ("kept", " ", Some(old), Some(new)),
-        LineKind::Removed { old } => ("removed", "-", Some(old), None),
-        LineKind::Added { new } => ("added", "+", None, Some(new)),
-    };
+/// Lets the reader choose between the whole patch, and what is new since an earlier version.
+fn comparisons(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup {
+    let page = place.links.change(change.progress.view.change_id);
+    let is_whole = patch.since.is_none();
     html! {
-        tr.(class) {
-            @for number in [old, new] { th { @if let Some(number) = number { (number) } } }
-            td { span.sign { (sign) } (visible(&line.text)) }
+        @if let Some(earlier) = change.earlier {
+            nav.tabs aria-label="Comparison" {
+                a href={ (page) "/since" } aria-current=[(!is_whole).then_some("page")] {
+                    "New since " code { (earlier.version.short()) }
+                }
+                a href={ (page) "/whole" } aria-current=[is_whole.then_some("page")] { "Whole change" }
+            }
         }
     }
 }
 
-fn finding(index: usize, signed: &SignedFinding, with_line: bool) -> Markup {
-    let SignedFinding {
-        member, finding, ..
-    } = signed;
+/// Lists the files below the names of their directories.
+fn tree(files: &[NumberedFile]) -> Markup {
+    fn split(file: &NumberedFile) -> (&str, &str) {
+        let path = file.stat.path.as_str();
+        path.rsplit_once('/').unwrap_or((".", path))
+    }
+    let indexed = Vec::from_iter(files.iter().enumerate());
     html! {
-        p.finding.blocking[finding.blocking] id=(finding_id(index)) {
-            b { (member) @if finding.blocking { " objects" } @else { " notes" } }
-            @if with_line { @if let Some(number) = finding.line { " at line " (number) } }
-            ": " (sentence(&finding.what))
+        @for group in indexed.chunk_by(|a, b| split(a.1).0 == split(b.1).0) {
+            @if let Some((_, first)) = group.first() { p { (line(split(first).0)) "/" } }
+            @for (index, file) in group {
+                a href={ "#file-" (index) } {
+                    span.name { (line(split(file).1)) } " " (size(file.stat.added, file.stat.removed))
+                }
+            }
+        }
+    }
+}
+
+fn size(added: usize, removed: usize) -> Markup {
+    html! {
+        span.size {
+            @if added > 0 { span.good { "+" (added) } } " "
+            @if removed > 0 { span.bad { "−" (removed) } }
+        }
+    }
+}
+
+fn name(stat: &FileStat) -> Markup {
+    html! { code { (line(&stat.label)) } " " span.fact { (file_facts(stat)) } }
+}
+
+/// An annotation, its index among those of the change, and the index of the line above it.
+struct Placed<'a> {
+    annotation: &'a Annotation,
+    index: usize,
+    position: Option<usize>,
+}
+
+/// Every file starts open, so that no saved state can hide a line.
+fn file_patch(index: usize, file: &NumberedFile, change: &Change, place: &Place<'_>) -> Markup {
+    let is_whole = change.patch.as_ref().is_some_and(|it| it.since.is_none());
+    let mut own = Vec::new();
+    for (index, annotation) in change.annotations.iter().enumerate() {
+        if annotation.is_about(file) {
+            own.push(Placed {
+                annotation,
+                index,
+                position: annotation.position_in(file, is_whole),
+            });
+        }
+    }
+    let stat = &file.stat;
+    let has_other_lines = stat.old_mode.is_some() && stat.new_mode.is_some() && !stat.is_binary;
+    html! {
+        // An attribute would change a carriage return in a path, unless JSON has escaped it.
+        details.card.file id={ "file-" (index) } open
+            data-path=(serde_json::Value::from(stat.path.as_str())) data-lines=(file.lines.len()) {
+            summary {
+                (name(stat))
+                span.meta {
+                    @if !own.is_empty() { span { (counted(own.len(), "remark")) } }
+                    @if has_other_lines { button.expand type="button" { "Whole file" } }
+                    @if place.desk.is_some() {
+                        button.on-file type="button" { "Remark" }
+                        label.read { input type="checkbox" data-digest=(digest(file)); " Read" }
+                    }
+                }
+            }
+            @for placed in own.iter().filter(|it| it.position.is_none()) { (annotation(placed)) }
+            (table(file, &own))
+        }
+    }
+}
+
+/// Names what a reader has marked as read. A file that a revision changes loses its mark.
+fn digest(file: &NumberedFile) -> String {
+    let mut text = format!("{} {}", file.stat.label, file_facts(&file.stat));
+    for line in &file.lines {
+        text.extend(["\n", sign(line.kind), &line.text]);
+    }
+    Digest::of(text.as_bytes()).to_string()
+}
+
+fn table(file: &NumberedFile, annotations: &[Placed<'_>]) -> Markup {
+    let marks = changed_words(&file.lines);
+    html! {
+        table.diff {
+            @for (position, line) in file.lines.iter().enumerate() {
+                (row(line, marks.get(&position).map_or(&[], Vec::as_slice)))
+                @for placed in annotations.iter().filter(|it| it.position == Some(position)) {
+                    tr.said { td colspan="3" { (annotation(placed)) } }
+                }
+            }
+        }
+    }
+}
+
+fn sign(kind: LineKind) -> &'static str {
+    match kind {
+        LineKind::Remark => "",
+        LineKind::Kept { .. } => " ",
+        LineKind::Removed { .. } => "-",
+        LineKind::Added { .. } => "+",
+    }
+}
+
+fn row(line: &NumberedLine, marks: &[Range<usize>]) -> Markup {
+    let (class, old) = match line.kind {
+        LineKind::Remark => ("hunk", None),
+        LineKind::Kept { old, .. } => ("kept", Some(old)),
+        LineKind::Removed { old } => ("removed", Some(old)),
+        LineKind::Added { .. } => ("added", None),
+    };
+    let text = visible(&line.text);
+    let mut end = 0;
+    html! {
+        tr.(class) {
+            @for number in [old, line.kind.new_number()] { th { @if let Some(number) = number { (number) } } }
+            td {
+                span.sign { (sign(line.kind)) }
+                @for mark in marks {
+                    (text.get(std::mem::replace(&mut end, mark.end)..mark.start).unwrap_or_default())
+                    mark { (text.get(mark.clone()).unwrap_or_default()) }
+                }
+                (text.get(end..).unwrap_or_default())
+            }
+        }
+    }
+}
+
+fn annotation(placed: &Placed<'_>) -> Markup {
+    let Annotation {
+        member,
+        remark,
+        is_blocking,
+        earlier_version,
+        ..
+    } = placed.annotation;
+    let is_evident = |it: &Lines| placed.position.is_some() && it.first == it.last;
+    html! {
+        div.finding.blocking[*is_blocking].earlier[earlier_version.is_some()] id=(annotation_id(placed.index)) {
+            p {
+                b { (member) @if *is_blocking { " objects" } @else { " notes" } }
+                @if let Some(lines) = remark.place.lines.filter(|it| !is_evident(it)) { " at " (lines) }
+                @if let Some(old) = earlier_version { " on the earlier version " code { (old.short()) } }
+                ":"
+            }
+            (paragraphs(&remark.words))
         }
     }
 }

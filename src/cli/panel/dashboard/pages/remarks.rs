@@ -1,26 +1,26 @@
-//! What members said about a change: reports on checks, reviews and comments, in order.
+//! What members said about a change and about the earlier ones that bear on it, in order.
 
 use git_quorum_audit::provenance::Provenance;
-use git_quorum_core::charter::MemberName;
-use git_quorum_core::id::EntryId;
-use git_quorum_core::ledger::Verdict;
-use git_quorum_panel::service::dashboard::change::{Change, Comment};
+use git_quorum_core::ledger::{Review, Statement, Verdict};
+use git_quorum_panel::service::dashboard::change::Change;
+use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::forge::relayed::Relayed;
 use git_quorum_team::client::changes::forge::repeated::Repeated;
+use git_quorum_team::client::changes::reviewing::earlier_changes::EarlierChange;
 use git_quorum_team::client::changes::reviewing::findings::Finding;
-use git_quorum_team::client::evidence::facts::{CheckFact, ReviewFact};
+use git_quorum_team::client::changes::reviewing::remark::Remark;
+use git_quorum_team::client::changes::reviewing::show::JudgementView;
 use maud::{Markup, html};
 
 use super::patch::anchor;
-use super::status::location;
 use crate::cli::panel::dashboard::frame::Place;
-use crate::cli::panel::dashboard::parts::{Tone, ago, line, output, prose, seconds, sentence};
-use crate::cli::texts::decision_record::{check_marks, pass_verb};
+use crate::cli::panel::dashboard::parts::{Tone, ago, line, output, paragraphs, prose, seconds};
+use crate::cli::texts::entry::check_result;
+use crate::cli::texts::judgements::{earlier_texts, earlier_verb, relation};
 
-struct Remark<'a> {
-    entry: EntryId,
-    time: u64,
+/// What a row says about a statement.
+struct Row<'a> {
     tone: Tone,
-    member: &'a MemberName,
     /// What follows the member's name.
     verb: String,
     body: Markup,
@@ -28,116 +28,162 @@ struct Remark<'a> {
 }
 
 pub fn remarks(change: &Change, place: &Place<'_>) -> Markup {
-    let record = &change.record;
-    let mut all = Vec::from_iter(Repeated::all_in(&record.checks).iter().map(check));
-    all.extend(
-        record
-            .distinct_reviews()
-            .iter()
-            .map(|it| review(it, change)),
-    );
-    all.extend(change.comments.iter().map(comment));
-    all.sort_by_key(|remark| remark.time);
+    let Some(about) = &change.view.shown.about else {
+        return html! {};
+    };
+    let earlier = change.view.material.iter().flat_map(|it| &it.earlier.shown);
     html! {
+        @for other in earlier { (earlier_change(other, change, place)) }
         section #remarks {
             h2 { "Checks, reviews and comments" }
-            @if all.is_empty() {
+            @if about.judgements.more > 0 { p.more { (about.judgements.more) " earlier ones are left out." } }
+            @if about.judgements.shown.is_empty() {
                 p.card.empty { "Nobody has said anything yet." }
             } @else {
-                ol.card.rows { @for remark in all { (render(&remark, place)) } }
-            }
-        }
-    }
-}
-
-fn render(remark: &Remark<'_>, place: &Place<'_>) -> Markup {
-    html! {
-        li.remark id={ "entry-" (remark.entry.short()) } {
-            (remark.tone.icon())
-            p { b { (remark.member) } " " (remark.verb) " " (ago(remark.time, place.now)) }
-            (remark.body)
-            @if !remark.evidence.is_empty() {
-                details.evidence {
-                    summary { "Evidence" }
-                    ul { @for item in remark.evidence { li { (line(item)) } } }
+                ol.card.rows {
+                    @for repeated in Repeated::all_in(&about.judgements.shown) {
+                        (judgement(&repeated, change, place))
+                    }
                 }
             }
         }
     }
 }
 
-fn check<'a>(repeated: &Repeated<'a, CheckFact>) -> Remark<'a> {
-    let fact = repeated.first;
-    let (tone, result, body) = if fact.passed {
-        (Tone::Good, pass_verb(fact), prose(&fact.text))
-    } else {
-        (Tone::Bad, "failed", output(&fact.text))
-    };
-    Remark {
-        entry: fact.entry,
-        time: seconds(&fact.time),
-        tone,
-        member: &fact.member.name,
-        verb: format!("reported that {} {result}{}", fact.name, check_marks(fact))
-            + &repeated.also(),
-        body,
-        evidence: &fact.evidence,
+fn earlier_change(other: &EarlierChange, change: &Change, place: &Place<'_>) -> Markup {
+    html! {
+        section id={ "earlier-" (other.change_id.short()) } {
+            h2.sentence {
+                (relation(other))
+                span.count { a href=(place.links.change(other.change_id)) { (line(&other.title)) } " by " (other.proposer) }
+            }
+            @if other.discussion.more > 0 { p.more { (counted(other.discussion.more, "earlier remark")) } }
+            ol.card.rows {
+                @for text in earlier_texts(other, true) {
+                    @let (role, verb) = earlier_verb(other, text);
+                    li.remark {
+                        (Tone::from(role).icon())
+                        p { b { (text.member) } (verb) " " (ago(seconds(&text.time), place.now)) }
+                        (words(&text.text, change))
+                    }
+                }
+            }
+        }
     }
 }
 
-fn review<'a>(repeated: &Repeated<'a, ReviewFact>, change: &Change) -> Remark<'a> {
-    let fact = repeated.first;
-    let (own_tone, own_verb) = match fact.verdict {
-        _ if change.record.is_taken_back(fact) => {
-            (Tone::Quiet, "approved, and later retracted that")
-        }
-        Verdict::Approve => (Tone::Good, "approved"),
-        Verdict::Reject => (Tone::Bad, "rejected"),
-        Verdict::Abstain => (Tone::Quiet, "abstained"),
+fn judgement(repeated: &Repeated<'_, JudgementView>, change: &Change, place: &Place<'_>) -> Markup {
+    let judgement = repeated.first;
+    let Some(row) = row(judgement, change) else {
+        return html! {};
     };
-    let (tone, verb) = match fact.relayed() {
-        Some(relayed) if !change.record.is_taken_back(fact) => {
-            (Tone::Attention, format!("recorded: {relayed}"))
-        }
-        _ => (own_tone, own_verb.to_owned()),
+    let tone = if judgement.is_taken_back {
+        Tone::Quiet
+    } else {
+        row.tone
     };
-    let lines = || fact.text.lines();
+    html! {
+        li.remark id={ "entry-" (judgement.entry.short()) } {
+            (tone.icon())
+            p {
+                b { (judgement.member) } " " (row.verb) (repeated.also())
+                @if judgement.is_taken_back { ", and later retracted that" }
+                " " (ago(seconds(&judgement.time), place.now))
+            }
+            (row.body)
+            @if !row.evidence.is_empty() {
+                details.evidence {
+                    summary { "Evidence" }
+                    ul { @for item in row.evidence { li { (line(item)) } } }
+                }
+            }
+        }
+    }
+}
+
+fn row<'a>(judgement: &'a JudgementView, change: &Change) -> Option<Row<'a>> {
+    let plain = |tone, verb: &str, body| Row {
+        tone,
+        verb: verb.to_owned(),
+        body,
+        evidence: &[],
+    };
+    Some(match &judgement.statement {
+        Statement::Review(review) => review_row(judgement, review, change),
+        Statement::Check(check) => {
+            let mut verb = format!("reports that {} {}", check.name, check_result(check));
+            if check.proposal != change.progress.view.id {
+                verb += " on another version";
+            }
+            Row {
+                tone: if check.passed { Tone::Good } else { Tone::Bad },
+                verb,
+                body: if check.passed {
+                    prose(&check.text)
+                } else {
+                    output(&check.text)
+                },
+                evidence: &check.evidence,
+            }
+        }
+        Statement::Comment(comment) => {
+            plain(Tone::Quiet, "commented", words(&comment.text, change))
+        }
+        Statement::Override(_) => plain(Tone::Attention, "overrode the quorum", html! {}),
+        Statement::Overrule(it) => plain(
+            Tone::Attention,
+            &format!("overruled {}", it.member),
+            html! {},
+        ),
+        Statement::Withdraw(_) => plain(Tone::Quiet, "withdrew it", html! {}),
+        _ => return None,
+    })
+}
+
+fn review_row<'a>(judgement: &JudgementView, review: &'a Review, change: &Change) -> Row<'a> {
+    let (tone, verb) = match (review.verdict, Relayed::of(&judgement.member, review)) {
+        (Verdict::Approve, Some(relayed)) => (Tone::Attention, format!("recorded: {relayed}")),
+        (Verdict::Approve, None) => (Tone::Good, "approved".to_owned()),
+        (Verdict::Reject, _) => (Tone::Bad, "rejected".to_owned()),
+        (Verdict::Abstain, _) => (Tone::Quiet, "abstained".to_owned()),
+    };
+    let lines = || review.text.lines();
     let summary = Vec::from_iter(lines().filter(|it| Finding::parse(it).is_none()));
     let body = html! {
         @for finding in lines().filter_map(Finding::parse) {
-            p.finding.blocking[finding.blocking] {
-                @match anchor(change, &finding) {
-                    Some(id) => a href={ "#" (id) } { (location(&finding)) },
-                    None => (location(&finding)),
-                }
-                " " (sentence(&finding.what))
-            }
+            (at_place(&Remark::from(&finding), finding.blocking, change))
         }
-        (prose(&summary.join("\n")))
-        @if let Some(program) = Provenance::of(&fact.evidence) {
+        (words(&summary.join("\n"), change))
+        @if let Some(program) = Provenance::of(&review.evidence) {
             @for file in &program.not_read { p.fact { "It did not read " (line(file)) } }
             @for other in &program.not_read_by { p.fact { "Not read by " (line(other)) } }
         }
     };
-    Remark {
-        entry: fact.entry,
-        time: seconds(&fact.time),
+    Row {
         tone,
-        member: &fact.member.name,
-        verb: verb + &repeated.also(),
+        verb,
         body,
-        evidence: &fact.evidence,
+        evidence: &review.evidence,
     }
 }
 
-fn comment(comment: &Comment) -> Remark<'_> {
-    Remark {
-        entry: comment.entry,
-        time: comment.time,
-        tone: Tone::Quiet,
-        member: &comment.member,
-        verb: "commented".to_owned(),
-        body: prose(&comment.text),
-        evidence: &[],
+/// Shows a signed text. That of a remark gets a link to its place.
+fn words(text: &str, change: &Change) -> Markup {
+    match Remark::parse(text) {
+        Some(remark) => at_place(&remark, false, change),
+        None => paragraphs(text),
+    }
+}
+
+fn at_place(remark: &Remark, is_blocking: bool, change: &Change) -> Markup {
+    let name = html! { code { (line(&remark.place.to_string())) } };
+    html! {
+        div.finding.blocking[is_blocking] {
+            @match anchor(change, remark) {
+                Some(id) => a href={ "#" (id) } { (name) },
+                None => (name),
+            }
+            (paragraphs(&remark.words))
+        }
     }
 }

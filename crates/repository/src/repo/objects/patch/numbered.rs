@@ -1,7 +1,7 @@
 //! A patch file by file, with the number that each line has in the old and in the new file.
 
 use super::files::Patch;
-use super::render::{Coverage, FileStat, FittedFile, TextOptions};
+use super::render::{FileStat, TextOptions};
 use crate::repo::RepoError;
 
 /// The lines that a patch has for one file.
@@ -47,15 +47,24 @@ impl LineKind {
 impl Patch {
     /// Returns every file, and the lines of each one that still fits into `limit` bytes.
     pub fn numbered(&self, limit: usize) -> Result<Vec<NumberedFile>, RepoError> {
+        let patch = self.text(TextOptions::up_to(limit))?;
+        Ok(NumberedFile::all_in(&patch.text, &patch.stat))
+    }
+}
+
+impl NumberedFile {
+    /// Splits the text of a patch into its files. One that the text has only in part gets no lines.
+    pub fn all_in(text: &str, stat: &[FileStat]) -> Vec<Self> {
+        let mut rest = text;
         let mut files = Vec::new();
-        for FittedFile { stat, sections } in self.fit(TextOptions::up_to(limit))? {
-            let mut lines = Vec::new();
-            if stat.shown == Coverage::Whole {
-                lines.extend(sections.iter().flat_map(|text| number(text)));
-            }
-            files.push(NumberedFile { stat, lines });
+        for stat in stat.iter().cloned() {
+            let (own, after) = rest.split_at_checked(stat.bytes).unwrap_or_default();
+            rest = after;
+            // A file that changes its type has two sections. No line of a hunk begins like this.
+            let lines = own.split("\ndiff --git ").flat_map(number).collect();
+            files.push(Self { stat, lines });
         }
-        Ok(files)
+        files
     }
 }
 

@@ -53,6 +53,9 @@ pub struct FileStat {
     /// The path or both paths, quoted. Keeps bytes that are not UTF-8.
     #[serde(skip)]
     pub label: String,
+    /// How many bytes of the text are its patch. 0 unless the text has all of it.
+    #[serde(skip)]
+    pub(super) bytes: usize,
 }
 
 /// How much of a file's patch a text has.
@@ -123,7 +126,7 @@ impl Patch {
     }
 
     /// Returns every file, and marks those as whole that still fit into the limit.
-    pub(super) fn fit(&self, options: TextOptions) -> Result<Vec<FittedFile>, RepoError> {
+    fn fit(&self, options: TextOptions) -> Result<Vec<FittedFile>, RepoError> {
         let mut room = options.limit;
         let mut too_long = HashMap::new();
         let mut files = Vec::new();
@@ -138,6 +141,7 @@ impl Patch {
             let texts = sections.iter().map(|it| it.text(&self.objects));
             let texts = texts.collect::<Result<Vec<_>, _>>()?;
             if let Some(left) = room.checked_sub(texts.iter().map(String::len).sum()) {
+                fitted.stat.bytes = room - left;
                 room = left;
                 fitted.stat.shown = Coverage::Whole;
                 fitted.sections = texts;
@@ -154,7 +158,7 @@ impl Patch {
 }
 
 /// A file in a text of a limited length.
-pub(super) struct FittedFile {
+struct FittedFile {
     pub stat: FileStat,
     /// The texts of its sections. Of the files that do not fit, only the first one has them.
     pub sections: Vec<String>,
@@ -192,6 +196,7 @@ impl FittedFile {
             is_binary: size.is_binary,
             shown: Coverage::Nothing,
             label: file.label(),
+            bytes: 0,
         };
         Self {
             stat,

@@ -23,6 +23,7 @@ use super::earlier_changes::{EarlierChange, earlier_changes};
 use super::facts::{Facts, removed_since};
 use super::history::{history_only, named_files};
 use super::show::{AboutProposal, Shown, show_to};
+use super::shown_commits::last_read;
 use super::shown_rejections::ShownRejections;
 use super::unchecked::Unchecked;
 use crate::client::answer::Answer;
@@ -114,6 +115,10 @@ pub struct ReviewMaterial {
     /// The earlier version on which the member has commented, if the patch does not start there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commented_on: Option<EntryId>,
+    /// The last earlier version that the member was shown, if she has neither judged it nor commented
+    /// on it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_shown: Option<EntryId>,
     /// The lines at which its reviews and comments point, and those of earlier versions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cited_lines: Vec<CitedLine>,
@@ -342,6 +347,14 @@ fn read_commits(
         && session.has_commit_of(old)
     {
         material.commented_on = Some(old);
+    }
+    if material.patch.is_some()
+        && let Some(member) = reader.member.filter(|it| **it != proposal.proposer)
+        && let Some(last) = last_read(session, proposal.id, Some(member))
+        && !last.is_judged
+        && material.commented_on != Some(last.version)
+    {
+        material.last_shown = Some(last.version);
     }
     // Servers drop the commits of changes that have ended, and their discussion is still of use.
     if !objects.contains(to)? {

@@ -13,12 +13,13 @@ use serde::Serialize;
 
 use super::earlier_rejections::{EarlierRejection, Link, RejectionSearch};
 use super::request_versions::{SignedReview, rejections_of_version, reviews_of_version};
+use super::show::of_last_entries;
 use super::shown_rejections::ShownRejections;
 use super::unchecked::Unchecked;
 use crate::client::changes::messages::notices::standing_comments;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::excerpt::{REASON, start_of};
-use crate::client::list::{Bounded, SHOWN};
+use crate::client::list::Bounded;
 use crate::client::note::Note;
 use crate::client::session::Session;
 
@@ -177,7 +178,7 @@ impl EarlierChange {
             link,
             applies: true,
             rejections: Vec::new(),
-            discussion: Bounded::last(discussion, SHOWN),
+            discussion: of_last_entries(discussion, |it| it.entry),
         })
     }
 }

@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::request_versions::{SignedReview, rejections_of_version};
-use crate::client::changes::state::versions::earlier_versions;
+use crate::client::changes::state::versions::{earlier_versions, revisions};
 
 /// With how many of the last rejected changes a change is compared, where no index can find them.
 const RECENT_CHANGES: usize = 128;
@@ -154,9 +154,12 @@ impl<'a> RejectionSearch<'a> {
                 found.push(old);
             }
         }
-        // A new ref has the whole history, with every change that landed against a rejection.
+        // A new ref has the whole history, with every change that landed against a rejection, and
+        // with the commits of each rejected version whose revision has landed.
         if change.from.is_none() {
-            found.retain(|old| !tally.was_decided(*old));
+            found.retain(|old| {
+                !tally.was_decided(*old) && !revisions(tally, *old).any(|it| tally.was_decided(it))
+            });
         }
         Ok(found)
     }

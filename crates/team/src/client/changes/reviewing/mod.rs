@@ -8,7 +8,7 @@ pub(crate) mod cited_answers;
 pub mod cited_lines;
 pub mod comment;
 pub mod comments;
-pub(crate) mod commit_messages;
+pub mod commit_messages;
 mod compared;
 pub mod diff;
 pub mod doubted_base;

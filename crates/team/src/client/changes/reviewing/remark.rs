@@ -8,6 +8,8 @@ use git_quorum_repository::quote;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::findings::Finding;
+
 /// How a text begins that points at a place.
 const LABEL: &str = "at ";
 
@@ -81,6 +83,14 @@ impl fmt::Display for Lines {
 }
 
 impl Lines {
+    fn one(number: NonZeroU64) -> Self {
+        Self {
+            first: number,
+            last: number,
+            are_removed: false,
+        }
+    }
+
     /// Splits a text such as `(lines 7-9) words` into the lines and the words.
     fn split(text: &str) -> Option<(Self, &str)> {
         let (name, words) = text.strip_prefix('(')?.split_once(") ")?;
@@ -92,6 +102,17 @@ impl Lines {
             are_removed: name.starts_with("removed "),
         };
         (lines.first <= lines.last && lines.to_string() == name).then_some((lines, words))
+    }
+}
+
+impl From<&Finding> for Remark {
+    fn from(finding: &Finding) -> Self {
+        let file = finding.file.clone();
+        let lines = finding.line.and_then(NonZeroU64::new).map(Lines::one);
+        Self {
+            place: Place { file, lines },
+            words: finding.what.clone(),
+        }
     }
 }
 
@@ -126,14 +147,7 @@ impl Remark {
             (Some(first), Some((lines, words))) if lines.first == first && !lines.are_removed => {
                 (Some(lines), words)
             }
-            (Some(first), _) => {
-                let one = Lines {
-                    first,
-                    last: first,
-                    are_removed: false,
-                };
-                (Some(one), rest)
-            }
+            (Some(first), _) => (Some(Lines::one(first)), rest),
         };
         Some(Self {
             place: Place { file, lines },

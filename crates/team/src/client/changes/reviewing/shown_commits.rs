@@ -4,6 +4,7 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 
+use crate::client::changes::state::versions::{commented_before, judged_before, replaced_changes};
 use crate::client::session::Session;
 use crate::client::session::memo::Memo;
 use crate::client::session::proposed_commit::COMMIT_DIGITS;
@@ -23,6 +24,39 @@ pub(super) fn record_shown(session: &Session, member: &MemberName, id: EntryId) 
     let commits = session.commits_of(id)?.into_iter().chain(version.to);
     memo_of(member, session).add(commits.map(|commit| format!("{commit} {change}")));
     Ok(())
+}
+
+/// An earlier version of a change that its reader knows.
+#[derive(Debug, Clone, Copy)]
+pub struct LastRead {
+    pub version: EntryId,
+    /// Whether she has approved or rejected it. Otherwise she may have read only a part.
+    pub is_judged: bool,
+}
+
+/// Returns the last earlier version that a member has judged, has commented on, or was shown. For an
+/// observer, returns the version before this one. `None` if this clone lacks its commit.
+pub fn last_read(session: &Session, id: EntryId, member: Option<&MemberName>) -> Option<LastRead> {
+    let tally = &session.loaded.tally;
+    let mut earlier = replaced_changes(tally, id);
+    let mut judged = None;
+    let version = match member {
+        None => earlier.next()?,
+        Some(member) => {
+            judged = judged_before(tally, id, member);
+            let signed = commented_before(tally, id, member).or(judged);
+            let lines = memo_of(member, session).lines();
+            let was_shown = |old: EntryId| lines.iter().any(|it| it.ends_with(&old.to_string()));
+            earlier.find_map(|old| match signed {
+                Some(version) if tally.first_version(version) == old => Some(version),
+                _ => was_shown(old).then_some(old),
+            })?
+        }
+    };
+    session.has_commit_of(version).then_some(LastRead {
+        version,
+        is_judged: judged == Some(version),
+    })
 }
 
 /// Refuses if `typed` begins a commit under which the member was last shown another change than the

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::background::Background;
+use super::change_view::PatchView;
 use super::diff::{patch_of, step_after_look};
 use crate::client::NextStep;
 use crate::client::answer::Answer;
@@ -58,6 +59,20 @@ pub enum Comparison {
     RangeDiff,
     /// The files of the newer commit with those of the older one.
     Diff,
+}
+
+impl From<&Since> for PatchView {
+    fn from(since: &Since) -> Self {
+        let difference = since.difference.as_ref();
+        Self {
+            since: Some(since.since),
+            merged_with: since.merged_with,
+            text: difference.map(|it| it.text.clone()).unwrap_or_default(),
+            // Files differ without a patch if one of the two deletes the ref.
+            is_cut: difference.map_or(!since.files.shown.is_empty(), |it| it.is_cut),
+            stat: difference.map(|it| it.stat.clone()).unwrap_or_default(),
+        }
+    }
 }
 
 /// Compares a proposal with an earlier version. `typed` and `since` are the first digits of the

@@ -34,21 +34,34 @@ pub(crate) fn step_to_unchanged_levels(
     id: EntryId,
     member: &MemberName,
 ) -> Result<Option<NextStep>> {
-    let tally = &session.loaded.tally;
     if !is_unchanged(session, &session.view_without_rivals(id)?, member) {
         return Ok(None);
     }
-    let bottom_of = |id| tally.changes_below(id).last();
-    let bottom = bottom_of(id).unwrap_or(tally.first_version(id));
-    let mut levels = session.open_without_rivals()?;
-    levels.retain(|it| {
-        bottom_of(it.id).unwrap_or(it.change_id) == bottom && is_unchanged(session, it, member)
-    });
+    let mut levels = levels_of_stack(session, id)?;
+    levels.retain(|it| is_unchanged(session, it, member));
     if levels.len() < 2 {
         return Ok(None);
     }
-    levels.sort_by_key(|it| tally.changes_below(it.id).count());
     let ids = Vec::from_iter(levels.iter().map(|it| it.change_id.short()));
     let command = format!("git quorum show {}", ids.join(" "));
     Ok(Some(NextStep::run("", &command)))
+}
+
+/// Returns the open changes of the stack that a change belongs to, from the bottom up. Empty unless
+/// there are several.
+pub fn levels_of_stack(session: &Session, id: EntryId) -> Result<Vec<ProposalView>> {
+    let tally = &session.loaded.tally;
+    let bottom_of = |id| {
+        tally
+            .changes_below(id)
+            .last()
+            .unwrap_or(tally.first_version(id))
+    };
+    let mut levels = session.open_without_rivals()?;
+    levels.retain(|it| bottom_of(it.id) == bottom_of(id));
+    levels.sort_by_key(|it| tally.changes_below(it.id).count());
+    if levels.len() < 2 {
+        levels.clear();
+    }
+    Ok(levels)
 }

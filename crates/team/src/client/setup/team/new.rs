@@ -40,7 +40,7 @@ use crate::client::setup::init::{
 };
 use crate::client::setup::install::{Install, install};
 use crate::client::setup::join::{Join, join, needing_remote};
-use crate::client::setup::keygen::keygen;
+use crate::client::setup::keygen::{ChoosePassphrase, keygen_with};
 use crate::client::{
     Answer, Code, Context, Error, NextStep, Note, Outcome, Result, WriteOptions, check_whole,
     choose_remote, public_key,
@@ -175,6 +175,8 @@ pub struct TeamOptions {
     pub has_defaults: bool,
     /// The program that the hooks call. `None` installs no hooks.
     pub program: Option<PathBuf>,
+    /// Gives the new keys of approvers their passphrases. With `None` they get none.
+    pub passphrases: Option<Box<dyn ChoosePassphrase>>,
 }
 
 impl TeamOptions {
@@ -609,7 +611,9 @@ impl<'a> TeamPlan<'a> {
         let mut members = Vec::new();
         for member in &self.members {
             if !member.key.exists() {
-                keygen(member.key_directory(), &member.name)?;
+                let is_approver = self.options.approvers.contains(&member.name);
+                let chooser = self.options.passphrases.as_deref().filter(|_| is_approver);
+                keygen_with(member.key_directory(), &member.name, chooser)?;
             }
             members.push(member_with(&member.name, public_key(&member.key)?));
         }

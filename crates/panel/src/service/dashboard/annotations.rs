@@ -1,0 +1,125 @@
+//! The remarks and findings of a view, and the lines of a patch beside which they belong.
+
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, NumberedLine};
+use git_quorum_team::client::Session;
+use git_quorum_team::client::changes::reviewing::change_view::ChangeView;
+use git_quorum_team::client::changes::reviewing::cited_lines::SOURCE_CHARS;
+use git_quorum_team::client::changes::reviewing::earlier_rejections::Link;
+use git_quorum_team::client::changes::reviewing::findings::Finding;
+use git_quorum_team::client::changes::reviewing::remark::Remark;
+use git_quorum_team::client::excerpt::start_of;
+
+/// A remark, or a finding in the text of a review.
+pub struct Annotation {
+    pub member: MemberName,
+    pub remark: Remark,
+    /// Whether it is a reason for a rejection.
+    pub is_blocking: bool,
+    /// The replaced version that it is about. `None` if it is about this one.
+    pub earlier_version: Option<EntryId>,
+    /// Its first line in the version that it is about, if that can be read.
+    source: Option<String>,
+    /// Whether its numbers are those of the view.
+    is_about_shown_commit: bool,
+}
+
+/// Returns what a view says about places, the earliest first.
+pub(super) fn annotations(session: &Session, view: &ChangeView) -> Vec<Annotation> {
+    let mut all = Vec::new();
+    let earlier = view.material.iter().flat_map(|it| &it.earlier.shown);
+    for change in earlier.filter(|it| it.link == Link::Replaced) {
+        let reasons = change.rejections.iter().map(|it| &it.reasons);
+        let mut texts = Vec::from_iter(reasons.chain(&change.discussion.shown));
+        texts.sort_by_key(|it| it.position);
+        for text in texts {
+            if let Some(remark) = Remark::parse(&text.text) {
+                all.push(Annotation {
+                    member: text.member.clone(),
+                    source: session.source_at(change.change_id, &remark.place),
+                    remark,
+                    is_blocking: false,
+                    earlier_version: Some(change.change_id),
+                    is_about_shown_commit: false,
+                });
+            }
+        }
+    }
+    let shown = view.shown.about.as_ref().map(|it| it.proposal.id);
+    let judgements = view.shown.about.iter().flat_map(|it| &it.judgements.shown);
+    for judgement in judgements.filter(|it| !it.is_taken_back) {
+        let mut add = |proposal, remark: Remark, is_blocking| {
+            all.push(Annotation {
+                member: judgement.member.clone(),
+                source: session.source_at(proposal, &remark.place),
+                remark,
+                is_blocking,
+                earlier_version: None,
+                is_about_shown_commit: Some(proposal) == shown,
+            });
+        };
+        match &judgement.statement {
+            Statement::Comment(comment) => {
+                if let Some(remark) = Remark::parse(&comment.text) {
+                    add(comment.proposal, remark, false);
+                }
+            }
+            Statement::Review(review) => {
+                if let Some(remark) = Remark::parse(&review.text) {
+                    add(review.proposal, remark, review.verdict == Verdict::Reject);
+                }
+                for finding in review.text.lines().filter_map(Finding::parse) {
+                    add(review.proposal, Remark::from(&finding), finding.blocking);
+                }
+            }
+            _ => {}
+        }
+    }
+    all
+}
+
+impl Annotation {
+    pub fn is_about(&self, file: &NumberedFile) -> bool {
+        self.remark.place.file.trim_start_matches("./") == file.stat.path
+    }
+
+    /// Returns the index of the line of a file below which it belongs. `None` if the patch lacks that
+    /// line.
+    ///
+    /// A renewal or a revision moves lines, so the nearest line with the same text counts. A whole
+    /// patch has the old numbers that remarks on removed lines use, and a shortened one does not.
+    pub fn position_in(&self, file: &NumberedFile, is_whole_patch: bool) -> Option<usize> {
+        let lines = self.remark.place.lines?;
+        let mut all = file.lines.iter().enumerate();
+        if lines.are_removed {
+            let wanted = LineKind::Removed {
+                old: lines.last.get(),
+            };
+            let (index, _) = all.find(|(_, line)| line.kind == wanted)?;
+            return (is_whole_patch && self.earlier_version.is_none()).then_some(index);
+        }
+        let first = lines.first.get();
+        let candidates = all.filter_map(|(index, line)| Some((index, self.number_of(line)?)));
+        let (index, number) = candidates.min_by_key(|(_, number)| number.abs_diff(first))?;
+        if self.is_about_shown_commit && number != first {
+            // Its own line is outside of the patch, and this one only looks the same.
+            return None;
+        }
+        let last = number.saturating_add(lines.last.get().saturating_sub(first));
+        let mut later = file.lines.iter().skip(index);
+        let length = later.position(|it| it.kind.new_number() == Some(last) && last != number);
+        Some(index + length.unwrap_or(0))
+    }
+
+    /// Returns the number of a line that could be the first one of the place.
+    fn number_of(&self, line: &NumberedLine) -> Option<u64> {
+        let number = match line.kind {
+            LineKind::Removed { old } if self.earlier_version.is_some() => old,
+            kind => kind.new_number()?,
+        };
+        let text = start_of(line.text.trim_end(), SOURCE_CHARS);
+        (self.source.as_ref() == Some(&text)).then_some(number)
+    }
+}

@@ -1,0 +1,126 @@
+//! Finds the words in which an added line differs from the removed line that it replaces.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use git_quorum_repository::repo::objects::patch::{LineKind, NumberedLine, visible};
+use similar::{Algorithm, DiffOp, capture_diff_slices};
+
+/// Longer lines are not compared, because the time grows with the square of their length.
+const LINE_BYTES: usize = 500;
+
+/// How many added lines are tried as the partner of a removed one.
+const LOOKAHEAD: usize = 4;
+
+/// Returns the changed bytes of lines, by the indexes of those lines. The bytes are those of the text
+/// after [`visible`].
+pub fn changed_words(lines: &[NumberedLine]) -> BTreeMap<usize, Vec<Range<usize>>> {
+    let mut marks = BTreeMap::new();
+    let indexed = Vec::from_iter(lines.iter().enumerate());
+    let is_changed = |line: &NumberedLine| !matches!(line.kind, LineKind::Kept { .. });
+    for block in indexed.split(|(_, line)| !is_changed(line) || line.text.starts_with("@@ -")) {
+        let of_kind = |is_wanted: fn(LineKind) -> bool| {
+            Vec::from_iter(block.iter().filter(|(_, line)| is_wanted(line.kind)))
+        };
+        let added = of_kind(|kind| matches!(kind, LineKind::Added { .. }));
+        let mut next = 0;
+        for (old_index, old) in of_kind(|kind| matches!(kind, LineKind::Removed { .. })) {
+            for (position, (new_index, new)) in added.iter().enumerate().skip(next).take(LOOKAHEAD)
+            {
+                if let Some([in_old, in_new]) = difference(&old.text, &new.text) {
+                    marks.insert(*old_index, in_old);
+                    marks.insert(*new_index, in_new);
+                    next = position + 1;
+                    break;
+                }
+            }
+        }
+    }
+    marks
+}
+
+/// Returns the changed bytes of both lines. `None` unless most of the shorter one stays.
+fn difference(old: &str, new: &str) -> Option<[Vec<Range<usize>>; 2]> {
+    if old.len().max(new.len()) > LINE_BYTES {
+        return None;
+    }
+    let texts = [visible(old), visible(new)];
+    let [old_words, new_words] = texts.each_ref().map(|it| words(it));
+    let mut in_old = Vec::new();
+    let mut in_new = Vec::new();
+    let mut kept = 0;
+    for operation in capture_diff_slices(Algorithm::Myers, &old_words, &new_words) {
+        if let DiffOp::Equal { .. } = operation {
+            let same = old_words.get(operation.old_range())?;
+            kept += same.iter().map(|it| it.trim().len()).sum::<usize>();
+        } else {
+            add_range(&mut in_old, &old_words, operation.old_range());
+            add_range(&mut in_new, &new_words, operation.new_range());
+        }
+    }
+    let letters = |words: &[&str]| words.iter().map(|it| it.trim().len()).sum::<usize>();
+    let shorter = letters(&old_words).min(letters(&new_words));
+    (kept > 0 && kept * 2 >= shorter).then_some([in_old, in_new])
+}
+
+/// Adds the bytes of some words. A single space between two changes becomes part of them.
+fn add_range(ranges: &mut Vec<Range<usize>>, words: &[&str], changed: Range<usize>) {
+    if changed.is_empty() {
+        return;
+    }
+    let offset = |count| words.iter().take(count).map(|it| it.len()).sum::<usize>();
+    let bytes = offset(changed.start)..offset(changed.end);
+    let follows_space = changed.start > 0 && words.get(changed.start - 1) == Some(&" ");
+    match ranges.last_mut() {
+        Some(last) if follows_space && last.end + 1 == bytes.start => last.end = bytes.end,
+        _ => ranges.push(bytes),
+    }
+}
+
+/// Splits a line into words, runs of spaces, and single other characters.
+fn words(line: &str) -> Vec<&str> {
+    let is_letter = |c: char| c.is_alphanumeric() || c == '_';
+    let mut words = Vec::new();
+    let mut rest = line;
+    while let Some(first) = rest.chars().next() {
+        let belongs = |c| (is_letter(first) && is_letter(c)) || (first == ' ' && c == ' ');
+        let length = rest.find(|c| !belongs(c)).unwrap_or(rest.len());
+        let (word, after) = rest.split_at(length.max(first.len_utf8()));
+        words.push(word);
+        rest = after;
+    }
+    words
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn marked(old: &[&str], new: &[&str]) -> Vec<String> {
+        let line = |kind, text: &&str| NumberedLine {
+            kind,
+            text: (*text).to_owned(),
+        };
+        let removed = old.iter().map(|it| line(LineKind::Removed { old: 1 }, it));
+        let added = new.iter().map(|it| line(LineKind::Added { new: 1 }, it));
+        let lines = Vec::from_iter(removed.chain(added));
+        let mut words = Vec::new();
+        for (index, ranges) in changed_words(&lines) {
+            words.extend(
+                ranges
+                    .into_iter()
+                    .map(|it| lines[index].text[it].to_owned()),
+            );
+        }
+        words
+    }
+
+    #[test]
+    fn only_the_changed_words_of_similar_lines_are_marked() {
+        assert_eq!(
+            marked(&["let größe = a + 1;"], &["// New.", "let größe = b - 1;"]),
+            ["a +", "b -"]
+        );
+        assert!(marked(&["return nothing;"], &["panic!(\"other\")"]).is_empty());
+    }
+}

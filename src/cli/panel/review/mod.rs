@@ -1,0 +1,149 @@
+//! `review` without a verdict: she reads and writes in her browser, and signs in her terminal.
+
+mod browser;
+mod confirmation;
+mod reviewer;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, channel};
+use std::time::Duration;
+
+use git_quorum_core::id::EntryId;
+use git_quorum_panel::http::Token;
+use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::interrupt;
+use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::changes::reviewing::unchanged_levels::levels_of_stack;
+use git_quorum_team::client::changes::state::versions::successor;
+use git_quorum_team::client::{Code, Error, NextStep, Session};
+
+use self::confirmation::confirm_and_sign;
+use self::reviewer::Reviewer;
+use crate::cli::output::print_line;
+use crate::cli::panel::dashboard::{Desk, Drafts, Links, Site, Source, Submission, bind, headline};
+use crate::cli::panel::interface::PageReview;
+use crate::cli::{CommandResult, Failure, Reply, shell};
+
+/// The longest pause between two fetches.
+const INTERVAL: Duration = Duration::from_secs(4);
+
+/// How long the server gets to send its last response before the command ends.
+const LAST_RESPONSE: Duration = Duration::from_millis(300);
+
+/// Serves the page until she has signed what she was asked for.
+pub fn review_in_page(request: PageReview) -> CommandResult {
+    let repo = shell::open_repo()?.watched(Default::default());
+    let mut session = Session::open(repo.clone(), &shell::context())?;
+    shell::fetch(&mut session)?;
+    let reviewer = Reviewer::choose(&session, request.write)?;
+    let source = Source::of(&repo, None);
+    let token = Token::random()?;
+    let mut path = format!("{}/", token.path());
+    let mut asked = None;
+    let heading = match &request.proposal {
+        Some(typed) => {
+            let view = session.view(session.change(typed)?)?;
+            if view.subject.ref_name().is_none() {
+                let message = "This proposal changes no files, so you judge it in the terminal.";
+                let step = NextStep::Show(view.change_id);
+                return Err(Error::new(Code::BadInput, message).next(step).into());
+            }
+            asked = Some(view.change_id);
+            path = Links::new(&token.path(), &source.key()).change(view.change_id);
+            format!(
+                "Review {} {}",
+                view.change_id.short(),
+                Untrusted(&view.title).quoted()
+            )
+        }
+        None => {
+            let waiting =
+                Reader::open(repo.clone(), None, &shell::context())?.waiting(&reviewer.member)?;
+            if waiting.changes.is_empty() && waiting.bypasses.is_empty() && !request.waits {
+                let step = match waiting.others.first() {
+                    Some(other) => format!("git quorum show {}", other.view.change_id.short()),
+                    None => "git quorum review --wait".to_owned(),
+                };
+                let next = Hint::command(step);
+                return Ok(Reply::new((), format!("{}.", headline(0)))?.with_next(Some(next)));
+            }
+            headline(waiting.changes.len())
+        }
+    };
+    drop(session);
+
+    let (terminal, submissions) = channel();
+    let drafts = Drafts::at(
+        repo.quorum_dir()
+            .join(format!("drafts-{}.json", reviewer.member)),
+    )?;
+    let desk = Arc::new(Desk::new(
+        reviewer.member.clone(),
+        request.waits,
+        drafts,
+        terminal,
+    ));
+    let server = bind(request.port, "git quorum review")?;
+    let url = format!("http://127.0.0.1:{}{path}", server.port());
+    let site = Arc::new(Site::with_desk(&token.path(), desk.clone()));
+    site.live.set_ledgers(vec![source]);
+    site.fetch_while_open(repo.clone(), INTERVAL);
+    std::thread::spawn(move || site.serve(server, token));
+
+    interrupt::expect_end();
+    print_line(format!("{heading}: {url}")).map_err(|_| Failure::silent())?;
+    let advice = if !request.opens_browser || !browser::open(&url) {
+        "Open that address in your browser. Your verdicts come back here to be signed."
+    } else {
+        "Your verdicts come back here to be signed."
+    };
+    print_line(format!("{advice} Ctrl-C ends this, and keeps your drafts."))
+        .map_err(|_| Failure::silent())?;
+    sign_until_done(&repo, &reviewer, &desk, &submissions, asked)
+}
+
+fn sign_until_done(
+    repo: &Repo,
+    reviewer: &Reviewer,
+    desk: &Desk,
+    submissions: &Receiver<Submission>,
+    asked: Option<EntryId>,
+) -> CommandResult {
+    let mut signed = BTreeSet::new();
+    for Submission { drafts, reply } in submissions {
+        let mut outcome = confirm_and_sign(repo, reviewer, desk, drafts)?;
+        signed.extend(&outcome.signed);
+        let is_last = !desk.stays_open
+            && !outcome.signed.is_empty()
+            && still_due(repo, desk, asked)?.is_subset(&signed);
+        outcome.is_last = is_last;
+        // She may have closed the page, and the terminal has said everything too.
+        let _ = reply.send(outcome);
+        if is_last {
+            std::thread::sleep(LAST_RESPONSE);
+            break;
+        }
+    }
+    Ok(Reply::silent())
+}
+
+/// Returns what she has come for: one change with the rest of its stack, or all that waits.
+fn still_due(
+    repo: &Repo,
+    desk: &Desk,
+    asked: Option<EntryId>,
+) -> Result<BTreeSet<EntryId>, Failure> {
+    let context = shell::context();
+    let waiting = Reader::open(repo.clone(), None, &context)?.waiting(&desk.member)?;
+    let mut due = BTreeSet::from_iter(waiting.changes.iter().map(|it| it.view.change_id));
+    if let Some(change) = asked {
+        let session = Session::open(repo.clone(), &context)?;
+        let latest = session.change_id(successor(&session.loaded.tally, change).unwrap_or(change));
+        let levels = levels_of_stack(&session, latest)?;
+        due.retain(|id| *id == latest || levels.iter().any(|it| it.change_id == *id));
+    }
+    Ok(due)
+}

@@ -1,0 +1,77 @@
+//! Asks the person at the terminal.
+
+use std::io::{self, IsTerminal as _, Write as _};
+
+use git_quorum_repository::interrupt::EchoGuard;
+use git_quorum_team::client::{Code, Error, Result};
+use rustix::termios::{QueueSelector, tcflush};
+use zeroize::Zeroizing;
+
+use super::{environment, progress, shell};
+
+/// How often she may try to type one new passphrase twice.
+const ATTEMPTS: usize = 3;
+
+/// Returns whether a person both types and reads. A script or an agent has a pipe on at least one side.
+pub fn has_person() -> bool {
+    environment::has_terminal() && io::stdout().is_terminal() && !shell::is_json()
+}
+
+/// Asks a question that only "y" or "yes" confirms.
+#[cfg_attr(
+    not(feature = "panel"),
+    expect(dead_code, reason = "only the page asks")
+)]
+pub fn confirm(question: &str) -> Result<bool> {
+    // What she has typed before the question appeared is no answer to it.
+    tcflush(io::stdin(), QueueSelector::IFlush).map_err(|error| failed(error.into()))?;
+    write!(io::stderr(), "{question} [y/N] ").map_err(failed)?;
+    let mut typed = Vec::new();
+    // The buffer of `stdin` would keep a second line for the next question.
+    let mut byte = [0];
+    while rustix::io::read(io::stdin(), &mut byte).map_err(|error| failed(error.into()))? == 1
+        && byte != *b"\n"
+    {
+        typed.extend(byte);
+    }
+    let answer = typed.trim_ascii().to_ascii_lowercase();
+    Ok(answer == b"y" || answer == b"yes")
+}
+
+/// Asks for a new passphrase, and then for the same again. `None` if she gives an empty one.
+pub fn new_passphrase() -> Result<Option<Zeroizing<String>>> {
+    for _ in 0..ATTEMPTS {
+        let first = hidden("New passphrase: ").map_err(failed)?;
+        if first.is_empty() {
+            return Ok(None);
+        }
+        if first == hidden("The same again: ").map_err(failed)? {
+            return Ok(Some(first));
+        }
+        tell("The two passphrases differ.");
+    }
+    Err(no_passphrase())
+}
+
+pub fn no_passphrase() -> Error {
+    let message = "No passphrase was chosen, so nothing was created.";
+    Error::new(Code::NotConfirmed, message)
+}
+
+/// Reads a line that the terminal does not show.
+pub fn hidden(prompt: &str) -> io::Result<Zeroizing<String>> {
+    progress::clear();
+    let _echo = EchoGuard::start();
+    rpassword::prompt_password(prompt).map(Zeroizing::new)
+}
+
+/// Prints a line that leads to a question.
+pub fn tell(line: &str) {
+    progress::clear();
+    // A closed standard error must not stop the command.
+    let _ = writeln!(io::stderr(), "{line}");
+}
+
+pub fn failed(error: io::Error) -> Error {
+    Error::file("the terminal".as_ref(), error)
+}

@@ -1,0 +1,187 @@
+//! The recipe of `docs/getting-started/you-and-your-agents.md`, and the key that only she can use.
+
+use git_quorum_forge::testing::Gitea;
+use serde_json::json;
+use testutils::fixtures::team::{app, soon};
+use testutils::session::page;
+use testutils::world::{Seat, World, id};
+
+use super::review::{QUESTION, response, save, send};
+use super::terminal::Terminal;
+use crate::e2e::watchers::Stop;
+
+const PASSPHRASE: &str = "correct horse";
+
+/// Returns the commands of the recipe that have this name in their prompts.
+fn commands(name: &str) -> Vec<String> {
+    let text = page("docs/getting-started/you-and-your-agents.md");
+    let lines = text
+        .lines()
+        .filter_map(|it| it.strip_prefix(name)?.strip_prefix("$ "));
+    Vec::from_iter(lines.map(|it| it.trim().replace("make test", "test -s hello")))
+}
+
+fn choose_passphrase(terminal: &mut Terminal) {
+    for prompt in ["New passphrase: ", "The same again: "] {
+        terminal.until(prompt);
+        terminal.type_line(PASSPHRASE);
+    }
+}
+
+fn directory_of(app: &Seat, member: &str) -> Seat {
+    app.at(app.dir.with_file_name(format!("app-{member}")))
+}
+
+/// Follows the recipe in a plain clone. `prepare` runs before the watcher starts.
+fn follow(app: &Seat, prepare: impl Fn()) {
+    let _stop = Stop(app);
+    let [new, watch, review] = &commands("ann")[..] else {
+        panic!("she has three commands");
+    };
+    let [propose] = &commands("coder")[..] else {
+        panic!("her agent has one");
+    };
+    let mut terminal = Terminal::start(app, new);
+    choose_passphrase(&mut terminal);
+    terminal.until("Back up ");
+    assert_eq!(terminal.status(), 0);
+    prepare();
+    app.works(watch);
+
+    let coder = directory_of(app, "coder");
+    coder.works("git switch -qc hello");
+    coder.commit("hello", "Hello\n");
+    let change = id(&coder.no(8, "PENDING", &["propose", "--wait", "--timeout", "0"])["data"]);
+
+    // Her agent cannot approve, and no hint shows it how. What needs no signature works.
+    let ann = directory_of(app, "ann");
+    let refused = ann.no(1, "PASSPHRASE", &["approve", &change]).to_string();
+    assert!(
+        !refused.contains("ssh-add") && !refused.contains("GIT_QUORUM_PASS"),
+        "{refused}"
+    );
+    for command in [
+        "sync",
+        "next",
+        "next --wait --timeout 0",
+        "team watch --once --as ann",
+    ] {
+        let mut terminal = Terminal::start(&ann, &format!("git quorum {command}"));
+        assert_eq!(terminal.status(), 0, "{command}: {}", terminal.unread());
+    }
+
+    // Outside of her worktree, no variable unlocks her key.
+    let mut terminal = Terminal::start(&app.with("GIT_QUORUM_PASSPHRASE", PASSPHRASE), review);
+    let site = terminal.page();
+    save(&site, &change, "approve", "Thanks.", &json!([]));
+    let asking = send(&site, "sign", "", &json!(null));
+    terminal.until(&format!("as ann? {QUESTION}"));
+    terminal.type_line("y");
+    terminal.until("Passphrase for ");
+    terminal.type_line(PASSPHRASE);
+    assert!(response(asking).contains("Signed 1 review."));
+    assert_eq!(terminal.status(), 0);
+
+    let landed = coder.works(propose);
+    assert!(landed.contains("approved by ann; tests passed"), "{landed}");
+    assert!(landed.contains("| Thanks."), "{landed}");
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_script, has_landlock)),
+    ignore = "needs script and Landlock"
+)]
+fn four_commands_land_the_first_change_of_her_agent_without_a_forge() {
+    let app = app();
+    app.works("git remote remove origin");
+    follow(&app, || ());
+    assert_eq!(app.git(&["show", "main:hello"]), "Hello");
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_script, has_landlock, has_gitea)),
+    ignore = "needs script, Landlock and gitea"
+)]
+fn on_gitea_only_the_credential_of_the_box_moves_main() {
+    let gitea = Gitea::shared("");
+    let project = gitea.user("ann").create_numbered_project("app");
+    let machine = gitea.user("box");
+    project.add_collaborator(&machine, "write");
+    let rule = json!({
+        "rule_name": "main",
+        "enable_push": true,
+        "enable_push_whitelist": true,
+        "push_whitelist_usernames": ["box"],
+    });
+    project
+        .owner
+        .api("POST", &project.path("/branch_protections"), rule);
+
+    // Her credential is in a helper of her user, as on a laptop.
+    let world = World::new();
+    let own = project.clone_url(&project.owner);
+    let app = world.seat("app", &own);
+    let address = format!("http://{}", own.split_once('@').unwrap().1);
+    app.works(&format!(
+        "echo '{own}' >~/.git-credentials && git config --global credential.helper store && \
+         git remote set-url origin '{address}'"
+    ));
+    follow(&app, || {
+        for command in commands("forge") {
+            app.works(&command.replace(
+                "https://box:TOKEN@forge.example",
+                &project.clone_url(&machine),
+            ));
+        }
+    });
+    let has_landed = || app.sh("git fetch -q && git show origin/main:hello").code == 0;
+    soon(has_landed, String::new);
+    let bypass = "git commit -q --allow-empty -m Mine && git push --no-verify origin HEAD:main";
+    let coder = directory_of(&app, "coder");
+    coder.works("git fetch -q && git switch -qc other origin/main");
+    assert!(coder.sh(bypass).err.contains("protected branch"));
+}
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn a_key_without_a_passphrase_gets_a_warning_and_stays_in_her_worktree() {
+    let app = app();
+    let new = "git quorum team new box --approver ann --author coder --approvals 1 --no-passphrase";
+    let mut terminal = Terminal::start(&app, new);
+    terminal.until("The key of ann has no passphrase");
+    assert_eq!(terminal.status(), 0);
+    for options in ["", "--as ann"] {
+        let coder = directory_of(&app, "coder");
+        let mut terminal = Terminal::start(&coder, &format!("git quorum review {options}"));
+        terminal.until("used only in her own working tree");
+        assert_ne!(terminal.status(), 0);
+    }
+    let mut terminal = Terminal::start(&directory_of(&app, "ann"), "git quorum review");
+    terminal.until("No change waits for you");
+}
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn only_the_request_of_an_approver_at_a_terminal_asks_for_a_passphrase() {
+    let app = app();
+    let is_encrypted = |name: &str| {
+        let key = app.git(&["config", "quorum.requestedKey"]);
+        assert!(key.ends_with(name), "{key}");
+        app.sh(&format!("ssh-keygen -y -P '' -f '{key}'")).code != 0
+    };
+    let mut terminal = Terminal::start(&app, "git quorum join --as ann --request --approver");
+    choose_passphrase(&mut terminal);
+    assert_eq!(terminal.status(), 0);
+    assert!(is_encrypted("ann"));
+    for (name, rest) in [
+        ("ben", "--approver | cat"),
+        ("cy", "--approver --json"),
+        ("di", "--author"),
+    ] {
+        let line = format!("git quorum join --as {name} --request {rest}");
+        assert_eq!(Terminal::start(&app, &line).status(), 0);
+        assert!(!is_encrypted(name));
+    }
+}
