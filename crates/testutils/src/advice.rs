@@ -16,6 +16,7 @@ static PARSED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
 /// Fails unless the program's parser accepts each of its commands in the advice of a run.
 pub fn assert_commands_parse(run: &Run) {
+    assert_tasks_have_commands(run);
     for advice in advice_of(run) {
         for command in finder::commands_in(&advice) {
             // The finder ends a command at a comma, also inside a quoted argument.
@@ -31,6 +32,28 @@ pub fn assert_commands_parse(run: &Run) {
                 assert_eq!(usage_error(&arguments), None, "{advice}");
                 PARSED.lock().unwrap().insert(shape);
             }
+        }
+    }
+}
+
+/// Fails unless the `command` of each task is one line for a shell, which has no prose and withdraws
+/// nothing (`ledger-spec/duties.md`, "Tasks and floods").
+fn assert_tasks_have_commands(run: &Run) {
+    let Ok(envelope) = serde_json::from_str::<Value>(&run.out) else {
+        return;
+    };
+    let data = &envelope["data"];
+    let lists = [&data["tasks"]["shown"], &data["due"]["tasks"]["shown"]];
+    let tasks = lists.into_iter().filter_map(Value::as_array).flatten();
+    for task in tasks.chain([&data["next_task"]]) {
+        let Some(line) = task["command"].as_str() else {
+            continue;
+        };
+        assert!(!line.contains(['\n', '`']), "{task}");
+        for command in line.split("; ").flat_map(|it| it.split(" && ")) {
+            let program = command.split(' ').find(|word| !word.contains('='));
+            assert_eq!(program, Some("git"), "{task}");
+            assert!(!command.contains("quorum withdraw"), "{task}");
         }
     }
 }

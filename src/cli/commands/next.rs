@@ -20,6 +20,7 @@ use git_quorum_team::client::changes::state::next::{
     Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of,
 };
 use git_quorum_team::client::changes::state::outvotable::Outvotable;
+use git_quorum_team::client::changes::state::proposal::ProposalView;
 use git_quorum_team::client::excerpt::start_with_quotations;
 use git_quorum_team::client::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
 use git_quorum_team::client::session::watch_mark::{Mark, is_watching};
@@ -51,6 +52,9 @@ const REASON_CHARS: usize = 60;
 
 /// The longest reason why a change must be proposed again, in characters.
 const CONFLICT_CHARS: usize = 300;
+
+/// How many of her own changes a member without tasks is told of.
+const OWN_SHOWN: usize = 2;
 
 /// How many new tasks a wait lists.
 const NEW_TASKS_SHOWN: usize = 6;
@@ -114,6 +118,10 @@ pub struct Listed {
     /// The member's changes that wait for the change that they are built on. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     stacked: Vec<ListedStack>,
+    /// The member's open changes, and whom each waits for. Absent if there are none, beside tasks,
+    /// and in `prime`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    own: Vec<OwnChange>,
     /// What needs the owner, the most urgent first. Absent unless this is her clone.
     #[serde(skip_serializing_if = "Option::is_none")]
     for_owner: Option<Bounded<ListedNeed>>,
@@ -142,6 +150,15 @@ struct ListedStack {
     waits_for: EntryId,
 }
 
+/// An open change of the member.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+struct OwnChange {
+    /// The id of its first version.
+    change_id: EntryId,
+    /// What it waits for, and from whom, in the words of `status`.
+    waits_for: String,
+}
+
 /// Something that a member can do now, and how.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct ListedTask {
@@ -150,8 +167,11 @@ pub struct ListedTask {
     /// The pull request of the proposal. Absent if it has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     request: Option<RequestView>,
-    /// The exact command. Words in capitals are yours to fill in.
+    /// One line for a shell. Words in capitals are yours to fill in.
     command: String,
+    /// The command in a sentence, with what you do before or after it. Absent if it needs no words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    advice: Option<String>,
     /// What the command deletes or drops. Absent if it does neither.
     #[serde(skip_serializing_if = "Option::is_none")]
     warning: Option<String>,
@@ -184,6 +204,7 @@ impl Listed {
             waiting: agenda.waiting,
             stacked: stacked.collect(),
             dormant: None,
+            own: Vec::new(),
             for_owner: None,
             forge_branches: Vec::new(),
             state: None,
@@ -191,6 +212,28 @@ impl Listed {
             feedback: Feedback::default(),
             is_synced: false,
         }
+    }
+
+    /// Adds what the member's own changes wait for, so that she needs no `status` to learn that.
+    fn add_own(&mut self, open: &[ProposalView]) {
+        for view in open {
+            if view.proposer == self.member
+                && view.parts.is_empty()
+                && let Some(waits_for) = texts::proposal::waits_for(view)
+            {
+                let change_id = view.change_id;
+                self.own.push(OwnChange {
+                    change_id,
+                    waits_for,
+                });
+            }
+        }
+    }
+
+    /// Says what her first changes wait for.
+    fn own_text(&self) -> impl Iterator<Item = String> {
+        let shown = self.own.iter().take(OWN_SHOWN);
+        shown.map(|it| format!("your {} {}", it.change_id.short(), it.waits_for))
     }
 
     /// Adds the pull request of each task that has one.
@@ -253,7 +296,19 @@ impl Listed {
 
 pub fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> ListedTask {
     let hint = hints::step(&task.step);
-    let command = hint.command.unwrap_or(hint.text);
+    let show = format!("git quorum show {}", task.change_id.short());
+    let (command, words) = match (&task.step, hint.command) {
+        // Only its author can say that she has given a proposal up.
+        (NextStep::Withdraw(_), Some(withdraw)) => {
+            let words =
+                format!("repeat the command that made it, and close the old one: {withdraw}");
+            (show, words)
+        }
+        (NextStep::Repeat(repeat), Some(command)) => (command, hints::repeat_advice(*repeat)),
+        (NextStep::CatchUp { .. } | NextStep::Do(_), Some(command)) => (command, hint.text),
+        (_, Some(command)) => (command.clone(), command),
+        (_, None) => (show, hint.text),
+    };
     let outvotable = match task.kind {
         TaskKind::Revise => outvotable.get(&task.proposal).cloned(),
         _ => None,
@@ -261,6 +316,7 @@ pub fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> L
     ListedTask {
         task,
         request: None,
+        advice: Some(words).filter(|it| *it != command),
         command,
         warning: hint.warning.or(outvotable.as_ref().map(Outvotable::choice)),
         outvotable,
@@ -320,6 +376,11 @@ pub fn run(args: NextArgs) -> CommandResult {
     let mut answer = found.map(|agenda| Listed::of(agenda, &outvotable));
     answer.view.is_synced = is_on_terminal;
     answer.view.add_requests(&requests);
+    if answer.view.tasks.shown.is_empty() && answer.view.waiting > 0 {
+        answer
+            .view
+            .add_own(&session.open_proposals(usize::MAX)?.shown);
+    }
     answer.view.add_charters(&session.loaded.tally);
     answer.view.dormant = NonZeroUsize::new(session.dormant_count(Some(&answer.view.member)));
     answer.view.forge_branches = session.forge_branches()?;
@@ -388,6 +449,9 @@ fn wait(args: NextArgs) -> CommandResult {
         ..Listed::of(found.view.agenda, &waited.outvotable)
     };
     listed.add_requests(&waited.requests);
+    if listed.tasks.shown.is_empty() {
+        listed.add_own(&waited.open);
+    }
     let mut text = String::new();
     for message in feedback::lines(&listed.feedback) {
         text += &format!("{}\n", message.plain());
@@ -450,12 +514,16 @@ fn inbox_text(listed: &Listed) -> String {
         } else if !news.landed.is_empty() {
             rest.push("none of your changes is open".to_owned());
         }
+        rest.extend(listed.own_text());
         rest.extend(waiting_text(listed.waiting.saturating_sub(news.own_open)));
         if news.is_landing_left {
             rest.push("a decided change has yet to land".to_owned());
         }
         if news.was_idle {
             rest.push("the team was idle".to_owned());
+        } else if news.own_open == 0 && !news.landed.is_empty() {
+            // Agents took the landing of their own work for the end of their loop.
+            rest.push("others may still need your reviews".to_owned());
         }
     } else if listed.tasks.more > 0 {
         rest.insert(0, format!("… and {} more", listed.tasks.more));
@@ -502,6 +570,9 @@ fn tasks_text(listed: &Listed, room: usize) -> Text {
     if tasks.shown.is_empty() {
         let others = waiting.map_or(String::new(), |waiting| format!("; {waiting}"));
         let mut line = format!("nothing waits for {} here{others}", listed.member);
+        for own in listed.own_text() {
+            line += &format!("; {own}");
+        }
         if !listed.is_synced {
             line += "; to fetch what is new: git quorum sync";
         }
@@ -596,18 +667,11 @@ fn reason_text(task: &Task, longest: usize) -> String {
 
 /// The command of a task, with what the member does before or after it.
 pub fn advice(listed: &ListedTask) -> String {
-    let ListedTask { task, command, .. } = listed;
     if let Some(outvotable) = &listed.outvotable {
         return outvotable.choice();
     }
-    match &task.step {
-        NextStep::Repeat(repeat) => hints::repeat_advice(*repeat),
-        NextStep::CatchUp { .. } => hints::step(&task.step).text,
-        NextStep::Withdraw(_) if task.kind == TaskKind::ProposeAgain => {
-            format!("repeat the command that made it, and close the old one: {command}")
-        }
-        _ => command.clone(),
-    }
+    let words = listed.advice.as_ref().unwrap_or(&listed.command);
+    words.replace('\n', "\n  ")
 }
 
 /// The lines below a task.

@@ -12,10 +12,13 @@ use git_quorum_team::client::changes::proposing::branch_change::{
     Head, pin_target, stopped_halfway,
 };
 use git_quorum_team::client::changes::proposing::owners_override::OwnersOverride;
+use git_quorum_team::client::changes::proposing::plan_view::{LeftBehind, PlanView};
 use git_quorum_team::client::changes::proposing::propose::{
     Propose, ProposeOptions, Proposed, Target, submit,
 };
-use git_quorum_team::client::changes::proposing::propose_branch::{NewCommits, propose_branch};
+use git_quorum_team::client::changes::proposing::propose_branch::{
+    NewCommits, plan_branch, propose_branch,
+};
 use git_quorum_team::client::changes::state::origins::Origins;
 use git_quorum_team::client::changes::state::pending::record_owed;
 use git_quorum_team::client::changes::state::progress::Stage;
@@ -25,7 +28,11 @@ use git_quorum_team::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use git_quorum_team::client::session::author::with_proposer;
-use git_quorum_team::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions};
+use git_quorum_team::client::{
+    Answer, Code, Context, NextStep, Note, Outcome, Session, WriteOptions,
+};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::next_task::waits_for_others;
 use crate::cli::feedback;
@@ -47,9 +54,10 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 
 /// Propose a commit for a protected branch.
 ///
-/// The command signs the proposal, approves it, and pushes it. It signs no approval or override if the
-/// change has undecided commits of another member that you have not approved. Read it with `show`, and
-/// approve it then. --wait returns at once for that (9).
+/// The command signs the proposal, approves it, and pushes it. Undecided commits of another member
+/// become part of your change only with --keep-commits or --revive. It then signs no approval or
+/// override unless you have approved them. Read the change with `show`, and approve it then. --wait
+/// returns at once for that (9).
 ///
 /// If the branch has moved and Git merges cleanly, the command builds that merge; the working tree
 /// stays as it is. A conflict has exit status 4. So do an amended commit that has landed, work on
@@ -61,14 +69,15 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 /// messages become the description.
 ///
 /// A commit that is built on an open proposal is stacked, and lands after that one. From format 5 on,
-/// it is public at once, so members review all changes of a stack together. After you have rebased a
-/// stack, proposing its top proposes your changes below it again too. In earlier formats, nothing is
-/// signed until the lower change is decided.
+/// it is public at once, so members review all changes of a stack together. In earlier formats,
+/// nothing is signed until the lower change is decided.
 ///
-/// New commits revise your change instead if it has a rejection or a failed check and you repeat
-/// its title, or if it cannot land and you give no title. With --replaces, the new proposal takes
-/// the place of an earlier proposal of yours. One entry withdraws the old proposal and makes the
-/// new one.
+/// The command plans the whole branch. It revises each change that you have amended, rebased, split or
+/// folded, and names each one that the branch no longer has. --dry-run prints that plan.
+///
+/// New commits on top are a new change. They revise the top change instead if that has a rejection or
+/// a failed check and you repeat its title, or if it cannot land and you give no title. --replaces and
+/// --new say which you mean. One entry withdraws the old proposal and makes the new one.
 ///
 /// With --wait, the command returns when the change has landed (exit status 0). It returns earlier
 /// if a member objects or a check fails (6), the time is over (8), or the change needs the owner
@@ -94,6 +103,12 @@ pub struct ProposeArgs {
     /// its id are enough. Implies --merge, unless that proposal rewrites history.
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
+    /// Make the commits at the top of the branch a new change, and leave its last change as it is.
+    #[arg(long, conflicts_with = "replaces")]
+    new: bool,
+    /// Print what would become of each change of the branch. Signs nothing, and runs no hook.
+    #[arg(long, conflicts_with_all = ["wait", "rewrite", "delete", "overrides"])]
+    dry_run: bool,
     /// A title for reviewers: one line, at most 200 bytes
     /// [default: the title of the replaced change, or the subject of a commit]. After `start`, a
     /// single commit keeps its subject.
@@ -172,6 +187,10 @@ pub const EXAMPLES: Examples = &[
         "Propose HEAD in place of your proposal 1f3a, after a review.",
     ),
     (
+        "git quorum propose --dry-run",
+        "Show which changes of your branch would be kept, revised or new.",
+    ),
+    (
         "git quorum propose v1.0 --onto refs/tags/v1.0 -m 'Release 1.0' -F notes.md",
         "Propose a protected tag, described in a file.",
     ),
@@ -181,7 +200,21 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Proposed, WithPanel<Awaited>>();
+/// What was proposed, and what became of the other changes of the branch.
+#[derive(Debug, Serialize, JsonSchema)]
+struct ProposedBranch {
+    #[serde(flatten)]
+    proposed: Proposed,
+    #[serde(flatten)]
+    plan: PlanView,
+}
+
+pub const DATA: Data = Data::Schema(|generator| {
+    let signed = generator.subschema_for::<ProposedBranch>();
+    let awaited = generator.subschema_for::<WithPanel<Awaited>>();
+    let planned = generator.subschema_for::<PlanView>();
+    schemars::json_schema!({"anyOf": [signed, awaited, planned]})
+});
 
 pub fn run(args: ProposeArgs) -> CommandResult {
     let has_text = args.description.is_some() || args.file.is_some();
@@ -217,6 +250,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     options.asks_owner = args.ask_owner || owner.is_some();
     options.joins_queue = args.wait && !args.overrides;
     options.merges_if_moved = true;
+    options.is_new = args.new;
     if args.wait {
         let repo = shell::open_repo()?;
         let order = ProposeWait {
@@ -234,6 +268,21 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         return Err(stopped_halfway().into());
     }
     let session = Session::open(repo, &context)?;
+    if args.dry_run
+        && let Some(head) = &head
+    {
+        let (plan, _) = with_proposer(session, &context, &write, |writer| {
+            plan_branch(
+                writer,
+                &context,
+                head,
+                &request,
+                &options,
+                NewCommits::Stack,
+            )
+        })?;
+        return print_plan(plan);
+    }
     let (submitted, mut writer) = with_proposer(session, &context, &write, |writer| match &head {
         Some(head) => propose_branch(
             writer,
@@ -249,6 +298,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         owner.sign(submitted.id, request.text.as_deref())?;
         writer.workspace_mut().session.reload()?;
     }
+    let plan = submitted.plan.clone();
     let mut answer = submitted.answer(&writer)?;
     let session = writer.session();
     answer.view.proposal = Origins::of(session)?.label(answer.view.proposal);
@@ -259,7 +309,22 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     }
     let line =
         landed_commit_text(session, &answer.view).unwrap_or_else(|| commit_text(&answer.view));
-    reply(answer, |it| text_with(it, &line), never)
+    let text = |it: &ProposedBranch| {
+        let lower = it.plan.touched_lines().into_iter().map(Text::from);
+        Text::lines(lower.chain([text_with(&it.proposed, &line)]))
+    };
+    reply(
+        answer.map(|proposed| ProposedBranch { proposed, plan }),
+        text,
+        never,
+    )
+}
+
+fn print_plan(plan: PlanView) -> CommandResult {
+    let warnings = Vec::from_iter(plan.left_behind.iter().map(LeftBehind::warning));
+    let answer = Answer::yes(plan).notes(warnings.into_iter().map(Note::ToDo));
+    let text = |it: &PlanView| Text::lines(it.levels.iter().map(|level| Text::from(level.line())));
+    reply(answer, text, never)
 }
 
 fn run_and_wait(

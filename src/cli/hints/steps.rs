@@ -575,8 +575,9 @@ pub fn repeat_advice(repeat: Repeat) -> String {
         Replacement::Revised | Replacement::RevisedRewrite => {
             format!("commit the revision, then: {command}")
         }
-        Replacement::MergedByHand { .. } => format!(
-            "{command}; resolve the conflicts and commit, then: git quorum propose --replaces {}",
+        Replacement::MergedByHand { commit, onto } => format!(
+            "{}; resolve the conflicts and commit, then: git quorum propose --replaces {}",
+            merge_command(commit, onto),
             repeat.proposal.short()
         ),
         _ => command,

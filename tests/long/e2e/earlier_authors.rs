@@ -13,7 +13,7 @@ fn an_author_cannot_approve_her_code_in_the_proposal_of_another_member() {
     propose(carol, "src/crypto/key");
     bob.sync();
     let commit = carol.git(&["rev-parse", "HEAD"]);
-    let second = id(&bob.ok(&["propose", &commit, "-m", "Keys"]));
+    let second = id(&bob.ok(&["propose", &commit, "--revive", "-m", "Keys"]));
     carol.approve(&second);
     let shown = carol.ok(&["status", &second]);
     assert_eq!(condition(&shown, "crypto")["satisfied"], false);

@@ -312,7 +312,7 @@ fn a_lost_proposal_that_conflicts_is_merged_by_hand_as_the_next_step_says() {
     let reason = format!("conflicts with {other}, which has landed, in shared");
     assert_eq!(task["reason"], reason, "{task}");
     let text = bob.run(&["next"]).out;
-    let propose = format!("then: git quorum propose --replaces {}\n", &two[..12]);
+    let propose = format!("&& git quorum propose --replaces {}\n", &two[..12]);
     assert!(text.ends_with(&propose), "{text}");
     let merge = task["command"].as_str().unwrap();
     let mut shell = bob.world.command("sh", &bob.dir);

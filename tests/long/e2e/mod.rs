@@ -55,6 +55,7 @@ mod panel;
 mod patch;
 mod people;
 mod people_and_a_box;
+mod plans;
 mod polls;
 mod propose_wait;
 mod protection;

@@ -177,7 +177,9 @@ fn the_author_is_told_how_to_go_on_after_the_lower_change_is_replaced() {
         format!("{} was replaced by {}", &lower[..12], &revised[..12])
     );
     assert!(run_command(alice, &task).contains(&format!("in place of {}", &upper[..12])));
-    let moved = alice.ok(&["propose", "--replaces", &upper]);
+    // The task has moved her own branch, and has not proposed its last commit.
+    assert_eq!(alice.git(&["branch", "--show-current"]), "topic");
+    let moved = alice.ok(&["propose", "HEAD~", "--replaces", &upper]);
     assert_eq!(moved["proposal"]["stack"], json!({"waits_for": revised}));
     assert_eq!(
         alice.ok(&["status", &upper])["proposal"]["replaced_by"],
@@ -243,7 +245,10 @@ fn a_change_on_the_proposal_of_another_member_waits_unless_its_commits_are_kept(
     let upper = go_on(bob, "b", &[]);
     assert_eq!(upper["proposal"]["stack"]["waits_for"], lower);
     bob.ok(&["reject", &lower, "-m", "no"]);
-    assert!(only_task(bob)["reason"].to_string().contains("is rejected"));
+    // Only Alice can end that wait, so it is no task.
+    assert!(bob.ok(&["next"])["tasks"]["shown"][0].is_null());
+    let stack = &bob.ok(&["status", &id(&upper)])["proposal"]["stack"];
+    assert!(stack["obstacle"].to_string().contains("is rejected"));
 
     let whole = id(&bob.ok(&["propose", "-m", "b", "--keep-commits"]));
     assert_eq!(id(&bob.ok(&["status", &id(&upper)])), whole);

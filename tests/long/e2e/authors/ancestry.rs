@@ -377,8 +377,9 @@ fn nobody_waits_for_a_copy_of_her_own_commit_or_stops_at_it() {
                 alice.git(&["reflog", "expire", "--expire=now", "--all"]);
             }
             take_branch(dave, alice);
-            dave.ok(&["withdraw", &propose(dave, &["-m", "Withdrawn copy"])]);
-            propose(dave, &["-m", "Open copy"]);
+            let copy = |title| propose(dave, &["--keep-commits", "-m", title]);
+            dave.ok(&["withdraw", &copy("Withdrawn copy")]);
+            copy("Open copy");
             alice.commit("b", "1");
             let revision = propose(alice, &[&options[0], &options[1]]);
             assert_eq!(trio.files_of(&revision), json!(["a", "b"]));

@@ -164,7 +164,7 @@ fn the_advice_of_next_does_not_bring_back_a_file_of_a_squashed_change() {
     assert_has(&run(&solo, "upper", "propose --wait"), "status 4");
     let told = run(&solo, "upper", "next");
     let advice = command_in(&told, "git rebase --onto");
-    let rebase = advice.split(';').next().unwrap();
+    let rebase = advice.split(" && ").next().unwrap();
     solo.works(&format!(
         "cd ../upper && {rebase} -X theirs && git quorum propose --wait"
     ));

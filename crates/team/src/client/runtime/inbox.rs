@@ -99,6 +99,8 @@ pub struct WaitResult {
     pub news: News,
     /// What others have written about the member's changes.
     pub feedback: Feedback,
+    /// The open proposals at its end.
+    pub open: Vec<ProposalView>,
 }
 
 /// Waits until the member has a new task that needs judgement, until the last of her open changes
@@ -207,6 +209,7 @@ fn until_news(
             requests,
             news,
             feedback,
+            open,
         }))
     })
 }

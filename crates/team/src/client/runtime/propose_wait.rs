@@ -17,6 +17,7 @@ use crate::client::changes::checks::retry::ask_for_retry;
 use crate::client::changes::checks::test_result::KnownEntries;
 use crate::client::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
 use crate::client::changes::proposing::owners_override::OwnersOverride;
+use crate::client::changes::proposing::plan_view::PlanView;
 use crate::client::changes::proposing::propose::{Propose, ProposeOptions, submit};
 use crate::client::changes::proposing::propose_branch::{NewCommits, propose_branch};
 use crate::client::changes::reviewing::feedback::Feedback;
@@ -70,6 +71,8 @@ pub struct Awaited {
     /// changes that it conflicts with. Absent if there is nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    #[serde(flatten)]
+    pub plan: PlanView,
     /// Why syncs fail. Absent if the last one worked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
@@ -116,6 +119,7 @@ pub fn propose_and_wait(
             known,
             has_synced,
             warnings,
+            plan,
         } = match proposed {
             // A plain `git fetch` takes none of our locks. The next attempt finds what this one signed.
             Err(error) if error.code == Code::RefMoved && repetitions < REPETITIONS => {
@@ -127,6 +131,9 @@ pub fn propose_and_wait(
             }
             proposed => proposed?,
         };
+        for line in plan.touched_lines() {
+            warn(&line);
+        }
         for warning in warnings {
             if !all_warnings.contains(&warning) {
                 warn(&warning);
@@ -145,6 +152,7 @@ pub fn propose_and_wait(
             };
             follow(repo, (context, write), (id, waiting), &mut report)
         })?;
+        followed.view.plan = plan;
         known.mark(&mut followed.view.progress.results);
         let may_repeat = head.is_some() && order.request.replaces.is_none();
         if !followed.view.progress.is_repeatable
@@ -214,6 +222,7 @@ struct Proposal {
     /// Whether the service has all entries of the author, and the fetch left nothing to report.
     has_synced: bool,
     warnings: Vec<String>,
+    plan: PlanView,
 }
 
 /// Proposes, unless the change exists already. The key is free afterwards.
@@ -230,7 +239,7 @@ fn propose(
         let submitted = match head {
             Some(head) => {
                 propose_branch(writer, context, head, request, options, NewCommits::Replace)
-                    .map_err(|error| advise(writer.session(), head, error))?
+                    .map_err(|error| advise(writer.session(), head, request, error))?
             }
             None => submit(writer, context, request, options)?,
         };
@@ -246,14 +255,18 @@ fn propose(
             known,
             has_synced,
             warnings: submitted.warnings(writer.session()),
+            plan: submitted.plan,
         })
     })?;
     Ok(proposed)
 }
 
 /// Makes the advice after an error fit an author who stays on one branch and repeats one command.
-fn advise(session: &Session, head: &Head, error: Error) -> Error {
-    let mut error = error.map_next(NextStep::on_own_branch);
+fn advise(session: &Session, head: &Head, request: &Propose, mut error: Error) -> Error {
+    // That command would lack the change that she has named.
+    if request.replaces.is_none() {
+        error = error.map_next(NextStep::on_own_branch);
+    }
     if error.code != Code::NothingToPropose {
         return error;
     }
@@ -363,6 +376,7 @@ fn follow(
             newer_commits: None,
             not_moved: None,
             warnings: Vec::new(),
+            plan: PlanView::default(),
             outage: step.outage,
         };
         notes.extend(step.member.daily_notes(step.member.name.as_ref()));

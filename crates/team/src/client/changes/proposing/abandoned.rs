@@ -11,7 +11,6 @@ use super::copies::is_by_another;
 use super::rewrites::commits_before_rewrites;
 use super::stack_files::{Lower, StackFiles, Stage, stacked_id};
 use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::stacks::is_below;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::{Code, Error, NextStep, Result, Session};
 
@@ -29,6 +28,34 @@ impl Branch {
         self.await_revisions(session, name)?;
         self.sort_changes();
         Ok(self)
+    }
+
+    /// Makes the branch wait for the rejected and conflicting changes below it, like for open ones.
+    /// Otherwise their commits would become part of a change that other members approve. One of the
+    /// `revised` changes may have them already.
+    pub(super) fn stay_above_lost(
+        &mut self,
+        session: &Session,
+        member: &MemberName,
+        revised: &[EntryId],
+    ) -> Result<()> {
+        let tally = &session.loaded.tally;
+        for lost in std::mem::take(&mut self.lost) {
+            let is_foreign = is_by_another(tally, lost.id, member);
+            if lost.commit == self.tip
+                || (tally.is_for_forge(lost.id) && !is_foreign)
+                || any_brings(session, revised, &lost)?
+            {
+                continue;
+            }
+            if revision_of(session, lost.id)?.is_none() {
+                self.open.push(lost);
+            } else if is_foreign {
+                self.withdrawn.push(lost);
+            }
+        }
+        self.sort_changes();
+        Ok(())
     }
 
     /// Adds the member's stacked changes that she has withdrawn or replaced.
@@ -148,6 +175,9 @@ impl Candidate<'_> {
             if commits.iter().any(|it| self.branch.commits.contains(it)) {
                 return Ok(false);
             }
+            if self.replaces.contains(&revision.change_id) && !revision.is_done() {
+                return Ok(false);
+            }
             // Nobody revises that change any more.
             if revision.is_done() {
                 return Ok(true);
@@ -161,21 +191,9 @@ impl Candidate<'_> {
         let tally = &self.session.loaded.tally;
         let withdrawn = self.branch.withdrawn.iter();
         let named = withdrawn.filter(|it| it.commit == self.branch.tip);
-        for id in self.revises.iter().copied().chain(named.map(|it| it.id)) {
-            if id == old.id || replaced_changes(tally, id).any(|it| it == old.id) {
-                return Ok(true);
-            }
-            // A private stacked change has only its own commits, and waits for those below.
-            if tally.proposal(id).is_none() {
-                continue;
-            }
-            for commit in self.session.commits_of(id)? {
-                if brings(self.session, id, commit, old)? {
-                    return Ok(true);
-                }
-            }
-        }
-        Ok(false)
+        let asked = Vec::from_iter(self.revises.iter().copied().chain(named.map(|it| it.id)));
+        let has_replaced_it = |id: &EntryId| replaced_changes(tally, *id).any(|it| it == old.id);
+        Ok(asked.iter().any(has_replaced_it) || any_brings(self.session, &asked, old)?)
     }
 
     /// Another member's copy does not take back the author's own withdrawal.
@@ -189,7 +207,7 @@ impl Candidate<'_> {
     /// Returns the commit of the open change that the rest of the branch belongs on, if there is one.
     fn new_base(&self, old: &Lower, revision: Option<&ProposalView>) -> Result<Option<Oid>> {
         if let Some(revision) = revision
-            && revision.is_under_way()
+            && (revision.is_under_way() || revision.state.is_lost())
             && let Some(&commit) = self.session.commits_of(revision.change_id)?.first()
             && self.session.loaded.objects().contains(commit)?
         {
@@ -223,17 +241,37 @@ impl Candidate<'_> {
 }
 
 /// Returns whether a change that ends at `commit` would bring the commits of a withdrawn one. A stacked
-/// proposal never brings those below it.
+/// proposal never brings those below it, in any of their versions.
 fn brings(session: &Session, change: EntryId, commit: Oid, old: &Lower) -> Result<bool> {
-    Ok(!is_below(&session.loaded.tally, old.id, change)
-        && session.has_ancestor(commit, old.commit)?)
+    let tally = &session.loaded.tally;
+    let has_it = |lower| lower == old.id || replaced_changes(tally, lower).any(|it| it == old.id);
+    let is_below = tally.changes_below(change).any(has_it);
+    Ok(!is_below && session.has_ancestor(commit, old.commit)?)
 }
 
-/// Returns the change that has replaced a proposal or a stacked change.
+/// Returns whether one of these changes is the old one, or brings its commits.
+fn any_brings(session: &Session, changes: &[EntryId], old: &Lower) -> Result<bool> {
+    if changes.contains(&old.id) {
+        return Ok(true);
+    }
+    // A private stacked change has only its own commits, and waits for those below.
+    let is_public = |id: &&EntryId| session.loaded.tally.proposal(**id).is_some();
+    for &id in changes.iter().filter(is_public) {
+        for commit in session.commits_of(id)? {
+            if brings(session, id, commit, old)? {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}
+
+/// Returns the change that has replaced or repeated a proposal or a stacked change.
 fn revision_of(session: &Session, id: EntryId) -> Result<Option<ProposalView>> {
     let new = match StackFiles::of(session).get(id)?.map(|it| it.stage) {
         Some(Stage::Replaced(new)) => Some(new),
-        _ => session.successor(id),
+        _ if session.loaded.tally.is_withdrawn(id) => session.successor(id),
+        _ => session.change_view(id)?.status.replaced_by,
     };
     new.map(|it| session.change_view(it)).transpose()
 }

@@ -10,7 +10,7 @@ use super::rewrites::{DECISIONS_SEARCHED, is_rewritten_since};
 use super::squash_text::rank_as_title;
 use super::stack_files::{Lower, StackFiles};
 use crate::client::changes::forge::clearance::is_final;
-use crate::client::changes::state::origins::Origins;
+use crate::client::changes::state::former_members::has_lost_its_author;
 use crate::client::changes::state::status::ProposalState;
 use crate::client::error::Result;
 use crate::client::session::Session;
@@ -25,8 +25,10 @@ pub(crate) struct Branch {
     pub commits: Vec<Oid>,
     /// The changes that have landed as other commits, the latest first.
     pub landed: Vec<Lower>,
-    /// The changes that are open or stacked, or that another agent still revises, the latest first.
+    /// The changes that are open or stacked, the latest first.
     pub open: Vec<Lower>,
+    /// The changes that are rejected or in conflict, and that their authors may still revise.
+    pub lost: Vec<Lower>,
     /// The changes that were decided, or replaced by a decided one, and that the commits bring again.
     pub repeated: Vec<Lower>,
     /// The changes that were withdrawn or replaced, the latest first.
@@ -55,6 +57,7 @@ impl Branch {
             commits: vec![tip],
             landed: Vec::new(),
             open: Vec::new(),
+            lost: Vec::new(),
             repeated: Vec::new(),
             withdrawn: Vec::new(),
             dropped: Vec::new(),
@@ -94,7 +97,7 @@ impl Branch {
                 let has_landed = is_decided_within(session, id, from)
                     || (view.state == ProposalState::Contained
                         && !is_only_merged(session, id, commit));
-                if view.is_under_way() || (commit != tip && is_revised_elsewhere(session, id)?) {
+                if view.is_under_way() {
                     branch.open.push(Lower { id, commit });
                 } else if (squashes || is_rebased) && has_landed {
                     branch.landed.push(Lower { id, commit });
@@ -104,6 +107,8 @@ impl Branch {
                     }
                     if tally.is_withdrawn(id) && !is_final(tally, id) {
                         branch.withdrawn.push(Lower { id, commit });
+                    } else if view.state.is_lost() && !has_lost_its_author(tally, id) {
+                        branch.lost.push(Lower { id, commit });
                     }
                 }
             }
@@ -117,13 +122,29 @@ impl Branch {
         if !branch.landed.is_empty() {
             let mut old: Vec<_> = branch.landed.iter().map(|it| it.commit).collect();
             old.push(from);
-            let commits = session.repo.commits_between(&old, tip)?;
-            branch.open.retain(|it| commits.contains(&it.commit));
-            branch.repeated.retain(|it| commits.contains(&it.commit));
-            branch.withdrawn.retain(|it| commits.contains(&it.commit));
-            branch.commits = commits;
+            branch.keep_only(session.repo.commits_between(&old, tip)?);
         }
         Ok(branch)
+    }
+
+    fn keep_only(&mut self, commits: Vec<Oid>) {
+        for changes in [
+            &mut self.open,
+            &mut self.lost,
+            &mut self.repeated,
+            &mut self.withdrawn,
+        ] {
+            changes.retain(|it| commits.contains(&it.commit));
+        }
+        self.commits = commits;
+    }
+
+    /// Leaves out a commit and its history, which belong to a lower level of the plan.
+    pub(super) fn rest_on(&mut self, session: &Session, lower: Oid) -> Result<()> {
+        let mut above = session.repo.commits_between(&[lower], self.tip)?;
+        above.retain(|it| self.commits.contains(it));
+        self.keep_only(above);
+        Ok(())
     }
 
     /// Puts the open and withdrawn changes into the order of their commits.
@@ -207,14 +228,6 @@ impl Branch {
         }
         Ok(None)
     }
-}
-
-/// Returns whether another working tree has yet to land a change or its revision. A branch on top
-/// must wait for that, or it would be rejected for the other agent's faults.
-fn is_revised_elsewhere(session: &Session, id: EntryId) -> Result<bool> {
-    let latest = session.change_view(id)?;
-    Ok((latest.is_under_way() || latest.state.is_lost())
-        && Origins::of(session)?.is_elsewhere(latest.change_id))
 }
 
 /// Returns whether a change is decided, and the value `from` has that decision.

@@ -2,28 +2,41 @@
 //! its approvals (`ledger-spec/duties.md`, "Catching up").
 
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::{Carried, Objects};
 use git_quorum_repository::store::has_same_edits;
 
 use super::branch::{Branch, is_decided_within};
-use super::branch_change::Search;
+use super::copies::is_by_another;
 use super::rewrites::is_rewritten_since;
+use super::same_work::reads_the_same;
 use super::squash::with_edits;
 use super::stack_files::StackFiles;
+use super::survey::Survey;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::changes::state::stacks::waits_for_lower;
 use crate::client::{Result, Session};
 
-impl Search<'_> {
+impl Survey<'_> {
     /// Records which commits of the branch stand for changes that were proposed on an earlier base.
     pub(super) fn record_catching_up(&self) -> Result<()> {
         let session = self.session;
-        let mut views = self.changes_with_same_subject()?;
+        let tally = &session.loaded.tally;
+        let mut ids = session.changes_to_plan(self.member)?;
+        ids.retain(|id| !is_by_another(tally, *id, self.member));
+        if let Some(record) = &self.record {
+            ids.extend(session.changes_below(record.change)?);
+        }
+        let mut ids = Vec::from_iter(ids);
+        ids.retain(|id| tally.proposal(*id).is_some());
         // A stacked change is compared on top of the commits that stand for its lower change.
-        views.sort_by_cached_key(|it| session.loaded.tally.changes_below(it.id).count());
-        for view in views {
+        ids.sort_by_cached_key(|id| tally.changes_below(*id).count());
+        let sources = StackFiles::of(session).sources()?;
+        for id in ids {
+            if !self.may_have_copy(&session.commits_among(id, &sources)?)? {
+                continue;
+            }
+            let view = session.view_without_rivals(session.latest_version(id))?;
             if can_be_kept(session, &view)
                 && view.subject.ref_name() == Some(&self.ref_name()?)
                 && !Origins::of(session)?.is_elsewhere(view.change_id)
@@ -36,32 +49,22 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Returns the member's changes, and those of the branch's stack, whose last commit has the author
-    /// and the subject of one in the branch. That spares a look at the files of all others.
-    fn changes_with_same_subject(&self) -> Result<Vec<ProposalView>> {
-        let session = self.session;
-        let objects = session.loaded.objects();
-        let mut heads = Vec::new();
-        for &commit in &self.commits {
-            heads.push(objects.commit_head(commit)?);
-        }
-        let is_wanted = |commits: &[Oid]| {
-            // A commit that is gone cannot be compared.
-            let head = commits.first().and_then(|it| objects.commit_head(*it).ok());
-            !commits.contains(&self.head.tip) && head.is_some_and(|it| heads.contains(&it))
-        };
-        let mut views = self.revisable_changes(is_wanted)?;
-        if let Some(recorded) = self.recorded_id() {
-            for id in session.changes_below(recorded)? {
-                if session.loaded.tally.proposal(id).is_some()
-                    && views.iter().all(|it| it.change_id != id)
-                    && is_wanted(&session.commits_of(id)?)
-                {
-                    views.push(session.view_without_rivals(session.latest_version(id))?);
+    /// Returns whether the branch has the author and the subject of a change's last commit. That
+    /// spares a look at the files of all other changes.
+    fn may_have_copy(&self, ends: &[Oid]) -> Result<bool> {
+        let objects = self.session.loaded.objects();
+        // A commit that is gone cannot be compared.
+        let last = ends.first().and_then(|it| objects.commit_head(*it).ok());
+        if let Some(last) = last
+            && !ends.contains(&self.head.tip)
+        {
+            for &commit in &self.commits {
+                if objects.commit_head(commit)? == last {
+                    return Ok(true);
                 }
             }
         }
-        Ok(views)
+        Ok(false)
     }
 
     /// Returns the commit up to which the branch has the commits of a change, on another base.
@@ -103,7 +106,7 @@ impl Search<'_> {
             _ => return Ok(None),
         };
         for (step, copy) in old.into_iter().zip(new) {
-            if !is_same_commit(objects, step, copy)? {
+            if !reads_the_same(objects, step, copy)? {
                 return Ok(None);
             }
         }
@@ -176,12 +179,4 @@ fn steps(objects: &Objects, newest_first: &[Oid]) -> Result<Vec<Carried>> {
         }
     }
     Ok(steps)
-}
-
-fn is_same_commit(objects: &Objects, step: Carried, copy: Carried) -> Result<bool> {
-    let old = CommitText::read(objects, step.to)?;
-    let new = CommitText::read(objects, copy.to)?;
-    Ok(old.message == new.message
-        && old.author() == new.author()
-        && has_same_edits(objects, step, copy)?)
 }

@@ -3,7 +3,7 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
-use git_quorum_core::id::EntryId;
+use git_quorum_core::id::{EntryId, Oid};
 
 use super::branch::Branch;
 use super::stack_files::Lower;
@@ -14,16 +14,16 @@ use crate::client::{Result, Session};
 const REFLOG_LINES: usize = 1024;
 
 impl Branch {
-    /// Forgets the open and withdrawn changes of others that end at a commit of the member.
+    /// Forgets the undecided and withdrawn changes of others that end at a commit of the member.
     pub(super) fn forget_copies(&mut self, session: &Session, member: &MemberName) -> Result<()> {
         let tally = &session.loaded.tally;
-        let marks = self.open.iter().chain(&self.withdrawn);
+        let marks = self.open.iter().chain(&self.lost).chain(&self.withdrawn);
         let of_others = Vec::from_iter(marks.filter(|it| is_by_another(tally, it.id, member)));
         if of_others.is_empty() {
             return Ok(());
         }
         // Others can take a commit from a pushed branch, before its author proposes it.
-        let made_here = session.repo.commits_made_here(REFLOG_LINES)?;
+        let made_here = commits_made_here(session)?;
         let mut copies = Vec::new();
         for other in of_others {
             if made_here.contains(&other.commit) || has_proposed_first(session, member, other)? {
@@ -31,9 +31,15 @@ impl Branch {
             }
         }
         self.open.retain(|it| !copies.contains(it));
+        self.lost.retain(|it| !copies.contains(it));
         self.withdrawn.retain(|it| !copies.contains(it));
         Ok(())
     }
+}
+
+/// Returns the commits that this working tree has made recently.
+pub(super) fn commits_made_here(session: &Session) -> Result<Vec<Oid>> {
+    Ok(session.repo.commits_made_here(REFLOG_LINES)?)
 }
 
 /// Returns whether a proposal is by another member. A stacked change never is.
@@ -45,7 +51,11 @@ pub(super) fn is_by_another(tally: &Tally, id: EntryId, member: &MemberName) -> 
 /// Returns whether the member has proposed the commit of another change without knowing that change.
 ///
 /// Why her knowledge counts: the other member chooses what his own entry builds on.
-fn has_proposed_first(session: &Session, member: &MemberName, other: &Lower) -> Result<bool> {
+pub(super) fn has_proposed_first(
+    session: &Session,
+    member: &MemberName,
+    other: &Lower,
+) -> Result<bool> {
     let tally = &session.loaded.tally;
     let dag = tally.dag();
     let Some(theirs) = dag.find(other.id) else {

@@ -99,9 +99,18 @@ pub fn append_proposal<W: Workspace, R: Remote<W>>(
     proposal: RefProposal,
     withdrawal: Option<Statement>,
 ) -> Result<EntryId> {
+    append_revision(writer, proposal, Vec::from_iter(withdrawal))
+}
+
+/// The same for a proposal that may replace several.
+pub(super) fn append_revision<W: Workspace, R: Remote<W>>(
+    writer: &mut Writer<W, R>,
+    proposal: RefProposal,
+    withdrawals: Vec<Statement>,
+) -> Result<EntryId> {
     let keep = proposal.to;
     let statement = Statement::Propose(proposal);
-    let statements = std::iter::once(statement).chain(withdrawal).collect();
+    let statements = std::iter::once(statement).chain(withdrawals).collect();
     let id = writer.append(statements, keep)?;
     id.ok_or_else(|| Error::internal("The proposal was not appended."))
 }
@@ -129,7 +138,7 @@ pub(crate) fn approve(writer: &mut Writer, id: EntryId) -> Result<()> {
 }
 
 /// Returns whether a requirement of a proposal lacks an approval that the member can give.
-fn is_required(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
+pub(super) fn is_required(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
     let mut conditions = tally.report(id).into_iter().flat_map(|it| it.conditions);
     conditions.any(|it| it.kind == ConditionKind::Requirement && it.missing.contains(member))
 }

@@ -22,19 +22,17 @@ pub(super) struct Footing {
 }
 
 impl Footing {
-    /// Leaves only the commits above the lower change in `branch`. `from` is the value that the ref
-    /// will have. Returns `None`, and leaves the branch as it is, if the rules permit no stacked
-    /// proposal on that change.
+    /// Leaves only the commits above the lower change in `branch`. That change proposes `start`, and
+    /// the ref will have `from`. Returns `None`, and leaves the branch as it is, if it needs a second
+    /// lower change.
     pub fn take(
         session: &Session,
         branch: &mut Branch,
         from: Oid,
         lower: Lower,
+        start: Oid,
         replaces: &[EntryId],
     ) -> Result<Option<Self>> {
-        let Some(start) = start_on(session, lower.id)? else {
-            return Ok(None);
-        };
         let mut behind = vec![start, lower.commit, from];
         behind.extend(branch.landed.iter().map(|it| it.commit));
         let own = session.repo.commits_between(&behind, branch.tip)?;
@@ -62,26 +60,44 @@ impl Footing {
         if error.code != Code::MergeConflict {
             return error;
         }
-        let lower = self.lower.short();
-        let message = format!(
-            "Your commits are built on the open change {lower}, but their edits do not apply to the \
-             commit that it proposes. Nothing was proposed. Run the same command again when that \
-             change has landed."
-        );
-        let wait = Hint::command(format!("git quorum wait {lower}"));
-        Error::new(Code::MergeConflict, message).hint(wait)
+        edits_do_not_apply(self.lower)
     }
 }
 
-/// Returns the `from` of a stacked proposal on a change. `None` if the rules permit none.
-fn start_on(session: &Session, lower: EntryId) -> Result<Option<Oid>> {
-    let tally = &session.loaded.tally;
+/// The error for edits that need more of the protected branch than their lower change has.
+pub(super) fn edits_do_not_apply(lower: EntryId) -> Error {
+    let lower = lower.short();
+    let message = format!(
+        "Your commits are built on the open change {lower}, but their edits do not apply to the \
+         commit that it proposes. Nothing was proposed. Run the same command again when that \
+         change has landed."
+    );
+    let wait = Hint::command(format!("git quorum wait {lower}"));
+    Error::new(Code::MergeConflict, message).hint(wait)
+}
+
+/// A level of the plan that is prepared, and not signed yet.
+#[derive(Clone, Copy)]
+pub(super) struct Unsigned {
+    /// The change that it replaces, and its last commit in the branch.
+    pub level: Lower,
+    /// The commit that it will propose. `None` if the rules permit no stacked proposal on it.
+    pub start: Option<Oid>,
+}
+
+/// Returns whether the charter permits stacked proposals.
+pub(super) fn has_public_stacks(session: &Session) -> Result<bool> {
     let (_, charter) = session.charter()?;
+    Ok(charter.version().has_stacks && charter.rules().carry_over)
+}
+
+/// Returns the `from` of a stacked proposal on a change. `None` if the rules permit none.
+pub(super) fn start_on(session: &Session, lower: EntryId) -> Result<Option<Oid>> {
+    let tally = &session.loaded.tally;
     let Some(change) = tally.ref_change(lower) else {
         return Ok(None);
     };
-    let is_permitted = charter.version().has_stacks
-        && charter.rules().carry_over
+    let is_permitted = has_public_stacks(session)?
         && !tally.is_for_forge(lower)
         && !tally.is_withdrawn(lower)
         && tally.undecided_below(lower).count() < STACK_DEPTH
@@ -105,24 +121,6 @@ impl Branch {
             .map(|it| it.id)
             .filter(|id| is_own(*id) && waits_for_lower(tally, *id))
             .collect()
-    }
-
-    /// Keeps the branch on the lower changes of these stacked proposals, even if they are rejected or
-    /// in conflict. Otherwise a revision of the upper change would propose their commits too.
-    pub(super) fn stay_on_lower(&mut self, session: &Session, uppers: &[EntryId]) -> Result<()> {
-        let tally = &session.loaded.tally;
-        for &upper in uppers {
-            if let Some(id) = tally.undecided_below(upper).next()
-                && !tally.is_withdrawn(id)
-                && self.open.iter().all(|it| it.id != id)
-                && let Some(commit) = session.last_commit_in(id, self.tip)?
-                && self.commits.contains(&commit)
-            {
-                self.open.push(Lower { id, commit });
-            }
-        }
-        self.sort_changes();
-        Ok(())
     }
 }
 

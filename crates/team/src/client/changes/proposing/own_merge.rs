@@ -20,6 +20,8 @@ pub(super) struct Merger<'a> {
     pub name: &'a RefName,
     /// The title of the proposal.
     pub title: &'a str,
+    /// Whether the author's hooks see the message of a squash.
+    pub runs_hooks: bool,
 }
 
 impl Merger<'_> {

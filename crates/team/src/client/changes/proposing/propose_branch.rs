@@ -1,24 +1,21 @@
-//! Proposes a branch: as a new change, as the revision of its change, or not at all.
+//! Proposes a branch: plans it, and signs the levels that need a proposal.
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::objects::history::CommitText;
+use git_quorum_repository::store::lane_end;
 
-use super::branch::Branch;
-use super::branch_change::{Head, Search};
-use super::catching_up::has_failure;
-use super::propose::{Propose, ProposeOptions, Submitted, Target, implied_ref, submit};
+use super::branch_change::{Head, Remembered};
+use super::draft::approve;
+use super::plan::{Action, Level, Plan, Top};
+use super::plan_view::{LeftBehind, LevelAction, LevelView, PlanView};
+use super::propose::{Propose, ProposeOptions, Submitted};
 use super::proposed_value::override_own;
-use super::squash::title_of;
-use super::squash_text::without_skip_ci;
+use super::stacking::find_own;
+use super::submission::{Run, Step, Submission};
+use super::survey::Survey;
 use super::undone::check_not_undone;
-use crate::client::changes::state::origins::Origins;
-use crate::client::changes::state::progress::is_outdated;
 use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::status::Blocker;
-use crate::client::changes::state::versions::replaced_changes;
-use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Context, Error, Result, Writer};
+use crate::client::{Code, Context, Result, Writer};
 
 /// What new commits on a branch do to its open change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,6 +24,8 @@ pub enum NewCommits {
     Replace,
     /// They are stacked on it, unless they are plainly its revision.
     Stack,
+    /// They replace only what the request names, and it has the title. The library was released so.
+    AsAsked,
 }
 
 /// Makes sure that a branch is proposed as it is now. Without new commits, nothing is signed.
@@ -39,273 +38,383 @@ pub fn propose_branch(
     new_commits: NewCommits,
 ) -> Result<Submitted> {
     let request = &writer.masked(request.clone());
-    let search = Search::new(writer.session(), writer.member(), head, request)?;
-    search.record_catching_up()?;
-    let own = search.change_to_go_on_with(new_commits)?;
-    let options = &ProposeOptions {
-        revises: search.change_to_revise(),
-        ..options.clone()
-    };
-    let mut request = request.clone();
-    if let Some(view) = &own
-        && request.title.is_none()
-    {
-        request.title = search.given_title(view).cloned();
-    }
-    let given_title = request.title.clone();
-    let submitted = match own {
-        Some(view) if view.is_done() => {
-            check_not_undone(writer, &view)?;
-            match new_commits {
-                NewCommits::Replace => Submitted::as_before(view.change_id),
-                // This says why there is nothing to propose.
-                NewCommits::Stack => {
-                    request.title.get_or_insert(view.title);
-                    submit(writer, context, &request, options)?
-                }
-            }
+    let (planned, mut submitted) = loop {
+        let planned = Planned::read(writer, head, request, options, new_commits)?;
+        let work = planned.prepare(writer, context, Run::Real)?;
+        let is_resumed = has_unsent_entries(writer);
+        if is_resumed && request.approve {
+            planned.approve_kept_levels(writer)?;
         }
-        Some(view) if search.asks_for_nothing_new(&view, options, new_commits)? => {
-            let has_caught_up = search.has_caught_up(&view)?;
-            if options.overrides && view.status.stack.as_ref().is_none_or(|it| it.is_public) {
-                override_own(writer, view.id, &view.title)?;
-            }
-            if has_caught_up {
-                Submitted::caught_up(view.id)
-            } else {
-                Submitted::as_before(view.id)
-            }
-        }
-        Some(view) => {
-            let has_same_files = search.has_files_of(&view)?;
-            if !has_same_files && let Some(old) = search.replaced_version(&view)? {
-                return Err(has_newer_version(old, view.change_id));
-            }
-            if request.title.is_none() && search.has_reworded(&view)? {
-                request.title = Some(search.title_of_commits()?);
-            }
-            request.replaces = Some(view.change_id.to_string());
-            match submit(writer, context, &request, options) {
-                Err(error) if error.code == Code::NothingToPropose && has_same_files => {
-                    Submitted::as_before(view.id)
-                }
-                // Its status says which change below it is gone, and how to rebase the whole stack.
-                Err(error)
-                    if error.code == Code::NotDescendant
-                        && has_same_files
-                        && view
-                            .status
-                            .stack
-                            .as_ref()
-                            .is_some_and(|it| it.gone.is_some()) =>
-                {
-                    Submitted::as_before(view.id)
-                }
-                result => result?,
-            }
-        }
-        None => {
-            if request.title.is_none() && request.replaces.is_none() {
-                request.title = Some(search.title_of_commits()?);
-            }
-            submit(writer, context, &request, options)?
+        let submitted = match work {
+            Work::Sign(submission) => submission.sign(writer)?,
+            Work::Keep(view) => Some(planned.keep(writer, &view, is_resumed)?),
+        };
+        if let Some(submitted) = submitted {
+            break (planned, submitted);
         }
     };
     let session = writer.session();
-    head.remember(session, session.change_id(submitted.id), given_title)?;
+    submitted.plan = planned.view(writer, Some(&submitted))?;
+    if new_commits != NewCommits::AsAsked || head.is_branch_or_head() {
+        let remembered = Remembered {
+            kept: planned.kept_changes().collect(),
+            change: session.change_id(submitted.id),
+            title: planned.given_title,
+            lower_revisions: submitted.lower_revisions.iter().map(|it| it.1).collect(),
+            dropped: planned.plan.dropped,
+        };
+        head.remember(session, remembered)?;
+    }
     Ok(submitted)
 }
 
-fn has_newer_version(old: EntryId, new: EntryId) -> Error {
-    let new = new.short();
-    let message = format!(
-        "Your branch is still at the version {}, which you have replaced by {new} from somewhere \
-         else. Nothing was proposed.",
-        old.short()
-    );
-    let advice = format!(
-        "to go on with the newer version: git quorum checkout {new}\n\
-         to go back to this one: git quorum propose --replaces {new}"
-    );
-    Error::new(Code::NotDescendant, message).hint(advice)
+/// Returns what [`propose_branch`] would do, or its error. Signs nothing, and runs no hook.
+pub fn plan_branch(
+    writer: &mut Writer,
+    context: &Context,
+    head: &Head,
+    request: &Propose,
+    options: &ProposeOptions,
+    new_commits: NewCommits,
+) -> Result<PlanView> {
+    let request = &writer.masked(request.clone());
+    let mut planned = Planned::read(writer, head, request, options, new_commits)?;
+    let existing = match planned.prepare(writer, context, Run::Dry)? {
+        Work::Sign(submission) => submission.existing_top(writer),
+        Work::Keep(view) => Some(view.change_id),
+    };
+    if let (Some(id), Some(top)) = (existing, planned.plan.levels.last_mut()) {
+        top.action = Action::Keep(id);
+    }
+    planned.view(writer, None)
 }
 
-impl Search<'_> {
-    /// Returns the change that the request is about. `None` if it begins a new one.
-    fn change_to_go_on_with(&self, new_commits: NewCommits) -> Result<Option<ProposalView>> {
-        if self.request.replaces.is_some() {
-            return Ok(None);
-        }
-        let has_title = self.request.title.is_some();
-        let may_stack = new_commits == NewCommits::Stack;
-        match self.own_change() {
-            Ok(Some(view)) if !may_stack || self.is_plainly_about(&view)? => Ok(Some(view)),
-            // With a title, she may propose the commit of another working tree as her own.
-            Err(error) if error.code == Code::NothingToPropose && has_title && may_stack => {
-                Ok(None)
-            }
-            Err(error) => Err(error),
-            Ok(_) if has_title => Ok(None),
-            Ok(_) => self.rewritten_change(),
-        }
-    }
+/// A plan, with the request for each level that needs a proposal.
+struct Planned {
+    tip: Oid,
+    plan: Plan,
+    /// The commits that the positions of the plan stand for.
+    commits: Vec<Oid>,
+    lower: Vec<Step>,
+    /// The ref of the lower steps. `None` if there are none.
+    name_of_lower: Option<RefName>,
+    top: Step,
+    /// The change that the top level keeps or revises, if the branch has its files.
+    same_files: Option<ProposalView>,
+    is_caught_up: bool,
+    /// The value of `-m`, also that of an earlier run for the same change.
+    given_title: Option<String>,
+}
 
-    /// Returns whether the request is about the branch's change, and not about one on top of it.
-    fn is_plainly_about(&self, view: &ProposalView) -> Result<bool> {
-        if view.is_done() || (self.has_caught_up(view)? && !self.has_new_title(view)) {
-            return Ok(true);
-        }
-        if self.request.title.is_some() {
-            let blocker = view.status.blocker;
-            let is_faulted = !view.rejections.is_empty()
-                || matches!(blocker, Some(Blocker::Objection | Blocker::FailedCheck));
-            return Ok(is_faulted && !self.has_new_title(view) && !self.is_up_to_date(view)?);
-        }
-        let old = self.session.commits_of(view.change_id)?;
-        Ok(view.status.waits_for_author()
-            || is_outdated(view)
-            || self.session.is_stopped(view)
-            || self.is_up_to_date(view)?
-            || self.has_amended(&old))
-    }
+enum Work {
+    Sign(Box<Submission>),
+    Keep(Box<ProposalView>),
+}
 
-    /// Returns the change whose commit the tip has replaced, as after a rebase within a stack.
-    fn rewritten_change(&self) -> Result<Option<ProposalView>> {
-        for view in self.revisable_changes(|old| self.has_amended(old))? {
-            if view.subject.ref_name() == Some(&self.ref_name()?)
-                && self.shares_a_file(&view)?
-                && !Origins::of(self.session)?.is_elsewhere(view.change_id)
-                // Otherwise the tip is a copy, and not a replacement.
-                && !self.is_on_a_branch(&view)?
-            {
-                return Ok(Some(view));
-            }
-        }
-        Ok(None)
-    }
-
-    fn is_on_a_branch(&self, view: &ProposalView) -> Result<bool> {
-        let branches = self.session.repo.list(&["refs/heads/"])?;
-        for commit in self.session.commits_of(view.change_id)? {
-            for &tip in branches.values() {
-                if self.session.loaded.objects().is_ancestor(commit, tip)? {
-                    return Ok(true);
-                }
-            }
-        }
-        Ok(false)
-    }
-
-    /// Returns whether the branch lacks the commits of a change, and ends with the same subject or the
-    /// same files. A commit that cannot be read is not hers.
-    fn has_amended(&self, old: &[Oid]) -> bool {
-        let objects = self.session.loaded.objects();
-        let Some(&last) = old.first() else {
-            return false;
-        };
-        let subject = |commit| objects.commit_head(commit).ok().map(|it| it.title);
-        let files = |commit| objects.tree_of(commit).ok();
-        !old.iter().any(|it| self.commits.contains(it))
-            && (subject(last) == subject(self.head.tip) || files(last) == files(self.head.tip))
-    }
-
-    /// Returns whether the title of a change is the subject of a commit that has another one now.
-    fn has_reworded(&self, view: &ProposalView) -> Result<bool> {
-        let objects = self.session.loaded.objects();
-        let has_title = |commit: &Oid| {
-            CommitText::read(objects, *commit).is_ok_and(|it| title_of(&it) == view.title)
-        };
-        let old = self.session.commits_of(view.change_id)?;
-        Ok(old.first().is_some_and(has_title) && !self.commits.iter().any(has_title))
-    }
-
-    fn asks_for_nothing_new(
-        &self,
-        view: &ProposalView,
+impl Planned {
+    fn read(
+        writer: &Writer,
+        head: &Head,
+        request: &Propose,
         options: &ProposeOptions,
         new_commits: NewCommits,
-    ) -> Result<bool> {
-        let is_open_squash = view.state.is_open() && self.commits.len() > 1;
-        let corrects_title =
-            is_open_squash && view.rejections.is_empty() && self.has_new_title(view);
-        let ends_wait_in_stack = match &view.status.stack {
-            Some(stack) => options.keep_commits || (options.revives && stack.obstacle.is_some()),
-            None => false,
+    ) -> Result<Self> {
+        let session = writer.session();
+        let survey = Survey::new(session, writer.member(), head, request)?;
+        survey.record_catching_up()?;
+        let asked = match (&request.replaces, new_commits) {
+            (Some(typed), _) => Top::Replaces(match find_own(writer, typed)? {
+                Some(stacked) => stacked.id(),
+                None => session.change_id(session.proposal(typed)?),
+            }),
+            // The same command again goes on with the change that it has made.
+            _ if options.is_new && !survey.is_proposed_as_it_is() => Top::New,
+            (None, NewCommits::AsAsked) => Top::New,
+            (None, NewCommits::Replace) => Top::Revises,
+            (None, NewCommits::Stack) => Top::Stacks,
         };
-        // A script that repeats `--wait` must not replace its change for a date in the description.
-        let corrects_text = match (
-            &self.request.text,
-            self.session.loaded.tally.ref_change(view.id),
-        ) {
-            (Some(text), Some(old)) => {
-                new_commits == NewCommits::Stack && !old.text.contains(text.trim())
+        let (plan, commits) = match survey.landed_change(asked)? {
+            Some(view) => {
+                check_not_undone(writer, &view)?;
+                let action = match asked {
+                    Top::Revises => Action::Keep(view.change_id),
+                    // Its proposal says why there is nothing to propose.
+                    _ => Action::New,
+                };
+                let earlier = survey
+                    .record
+                    .iter()
+                    .flat_map(|it| it.earlier.iter().copied());
+                (
+                    Plan::of_one_level(action, earlier.collect()),
+                    vec![head.tip],
+                )
             }
+            None => survey.plan(survey.check_not_behind(asked)?, options, new_commits)?,
+        };
+        let mut planned = Self {
+            tip: head.tip,
+            plan,
+            commits,
+            lower: Vec::new(),
+            name_of_lower: None,
+            top: Step {
+                request: request.clone(),
+                options: options.clone(),
+                folded: Vec::new(),
+            },
+            same_files: None,
+            is_caught_up: false,
+            given_title: request.title.clone(),
+        };
+        planned.top.options.revises = head.change_to_revise(session)?;
+        planned.add_lower_steps(&survey, asked)?;
+        let is_new = planned
+            .plan
+            .levels
+            .last()
+            .is_some_and(|it| it.action == Action::New);
+        if new_commits != NewCommits::AsAsked || !is_new {
+            planned.complete_top(&survey)?;
+        }
+        Ok(planned)
+    }
+
+    fn commit_at(&self, level: &Level) -> Oid {
+        self.commits.get(level.last).copied().unwrap_or(self.tip)
+    }
+
+    /// Returns the commit after which a level begins. `None` for the lowest one.
+    fn commit_below(&self, level: &Level) -> Option<Oid> {
+        let mut levels = self.plan.levels.iter();
+        let lower = levels.rfind(|it| it.last < level.last)?;
+        Some(self.commit_at(lower))
+    }
+
+    fn add_lower_steps(&mut self, survey: &Survey<'_>, asked: Top) -> Result<()> {
+        let Some((top, lower)) = self.plan.levels.split_last() else {
+            return Ok(());
+        };
+        self.top.folded = top.folded.clone();
+        for level in lower {
+            let Action::Revise(id) = level.action else {
+                continue;
+            };
+            let commit = self.commit_at(level);
+            let view = survey.session.change_view(id)?;
+            self.name_of_lower = view.subject.ref_name().cloned();
+            let mut title = survey.new_title(&view, self.commit_below(level), commit)?;
+            let mut text = None;
+            let is_named = |it: &EntryId| asked == Top::Replaces(*it);
+            if is_named(&id) || level.folded.iter().any(is_named) {
+                // The words of the request are about the change that it names.
+                self.top.request.replaces = None;
+                self.given_title = None;
+                title = self.top.request.title.take().or(title);
+                text = self.top.request.text.take();
+            }
+            self.lower.push(Step {
+                request: Propose {
+                    replaces: Some(id.to_string()),
+                    title,
+                    text,
+                    approve: survey.request.approve,
+                    ..Propose::new(commit.to_string(), "")
+                },
+                options: ProposeOptions {
+                    asks_owner: self.top.options.asks_owner,
+                    revives: self.top.options.revives,
+                    merges_if_moved: true,
+                    is_lower_level: true,
+                    ..ProposeOptions::default()
+                },
+                folded: level.folded.clone(),
+            });
+        }
+        Ok(())
+    }
+
+    /// Gives the request for the top level its title, and the change that it replaces.
+    fn complete_top(&mut self, survey: &Survey<'_>) -> Result<()> {
+        let Some(level) = self.plan.levels.last() else {
+            return Ok(());
+        };
+        let below = self.commit_below(level);
+        let request = &mut self.top.request;
+        if request.replaces.is_some() {
+            return Ok(());
+        }
+        let Some(id) = level.action.change() else {
+            if request.title.is_none() {
+                request.title = Some(survey.title_of_commits(below, self.tip)?);
+            }
+            return Ok(());
+        };
+        let view = survey.session.change_view(id)?;
+        if request.title.is_none() {
+            self.given_title = survey.given_title(&view).cloned();
+            request.title = match &self.given_title {
+                Some(title) => Some(title.clone()),
+                None => survey.new_title(&view, below, self.tip)?,
+            };
+        }
+        request.replaces = Some(id.to_string());
+        self.is_caught_up = !view.is_done() && survey.has_caught_up(&view)?;
+        if level.action == Action::Keep(id) || survey.has_files_of(&view)? {
+            self.same_files = Some(view);
+        }
+        Ok(())
+    }
+
+    fn prepare(&self, writer: &mut Writer, context: &Context, run: Run) -> Result<Work> {
+        let kept = self.same_files.clone().map(|it| Work::Keep(Box::new(it)));
+        if let Some(Action::Keep(_)) = self.plan.levels.last().map(|it| it.action)
+            && let Some(kept) = kept
+        {
+            return Ok(kept);
+        }
+        let error = match Submission::prepare(writer, context, &self.lower, &self.top, run) {
+            Ok(submission) => return Ok(Work::Sign(Box::new(submission))),
+            Err(error) => error,
+        };
+        let stack = self
+            .same_files
+            .as_ref()
+            .and_then(|it| it.status.stack.as_ref());
+        let is_as_before = match error.code {
+            Code::NothingToPropose => self.lower.is_empty(),
+            // Its status says which change below it is gone, and how to rebase the whole stack.
+            Code::NotDescendant => stack.is_some_and(|it| it.gone.is_some()),
             _ => false,
         };
-        Ok(!corrects_title && !corrects_text && !ends_wait_in_stack && self.is_up_to_date(view)?)
+        match kept {
+            Some(kept) if is_as_before => Ok(kept),
+            _ => Err(match &self.name_of_lower {
+                Some(name) => {
+                    let session = writer.session();
+                    session.for_whole_branch(error, self.tip, name, self.kept_changes().last())?
+                }
+                None => error,
+            }),
+        }
     }
 
-    /// Returns whether a change needs no new proposal: it has every commit, and can go on as it is.
-    fn is_up_to_date(&self, view: &ProposalView) -> Result<bool> {
-        if self.has_caught_up(view)? && has_failure(self.session, view) {
-            return Ok(false);
-        }
-        Ok(self.is_proposed_as(view)?
-            && !is_outdated(view)
-            && !self
-                .session
-                .manners()?
-                .needs_rebase(self.session, view, self.head.tip)?)
+    fn kept_changes(&self) -> impl Iterator<Item = EntryId> {
+        self.plan.levels.iter().filter_map(|it| match it.action {
+            Action::Keep(id) => Some(id),
+            Action::Revise(_) | Action::New => None,
+        })
     }
 
-    /// Returns the earlier version of a change at which the branch has stayed. `None` also if the
-    /// present version came from this branch, because then its author has gone back on purpose.
-    fn replaced_version(&self, view: &ProposalView) -> Result<Option<EntryId>> {
-        let session = self.session;
-        if self.is_proposed_as(view)? || self.head.tip_in_change(session, view.change_id)?.is_some()
-        {
-            return Ok(None);
-        }
-        for old in replaced_changes(&session.loaded.tally, view.change_id) {
-            if self.head.tip_in_change(session, old)? == Some(self.head.tip)
-                || session.commits_of(old)?.contains(&self.head.tip)
+    /// A run may have been killed between a proposal and its approval.
+    fn approve_kept_levels(&self, writer: &mut Writer) -> Result<()> {
+        for id in self.kept_changes() {
+            if writer.session().loaded.tally.proposal(id).is_some()
+                && writer.session().change_view(id)?.state.is_open()
             {
-                return Ok(Some(old));
+                approve(writer, writer.session().latest_version(id))?;
             }
         }
-        Ok(None)
+        Ok(())
     }
 
-    fn has_files_of(&self, view: &ProposalView) -> Result<bool> {
-        let objects = self.session.loaded.objects();
-        let Some(&commit) = self.session.commits_of(view.change_id)?.first() else {
-            return Ok(false);
-        };
-        Ok(objects.tree_of(commit)? == objects.tree_of(self.head.tip)?)
-    }
-
-    pub(super) fn ref_name(&self) -> Result<RefName> {
-        match &self.request.onto {
-            Some(onto) => choose_ref(self.session, Some(onto)),
-            None => implied_ref(self.session, &Target::Commit(self.head.tip.to_string())),
+    /// Proposes nothing. Pushes if the last run was killed before it could.
+    fn keep(
+        &self,
+        writer: &mut Writer,
+        view: &ProposalView,
+        is_resumed: bool,
+    ) -> Result<Submitted> {
+        let is_public = writer.session().loaded.tally.proposal(view.id).is_some();
+        if self.top.options.overrides && is_public && !view.is_done() {
+            override_own(writer, view.id, &view.title)?;
         }
+        if is_resumed {
+            writer.finish(&[])?;
+        }
+        let id = if view.is_done() {
+            view.change_id
+        } else {
+            view.id
+        };
+        Ok(Submitted {
+            is_caught_up: self.is_caught_up,
+            ..Submitted::as_before(id)
+        })
     }
 
-    /// Returns the subject of a commit that belongs to no earlier change.
-    fn title_of_commits(&self) -> Result<String> {
-        let session = self.session;
-        let tip = self.head.tip;
-        let name = self.ref_name()?;
-        let first = match session.ref_value(name.as_str())? {
-            Some(from) => Branch::read(session, &name, (from, tip), true)?
-                .proposed_by(session, self.member, &name)?
-                .title_commit(session)?,
-            None => tip,
-        };
-        let mut commit = CommitText::read(session.loaded.objects(), first)?;
-        if first != tip {
-            commit.message = without_skip_ci(commit.message);
+    /// Describes the plan, with the ids of its new proposals if it was carried out.
+    fn view(&self, writer: &Writer, submitted: Option<&Submitted>) -> Result<PlanView> {
+        let session = writer.session();
+        let mut view = PlanView::default();
+        let is_plain = matches!(&*self.plan.levels, [only] if only.folded.is_empty());
+        if submitted.is_none() || !is_plain {
+            for level in &self.plan.levels {
+                view.levels.push(self.level_view(writer, level, submitted)?);
+            }
         }
-        Ok(title_of(&commit))
+        let replaced = Vec::from_iter(view.levels.iter().flat_map(|it| it.replaces.clone()));
+        let result = view.levels.last().and_then(|it| it.change_id);
+        let result = submitted.map(|it| session.change_id(it.id)).or(result);
+        for &id in self.plan.left.iter().filter(|it| Some(**it) != result) {
+            view.left_behind
+                .extend(LeftBehind::of(session, id, &replaced)?);
+        }
+        Ok(view)
     }
+
+    fn level_view(
+        &self,
+        writer: &Writer,
+        level: &Level,
+        submitted: Option<&Submitted>,
+    ) -> Result<LevelView> {
+        let session = writer.session();
+        let commit = self.commit_at(level);
+        let is_top = self.plan.levels.last() == Some(level);
+        let old = level.action.change();
+        let id = match (submitted, level.action) {
+            (Some(submitted), _) if is_top => Some(session.change_id(submitted.id)),
+            (_, Action::Keep(id)) => Some(id),
+            (None, _) => None,
+            (Some(_), _) => old
+                .map(|it| session.change_view(it))
+                .transpose()?
+                .map(|it| it.change_id),
+        };
+        let is_kept =
+            id.is_some() && (id == old || submitted.is_some_and(|it| is_top && it.existing));
+        let mut steps = self.lower.iter().map(|it| &it.request);
+        let request = if is_top {
+            Some(&self.top.request)
+        } else {
+            steps.find(|it| it.replaces == old.map(|id| id.to_string()))
+        };
+        let title = match (id, request.and_then(|it| it.title.clone()), old) {
+            (Some(id), _, _) | (None, None, Some(id)) => session.change_view(id)?.title,
+            (None, title, _) => title.unwrap_or_default(),
+        };
+        let mut view = LevelView {
+            action: LevelAction::Keep,
+            change_id: id,
+            title,
+            commit,
+            replaces: Vec::new(),
+        };
+        if !is_kept {
+            view.action = old.map_or(LevelAction::New, |_| LevelAction::Revise);
+            view.replaces.extend(old.iter().chain(&level.folded));
+        }
+        Ok(view)
+    }
+}
+
+/// Returns whether the remote lacks the end of the member's lane.
+fn has_unsent_entries(writer: &Writer) -> bool {
+    let loaded = &writer.session().loaded;
+    let here = |name: &str| loaded.tips.get(name).copied();
+    // A value that cannot be read leads to a push, which reports the cause.
+    let there = |name: &str| writer.current(name).ok().flatten();
+    let member = writer.member();
+    lane_end(&loaded.tally, member, here) != lane_end(&loaded.tally, member, there)
 }

@@ -86,10 +86,15 @@ pub struct ProposeOptions {
     pub revives: bool,
     /// The change that was last proposed from the branch, if it is withdrawn or has lost.
     pub(crate) revises: Option<EntryId>,
+    /// Whether the request is for a level below the one that the author has named.
+    pub(crate) is_lower_level: bool,
     /// Whether a commit that conflicts with the ref joins the conflict queue, instead of failing.
     #[doc(hidden)]
     pub joins_queue: bool,
     /// Whether [`Target::Commit`] is merged with a branch that has moved, where that loses nothing.
     #[doc(hidden)]
     pub merges_if_moved: bool,
+    /// Whether the commits at the top of the branch are a new change, whatever they are like.
+    #[doc(hidden)]
+    pub is_new: bool,
 }

@@ -12,9 +12,9 @@ use super::abandoned::Candidate;
 use super::amended::{PURGE_ADVICE, check_not_amended};
 use super::borrowed::Borrowed;
 use super::branch::Branch;
-use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_value};
+use super::draft::{Wanted, append_revision, approval, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
-use super::footing::{Footing, note_on_stacking};
+use super::footing::{Footing, Unsigned, start_on};
 use super::needed_rebase::{check_not_swallowed, is_swallowed};
 use super::old_base::old_bases;
 use super::own_hooks;
@@ -55,6 +55,10 @@ pub(super) struct Order<'a> {
     pub joins_queue: bool,
     /// The time of a merge, in seconds since 1970.
     pub seconds: u64,
+    /// The level below, if the same run proposes it.
+    pub rests_on: Option<Unsigned>,
+    /// Whether nothing will be signed, so that no hook is to run.
+    pub is_dry_run: bool,
 }
 
 /// What an order comes to.
@@ -78,6 +82,8 @@ pub(super) struct Ready {
     sources: Vec<Oid>,
     /// The member's stacked proposals of the same commit, which the new one makes needless.
     pub repeats: Vec<EntryId>,
+    /// Whether its base is an undecided change.
+    pub is_stacked: bool,
     pub notes: Vec<Note>,
 }
 
@@ -160,6 +166,7 @@ impl Order<'_> {
             commit,
             sources: Vec::new(),
             repeats: Vec::new(),
+            is_stacked: false,
             notes: Vec::new(),
         };
         if let (Some(from), Some(commit)) = (from, commit)
@@ -197,6 +204,7 @@ impl Order<'_> {
         Merger {
             writer,
             seconds: self.seconds,
+            runs_hooks: !self.is_dry_run,
             name: &self.intent.name,
             title: &self.intent.title,
         }
@@ -240,8 +248,15 @@ impl Order<'_> {
         let period = session.loaded.tally.period(&intent.name);
         let is_linear = session.charter()?.1.policy().history == History::Linear;
         let mut squashes = (is_linear || period.is_some()) && !self.keep_commits;
-        let commits = Branch::read(session, &intent.name, (from, commit), squashes)?;
+        let mut commits = Branch::read(session, &intent.name, (from, commit), squashes)?;
+        if let Some(unsigned) = self.rests_on {
+            commits.rest_on(session, unsigned.level.commit)?;
+        }
         let mut branch = commits.proposed_by(session, writer.member(), &intent.name)?;
+        if !intent.revives && self.may_wait() {
+            let revised = Vec::from_iter(self.replaces.iter().copied().chain(intent.withdraws));
+            branch.stay_above_lost(session, writer.member(), &revised)?;
+        }
         let slot = Slot {
             subject: Subject::Ref(intent.name.clone()),
             base: ready.wanted.base,
@@ -270,12 +285,20 @@ impl Order<'_> {
         let mut lower = gone;
         let mut footing = None;
         if gone.is_none() && self.may_wait() {
-            if !intent.revives {
-                branch.stay_on_lower(session, &[self.replaces, &ready.repeats].concat())?;
+            let own_lower = branch.lower(session, from, self.replaces)?;
+            let mut start = None;
+            if let Some(found) = own_lower {
+                lower = Some(found);
+                start = start_on(session, found.id)?;
+            } else if let Some(unsigned) = self.rests_on {
+                lower = Some(unsigned.level);
+                start = unsigned.start;
             }
-            lower = branch.lower(session, from, self.replaces)?;
-            if let Some(lower) = lower {
-                footing = Footing::take(session, &mut branch, from, lower, self.replaces)?;
+            // A change that needs two lower ones stays private.
+            if let (Some(lower), Some(start)) = (lower, start)
+                && (own_lower.is_none() || self.rests_on.is_none())
+            {
+                footing = Footing::take(session, &mut branch, from, lower, start, self.replaces)?;
             }
         }
         if let Some(footing) = &footing {
@@ -316,13 +339,16 @@ impl Order<'_> {
             if let Some(period) = &period {
                 return Err(cannot_stack(period, lower.id));
             }
-            session.check_not_below(self.replaces, lower.id)?;
+            if self.rests_on.is_none() {
+                session.check_not_below(self.replaces, lower.id)?;
+            }
             let Some(footing) = footing else {
                 return Ok(Some(Prepared::Waits { commit, lower }));
             };
-            stack_into(ready, &merger, squash.as_ref(), &branch, &footing)
-                .map_err(|error| footing.explain(error))?;
-            return Ok(None);
+            return match stack_into(ready, &merger, squash.as_ref(), &branch, &footing) {
+                Err(error) if self.rests_on.is_none() => Err(footing.explain(error)),
+                result => result.map(|()| None),
+            };
         }
         let repeated = branch.repeated.iter().map(|it| it.id);
         ready.notes.extend(repeated.map(Note::DecidedBefore));
@@ -431,6 +457,7 @@ impl Order<'_> {
         let session = writer.session();
         let id = stacked_id(writer.member(), &self.intent.name, commit);
         if self.may_wait()
+            && self.rests_on.is_none()
             && self.replaces.iter().all(|old| *old == id)
             && let Some(record) = StackFiles::of(session).get(id)?
             && record.is_waiting()
@@ -457,6 +484,7 @@ impl Order<'_> {
         let stage = record.map(|it| it.stage);
         for &Lower { id, commit } in &branch.open {
             if commit == branch.tip
+                && self.rests_on.is_none()
                 && !self.replaces.contains(&id)
                 && (squashes || self.merges_if_moved || stage == Some(Stage::Proposed(id)))
                 && tally.proposal(id).is_some_and(|it| it.author == *member)
@@ -487,19 +515,16 @@ fn stack_into(
             ready
                 .notes
                 .retain(|it| !matches!(it, Note::Squashed { .. }));
-            ready.notes.push(Note::ToDo(format!(
-                "Your branch has commits that {} lacks, so one commit was made of your own edits. \
-                 Your branch stays as it is.",
-                footing.lower.short()
-            )));
+            let words = "Your branch has commits that the change below lacks, so one commit was \
+                         made of your own edits. Your branch stays as it is.";
+            ready.notes.push(Note::ToDo(words.to_owned()));
         }
     } else if !session.loaded.objects().is_ancestor(start, branch.tip)? {
         ready.wanted.to = Some(merge_new_commits(merger, branch, start)?);
     } else if let Some(merged) = merger.keep_first_parent_line(start, branch.tip)? {
         ready.wanted.to = Some(merged);
     }
-    let note = note_on_stacking(session, footing.lower);
-    ready.notes.push(Note::ToDo(note));
+    ready.is_stacked = true;
     Ok(())
 }
 
@@ -531,7 +556,7 @@ fn squash_into(
         return Err(not_descendant(session, name, from, tip)?);
     }
     let tree = new_tree(merger, squash, branch, from)?;
-    if !keeps_subject {
+    if !keeps_subject && merger.runs_hooks {
         own_hooks::edit_message(merger.writer.workspace(), &mut ready.wanted)?;
     }
     let words = (ready.wanted.title.as_str(), ready.wanted.text.as_str());
@@ -673,36 +698,39 @@ fn has_value(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Er
 }
 
 impl Ready {
-    /// Appends the proposal, unless the member has made it before. Returns its id, and whether so.
-    pub fn sign(self, writer: &mut Writer, withdraws: Option<EntryId>) -> Result<(EntryId, bool)> {
-        // The record comes first. Without it, the author's next proposal could repeat this one.
+    /// Records which commits of the author the proposed one stands for.
+    pub fn record_sources(&self, session: &Session) -> Result<()> {
         if let Some(made) = self.wanted.to {
             for &source in &self.sources {
-                StackFiles::of(writer.session()).add_source(made, source)?;
+                StackFiles::of(session).add_source(made, source)?;
             }
         }
+        Ok(())
+    }
+
+    /// Appends the proposal, unless the member has made it before. Returns its id, and whether so.
+    pub fn sign(self, writer: &mut Writer, withdraws: &[EntryId]) -> Result<(EntryId, bool)> {
+        // The record comes first. Without it, the author's next proposal could repeat this one.
+        self.record_sources(writer.session())?;
         if let Some(id) = find_existing(writer, &self.wanted) {
             withdraw_once(writer, withdraws)?;
             return Ok((id, true));
         }
-        if withdraws.is_none() {
+        if withdraws.is_empty() {
             check_may_add_proposal(writer)?;
         }
         let proposal = bind(writer.session(), self.wanted)?;
-        let withdrawal = match withdraws {
-            Some(old) => giving_up(writer, old)?,
-            None => None,
-        };
-        Ok((append_proposal(writer, proposal, withdrawal)?, false))
+        let mut withdrawals = Vec::new();
+        for &old in withdraws {
+            withdrawals.extend(giving_up(writer, old)?);
+        }
+        Ok((append_revision(writer, proposal, withdrawals)?, false))
     }
 }
 
-/// Withdraws a proposal, unless it is withdrawn.
-pub(super) fn withdraw_once(writer: &mut Writer, id: Option<EntryId>) -> Result<()> {
-    match id {
-        Some(id) => give_up_once(writer, id),
-        None => Ok(()),
-    }
+/// Withdraws these proposals, unless they are withdrawn.
+pub(super) fn withdraw_once(writer: &mut Writer, ids: &[EntryId]) -> Result<()> {
+    ids.iter().try_for_each(|id| give_up_once(writer, *id))
 }
 
 /// Adds the proposer's own approval or override, as far as it wants one.

@@ -315,14 +315,15 @@ impl Session {
         let (waits_for, obstacle, step) = match (self.below(record)?, &record.stage) {
             (Below::Open(id), _) => (id, None, NextStep::OthersSync(own)),
             (Below::Decided(id), Stage::Failed(failure)) => {
-                let (commit, own) = (record.commit, own.short());
+                let own = own.short();
+                let words = format!("to try again\nto give it up: git quorum withdraw {own}");
+                let command = format!(
+                    "git quorum propose {} --merge --replaces {own}",
+                    record.commit
+                );
                 let step = failure
                     .conflicts_with
-                    .map(rebase)
-                    .unwrap_or(NextStep::words(format!(
-                        "to try again: git quorum propose {commit} --merge --replaces {own}; \
-                     to give it up: git quorum withdraw {own}"
-                    )));
+                    .map_or_else(|| NextStep::run(&words, &command), rebase);
                 let why = failure.message.trim_end_matches('.').to_owned();
                 (id, Some(why), step)
             }

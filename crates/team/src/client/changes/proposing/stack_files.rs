@@ -46,6 +46,12 @@ pub(crate) struct BranchRecord {
     pub title: Option<String>,
     /// The git directory of the working tree that proposed it.
     pub worktree: Option<PathBuf>,
+    /// The other changes that were proposed from this branch, and were undecided at that time.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub earlier: BTreeSet<EntryId>,
+    /// Those of them that she has taken out of her stack.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub dropped: BTreeSet<EntryId>,
 }
 
 /// What a member wants to propose, with nothing left to look up.
@@ -170,6 +176,14 @@ impl<'a> StackFiles<'a> {
         }
     }
 
+    /// Returns the id of the proposal that a stacked change has become. Any other id stays as it is.
+    pub fn present_id(&self, id: EntryId) -> Result<EntryId> {
+        Ok(match self.get(id)?.map(|it| it.stage) {
+            Some(Stage::Proposed(proposal)) => proposal,
+            _ => id,
+        })
+    }
+
     /// Stores a record. The order of the steps lets the next command go on after a crash.
     pub fn save(&self, record: &Stacked) -> Result<()> {
         let (name, text) = (record.id().to_string(), json_line(record)?);
@@ -246,10 +260,7 @@ impl<'a> StackFiles<'a> {
             .create_own_folder(&retired)
             .map_err(failed)?;
         for record in self.branches()? {
-            let change = match self.get(record.change)?.map(|it| it.stage) {
-                Some(Stage::Proposed(id)) => id,
-                _ => record.change,
-            };
+            let change = self.present_id(record.change)?;
             if !tally.is_unsettled(change) && tally.decisions_since(change) > RECENT_DECISIONS {
                 let file = file_of_branch(&record.name);
                 fs::rename(self.root.join(BRANCHES).join(&file), retired.join(file))

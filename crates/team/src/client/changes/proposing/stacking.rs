@@ -50,12 +50,12 @@ pub(super) fn stack(
     };
     files.save(&record)?;
     // The old proposal must not land while its replacement waits.
-    withdraw_once(writer, withdraws)?;
+    withdraw_once(writer, withdraws.as_slice())?;
     Ok((record.id(), existed))
 }
 
 /// Refuses now what the ledger would refuse when the author has gone.
-fn check_words(intent: &Intent) -> Result<()> {
+pub(super) fn check_words(intent: &Intent) -> Result<()> {
     let (title, text) = (&intent.title, intent.description.as_deref().unwrap_or(""));
     let (title_bytes, text_bytes) = (limits::TITLE_BYTES, limits::TEXT_BYTES);
     let why = if title.len() > title_bytes || title.contains(char::is_control) {
@@ -230,9 +230,14 @@ fn sign(writer: &mut Writer, record: &mut Stacked) -> Result<Option<EntryId>> {
         replaces: &[],
         joins_queue: !record.intent.overrides,
         seconds: writer.entry_time(),
+        rests_on: None,
+        is_dry_run: false,
     };
     match order.prepare(writer)? {
-        Prepared::Ready(ready) => Ok(Some(ready.sign(writer, record.intent.withdraws)?.0)),
+        Prepared::Ready(ready) => {
+            let (id, _) = ready.sign(writer, record.intent.withdraws.as_slice())?;
+            Ok(Some(id))
+        }
         Prepared::Open(id) => Ok(Some(id)),
         Prepared::Waits { lower, .. } => {
             record.lower = lower;

@@ -1,17 +1,12 @@
 //! The way back into a stack after a lower change was revised or given up (`ledger-spec/stacks.md`,
 //! section 6). One rebase moves all changes of an author, and one `propose` signs them again.
 
-use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::{Ancestry, Objects};
 
-use super::stack_files::Lower;
 use crate::client::changes::landing::renewable::next_move;
-use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
-use crate::client::changes::state::stacks::{is_below, withdrawn_below};
 use crate::client::{NextStep, Result, Session};
 
 /// Among how many of an author's next proposals the change above hers is looked for.
@@ -44,7 +39,8 @@ impl Session {
         let tally = &self.loaded.tally;
         for lower in tally.undecided_below(bottom) {
             let mut view = self.view_without_rivals(self.latest_version(lower))?;
-            if let Some(new) = self.revision(lower, view.state) {
+            // A revision can have lost too, and have been repeated. Each step leads to a later entry.
+            while let Some(new) = self.revision(view.change_id, view.state) {
                 view = self.view_without_rivals(self.latest_version(new))?;
             }
             if view.is_done() {
@@ -128,7 +124,7 @@ fn top_of<'a>(tally: &'a Tally, mut top: &'a Proposal) -> EntryId {
     }
 }
 
-fn has_merge(objects: &Objects, after: Oid, tip: Oid) -> Result<bool> {
+pub(super) fn has_merge(objects: &Objects, after: Oid, tip: Oid) -> Result<bool> {
     let (commits, _) = Ancestry::new(objects).latest_new(tip, Some(after), usize::MAX)?;
     for commit in commits {
         if objects.parents(commit)?.len() > 1 {
@@ -136,99 +132,4 @@ fn has_merge(objects: &Objects, after: Oid, tip: Oid) -> Result<bool> {
         }
     }
     Ok(false)
-}
-
-/// A branch that may have rebased changes of a stack below its tip.
-pub(super) struct RebasedStack<'a> {
-    pub session: &'a Session,
-    pub member: &'a MemberName,
-    /// The protected ref.
-    pub name: &'a RefName,
-    pub tip: Oid,
-    /// The change that the tip replaces.
-    pub replaces: Option<EntryId>,
-}
-
-impl RebasedStack<'_> {
-    /// Returns the highest change that must be proposed again before the tip, with its new last commit.
-    /// Otherwise the tip would take its edits along, and the stack would become one change.
-    pub fn change_to_repeat(&self) -> Result<Option<Lower>> {
-        let session = self.session;
-        let changes = self.candidates()?;
-        if changes.is_empty() {
-            return Ok(None);
-        }
-        let landed = Vec::from_iter(session.protected_branches()?.into_values());
-        let commits = session.repo.commits_between(&landed, self.tip)?;
-        let mut found = Vec::new();
-        for id in changes {
-            let old = session.commits_of(id)?;
-            let position = match commits.iter().position(|it| old.contains(it)) {
-                None => position_of_copy(session.loaded.objects(), &commits, &old)?,
-                // The revision of the lower change may have kept its commits.
-                kept if withdrawn_below(&session.loaded.tally, id).is_some() => kept,
-                Some(_) => None,
-            };
-            if let Some(position @ 1..) = position
-                && let Some(&commit) = commits.get(position)
-            {
-                found.push((position, Lower { id, commit }));
-            }
-        }
-        Ok(found.into_iter().min_by_key(|it| it.0).map(|it| it.1))
-    }
-
-    /// Returns the member's changes below the replaced one, and those that have lost a lower change.
-    fn candidates(&self) -> Result<Vec<EntryId>> {
-        let tally = &self.session.loaded.tally;
-        let is_candidate = |id| match self.replaces {
-            Some(old) if id == old || is_below(tally, old, id) => false,
-            Some(old) if is_below(tally, id, old) => true,
-            _ => withdrawn_below(tally, id).is_some(),
-        };
-        let mut changes = Vec::new();
-        for proposal in tally.unsettled() {
-            let id = proposal.id;
-            if proposal.author == *self.member
-                && proposal.slot.subject.ref_name() == Some(self.name)
-                && tally.first_version(id) == id
-                && !tally.is_withdrawn(id)
-                && is_candidate(id)
-            {
-                changes.push(id);
-            }
-        }
-        if !changes.is_empty() {
-            let origins = Origins::of(self.session)?;
-            changes.retain(|id| !origins.is_elsewhere(*id));
-        }
-        Ok(changes)
-    }
-}
-
-/// Returns the position of the first commit that a rebase or an amendment has made of one of the
-/// `originals`. Both keep the `author` header with its date, and usually the subject.
-fn position_of_copy(
-    objects: &Objects,
-    commits: &[Oid],
-    originals: &[Oid],
-) -> Result<Option<usize>> {
-    let mut marks = Vec::new();
-    for &original in originals {
-        if objects.contains(original)? {
-            marks.push(author_and_subject(objects, original)?);
-        }
-    }
-    for (position, &commit) in commits.iter().enumerate() {
-        if marks.contains(&author_and_subject(objects, commit)?) {
-            return Ok(Some(position));
-        }
-    }
-    Ok(None)
-}
-
-fn author_and_subject(objects: &Objects, commit: Oid) -> Result<[String; 2]> {
-    let text = CommitText::read(objects, commit)?;
-    let parts = [text.header("author"), text.message.lines().next()];
-    Ok(parts.map(|it| it.unwrap_or_default().to_owned()))
 }

@@ -16,6 +16,7 @@ use super::shown_rejections::ShownRejections;
 use super::whole_review::sign_review;
 use super::withdrawn::check_not_withdrawn;
 use crate::client::answer::Answer;
+use crate::client::changes::proposing::approvers::check_not_earlier_author;
 use crate::client::changes::state::stacks::{waits_for_lower, withdrawn_below};
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
@@ -91,6 +92,9 @@ impl CheckedVerdict {
                 check_not_withdrawn(writer, id)?;
             }
             check_may_still_count(writer, id, None)?;
+            if !options.overrides {
+                check_not_earlier_author(writer, id)?;
+            }
             statements = amendments(writer, &review, options)?;
             let session = writer.session();
             ShownRejections::to(writer.member(), &session.repo)

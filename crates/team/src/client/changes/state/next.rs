@@ -116,7 +116,10 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
         None => own_name(session)?,
     };
     let open = session.open_proposals(usize::MAX)?.shown;
-    let mut agenda = session.agenda(&member, &open, limit)?;
+    let mut agenda = session.agenda(&member, &open, usize::MAX)?;
+    let mut tasks = agenda.tasks.shown;
+    tasks.retain(|task| !session.is_left_to_watcher(&task.step, &member));
+    agenda.tasks = Bounded::first(tasks, limit);
     session.describe_reviews(&member, &mut agenda.tasks.shown);
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     let departure = match replacement(&session.loaded.tally, &member) {
@@ -160,15 +163,16 @@ impl Session {
             .lost_here(self, member, usize::MAX, Dormant::Hidden)?
             .shown;
         for (index, proposal) in lost.iter().enumerate() {
-            tasks.push(self.lost_task(proposal, index < MERGES_TRIED));
+            tasks.extend(self.lost_task(proposal, index < MERGES_TRIED));
         }
         let mut stacked = self.stacks(Some(member), Some(member), 0)?.shown;
         stacked.retain(|it| !origins.is_elsewhere(it.id));
-        tasks.extend(stacked.iter().filter_map(stacked_task));
+        tasks.extend(stacked.iter().filter_map(|it| self.stacked_task(it)));
         let (mut to_review, mut to_vote, mut to_land) = (Vec::new(), Vec::new(), Vec::new());
         let mut waiting = 0;
         for proposal in open {
-            if origins.is_elsewhere(proposal.change_id) {
+            // A voter has duties beyond those of an author.
+            if origins.is_elsewhere(proposal.change_id) && self.is_author_of_panel() {
                 waiting += 1;
                 continue;
             }
@@ -190,10 +194,11 @@ impl Session {
                         tasks.push(Task::of(TaskKind::Check, proposal, String::new(), step));
                     }
                     Duty::ProposeAgain if proposal.status.is_for_forge => {
-                        tasks.push(self.lost_task(proposal, true));
+                        tasks.extend(self.lost_task(proposal, true));
                     }
                     Duty::Revise | Duty::ProposeAgain => {
-                        tasks.push(self.revise_task(proposal, step));
+                        let step = self.task_step(step, proposal);
+                        tasks.extend(step.map(|it| self.revise_task(proposal, it)));
                         // Whatever else is due is about a version that she is to replace.
                         break;
                     }
@@ -485,13 +490,18 @@ impl Session {
         }
     }
 
-    fn lost_task(&self, proposal: &ProposalView, tries_merge: bool) -> Task {
+    fn lost_task(&self, proposal: &ProposalView, tries_merge: bool) -> Option<Task> {
         if tries_merge && let Some(rebase) = self.needed_rebase(proposal) {
-            let step = self.for_own_branch(rebase.step, proposal, Some(&proposal.proposer));
-            return Task::of(TaskKind::ProposeAgain, proposal, rebase.reason, step);
+            let step = self.task_step(rebase.step, proposal)?;
+            return Some(Task::of(
+                TaskKind::ProposeAgain,
+                proposal,
+                rebase.reason,
+                step,
+            ));
         }
         let lost = self.lost_proposal(proposal, tries_merge);
-        let step = self.for_own_branch(lost.next(), proposal, Some(&proposal.proposer));
+        let step = self.task_step(lost.next(), proposal)?;
         let needs_revision = proposal.status.due_from(&Duty::Revise).next().is_some();
         let reason = if lost.waits_for_turn() {
             "it waits in the conflict queue, so do not merge yet".to_owned()
@@ -500,11 +510,26 @@ impl Session {
                 .unwrap_or_else(|| lost.why_overtaken())
         } else if needs_revision {
             // An objection comes before a conflict: members would object to the same commit again.
-            return self.revise_task(proposal, step);
+            return Some(self.revise_task(proposal, step));
         } else {
             Untrusted(&lost.reason).quoted()
         };
-        Task::of(TaskKind::ProposeAgain, proposal, reason, step)
+        Some(Task::of(TaskKind::ProposeAgain, proposal, reason, step))
+    }
+
+    /// The task of an author whose stacked change is due, or cannot go on.
+    fn stacked_task(&self, change: &ProposalView) -> Option<Task> {
+        let stack = change.status.stack.as_ref()?;
+        let (kind, reason) = match (&stack.obstacle, &stack.step) {
+            _ if stack.is_stuck_below => return None,
+            // Only the author of the lower change can act, so no command would end the task.
+            (_, NextStep::Status(_)) => return None,
+            (Some(why), _) => (TaskKind::ProposeAgain, why.clone()),
+            (None, NextStep::Sync) => (TaskKind::Propose, String::new()),
+            (None, _) => return None,
+        };
+        let step = self.task_step(stack.step.clone(), change)?;
+        Some(Task::of(kind, change, reason, step))
     }
 }
 
@@ -557,18 +582,6 @@ fn lower_reviews_first(tally: &Tally, tasks: Vec<Task>) -> Vec<Task> {
         (*position.max(last.unwrap_or(&0)), below.len())
     });
     numbered.into_iter().map(|(_, task)| task).collect()
-}
-
-/// The task of an author whose stacked change is due, or cannot go on.
-fn stacked_task(change: &ProposalView) -> Option<Task> {
-    let stack = change.status.stack.as_ref()?;
-    let (kind, reason) = match &stack.obstacle {
-        _ if stack.is_stuck_below => return None,
-        Some(why) => (TaskKind::ProposeAgain, why.clone()),
-        None if stack.step == NextStep::Sync => (TaskKind::Propose, String::new()),
-        None => return None,
-    };
-    Some(Task::of(kind, change, reason, stack.step.clone()))
 }
 
 fn person_reason(why: &str) -> String {

@@ -1,5 +1,5 @@
-//! Where the changes of a panel's author were proposed. All agents of her clone are one member, so
-//! only the working tree tells whose a change is.
+//! Where the changes of a clone were proposed. The agents in its working trees can be one member, so
+//! only the branch tells whose a change is.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use super::dormant::Dormant;
 use super::former_members::present_name;
 use super::proposal::ProposalView;
 use super::status::Origin;
-use crate::client::changes::proposing::stack_files::{StackFiles, Stage};
+use crate::client::changes::proposing::stack_files::{BranchRecord, StackFiles};
 use crate::client::{Bounded, Result, Session};
 
 /// How the name of a branch begins on which an agent takes over a change.
@@ -21,15 +21,28 @@ pub(crate) const TAKEN_OVER: &str = "change-";
 pub struct Origins(BTreeMap<EntryId, Origin>);
 
 impl Origins {
-    /// Finds none in other clones, whose working trees may belong to members that review each other.
+    /// In a team's clone, knows only the member's own changes in other working trees. The rest may
+    /// belong to members that review each other.
     pub fn of(session: &Session) -> Result<Self> {
-        let (repo, mut origins) = (&session.repo, Self::default());
-        if !session.is_author_of_panel() {
+        let repo = &session.repo;
+        let is_panel = session.is_author_of_panel();
+        let mut origins = Self::default();
+        let has_other_worktrees =
+            repo.is_linked_worktree() || repo.git_dir().join("worktrees").exists();
+        if !is_panel && !has_other_worktrees {
             return Ok(origins);
         }
-        let (head, here) = (repo.head()?, repo.worktree_git_dir().canonicalize().ok());
+        let head = repo.head()?;
+        let here = repo.worktree_git_dir().canonicalize().ok();
         let files = StackFiles::of(session);
         let mut records = files.branches()?;
+        if !is_panel {
+            records = undecided_of_member(session, records)?;
+        }
+        let mut checked_out = BTreeMap::new();
+        if records.iter().any(|it| Some(&it.name) != head.as_ref()) {
+            checked_out.extend(repo.checked_out()?);
+        }
         // A change that was taken over has two records, and the last one here counts.
         records.sort_by_cached_key(|it| {
             (
@@ -39,20 +52,28 @@ impl Origins {
                 RefName::shorten(&it.name).starts_with(TAKEN_OVER),
             )
         });
-        for record in records {
-            let is_other = record.worktree != here
-                && record.worktree.is_some_and(|it| repo.has_working_tree(&it));
+        let earlier = records
+            .iter()
+            .flat_map(|it| it.earlier.iter().map(move |id| (*id, it)));
+        for (id, record) in earlier.chain(records.iter().map(|it| (it.change, it))) {
+            // A branch that nobody has checked out stays with the working tree that proposed it.
+            let is_other = match checked_out.get(&record.name) {
+                Some(top) if top.join(".git").exists() => true,
+                _ => {
+                    let worktree = record.worktree.as_ref();
+                    record.worktree != here && worktree.is_some_and(|it| repo.has_working_tree(it))
+                }
+            };
             let origin = Origin {
                 branch: RefName::shorten(&record.name).to_owned(),
-                is_elsewhere: is_other && head != Some(record.name),
+                is_elsewhere: is_other && head.as_ref() != Some(&record.name),
             };
             // Any agent's sync can propose a stacked change, which gives it a new id.
-            if let Some(stacked) = files.get(record.change)?
-                && let Stage::Proposed(id) = stacked.stage
-            {
-                origins.0.insert(id, origin.clone());
-            }
-            origins.0.insert(record.change, origin);
+            origins.0.insert(files.present_id(id)?, origin.clone());
+            origins.0.insert(id, origin);
+        }
+        if !is_panel {
+            origins.0.retain(|_, it| it.is_elsewhere);
         }
         Ok(origins)
     }
@@ -70,7 +91,7 @@ impl Origins {
         Some(&self.0.get(&change)?.branch)
     }
 
-    /// Returns whether another working tree has proposed a change, and this one has not taken its branch.
+    /// Returns whether a change belongs to another working tree.
     pub fn is_elsewhere(&self, change: EntryId) -> bool {
         self.0.get(&change).is_some_and(|it| it.is_elsewhere)
     }
@@ -88,4 +109,24 @@ impl Origins {
                 && !self.is_elsewhere(session.change_id(it.id))
         })
     }
+}
+
+/// Returns the records of the branches from which the member has an undecided change.
+fn undecided_of_member(session: &Session, all: Vec<BranchRecord>) -> Result<Vec<BranchRecord>> {
+    let tally = &session.loaded.tally;
+    let files = StackFiles::of(session);
+    let member = session.member()?;
+    let mut own = Vec::new();
+    for record in all {
+        let id = files.present_id(record.change)?;
+        let author = match tally.proposal(id) {
+            Some(_) if tally.was_decided(id) && record.earlier.is_empty() => None,
+            Some(proposal) => Some(proposal.author.clone()),
+            None => files.get(id)?.map(|it| it.member),
+        };
+        if author.is_some() && author == member {
+            own.push(record);
+        }
+    }
+    Ok(own)
 }

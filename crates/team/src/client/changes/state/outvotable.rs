@@ -28,7 +28,7 @@ impl Outvotable {
     pub fn choice(&self) -> String {
         let members = with_and(&self.can_approve);
         let otherwise = if self.has_commit {
-            "or revise it, which drops its approvals, with `git quorum propose --wait` on its branch"
+            "or revise it, which drops its approvals, with `git quorum propose --replaces ID` on its branch"
         } else {
             "or withdraw it"
         };

@@ -245,12 +245,11 @@ impl Progress {
             (Stage::NeedsPerson, _) => Some(NextStep::AskOwner(lower.unwrap_or(view.change_id))),
             (Stage::Objection | Stage::FailedCheck, None) => Some(NextStep::FixAndPropose),
             _ if self.waits_for_other_agent() => Some(NextStep::ProposeAndWait),
-            (_, Some(lower)) => Some(NextStep::words(format!(
-                "fix {0} on its own branch and run `git quorum propose --wait` there; then do the same \
-                 here. If it has no branch, fix it here, and make both one change: \
-                 git quorum propose --wait --replaces {0}",
-                lower.short()
-            ))),
+            (_, Some(_)) => {
+                let lower = self.built_on.as_ref()?;
+                let step = session.next_step(lower, Some(&view.proposer));
+                Some(step.unwrap_or(NextStep::Show(lower.change_id)))
+            }
             (Stage::Outdated | Stage::Ended, None) => {
                 let step = session.next_step(view, Some(&view.proposer));
                 Some(step.map_or(NextStep::Show(view.change_id), NextStep::on_own_branch))

@@ -4,10 +4,14 @@ use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::Need;
 use git_quorum_core::id::Oid;
 
+use super::former_members::present_name;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
 use crate::client::changes::proposing::branch::Branch;
+use crate::client::changes::proposing::way_to_change::{Location, acts_on_head, needs_branch};
 use crate::client::session::host_answers::HostAnswers;
+use crate::client::session::watch_mark::{Mark, is_watching};
+use crate::client::session::watch_report::is_failing;
 use crate::client::session::{Session, usual_remote};
 use crate::client::{NextStep, Repeat, Replacement, Result};
 
@@ -23,25 +27,44 @@ impl Session {
         member: Option<&MemberName>,
     ) -> Option<NextStep> {
         let step = self.usual_step(proposal, member)?;
+        if member.is_some_and(|it| self.is_left_to_watcher(&step, it)) {
+            let wait = format!("git quorum wait {}", proposal.change_id.short());
+            return Some(NextStep::run(
+                "your watcher does the rest; to wait for it",
+                &wait,
+            ));
+        }
         Some(self.for_own_branch(step, proposal, member))
     }
 
-    /// Leads an author without a vote to `propose --wait`, if the change is checked out.
-    /// Otherwise a step that would act on other work gives way to one that leads to the change.
+    /// Returns whether a running watcher of the member takes this step for her.
+    pub(super) fn is_left_to_watcher(&self, step: &NextStep, member: &MemberName) -> bool {
+        let mark = match step {
+            NextStep::Sync => Mark::Exchanges,
+            NextStep::Land(_) => Mark::Lands,
+            _ => return false,
+        };
+        // If the watcher fails, the command shows why.
+        is_watching(&self.repo, member, mark) && !is_failing(&self.repo, member)
+    }
+
+    /// Makes a step of an author act on her change, and on no other work. If the change is checked
+    /// out, an author without a vote stays with `propose --wait`, which is her loop.
     pub(crate) fn for_own_branch(
         &self,
         step: NextStep,
         proposal: &ProposalView,
         member: Option<&MemberName>,
     ) -> NextStep {
+        if member != Some(&proposal.proposer) {
+            return step;
+        }
         // A voter must go on reviewing, so its loop is `next --wait`.
         let votes = self
             .charter()
             .is_ok_and(|it| it.1.votes(&proposal.proposer));
-        if votes || member != Some(&proposal.proposer) {
-            return step;
-        }
-        if let Ok(Some(head)) = self.repo.resolve("HEAD")
+        if !votes
+            && let Ok(Some(head)) = self.repo.resolve("HEAD")
             && self
                 .commits_of(proposal.change_id)
                 .is_ok_and(|it| it.contains(&head))
@@ -54,19 +77,45 @@ impl Session {
                 own => own,
             };
         }
-        let acts_on_head = step == NextStep::ProposeAndWait
-            || matches!(
-                step.clone().on_own_branch(),
-                NextStep::CatchUp { .. } | NextStep::FixAndPropose
-            );
-        if !acts_on_head {
+        if !needs_branch(&step) {
             return step;
         }
-        match self.way_to(proposal) {
-            Ok(way) => way.unwrap_or(step),
-            // Advice must not fail its command, and this step harms nothing.
-            Err(_) => NextStep::Show(proposal.change_id),
-        }
+        let found = match self.locate(proposal.change_id, &proposal.proposer) {
+            Ok(location)
+                if location.is_here() && (acts_on_head(&step) || self.moves_head(&step)) =>
+            {
+                Ok(step)
+            }
+            Ok(location) => self.step_at(&location, proposal, step),
+            Err(error) => Err(error),
+        };
+        // Advice must not fail its command, and this step harms nothing.
+        found.unwrap_or(NextStep::Show(proposal.change_id))
+    }
+
+    fn moves_head(&self, step: &NextStep) -> bool {
+        let NextStep::Rebase { commit, .. } = *step else {
+            return false;
+        };
+        self.repo.resolve("HEAD").is_ok_and(|it| it == Some(commit))
+    }
+
+    /// Returns the step of a task about an own change. Its command names the branch, because she may
+    /// run it later. `None` if she has dropped the change, or if another working tree has it.
+    pub(super) fn task_step(&self, step: NextStep, proposal: &ProposalView) -> Option<NextStep> {
+        let member = present_name(&self.loaded.tally, &proposal.proposer);
+        let Some(member) = member.filter(|_| needs_branch(&step)) else {
+            return Some(step);
+        };
+        let found = match self.locate(proposal.change_id, member) {
+            Ok(Location::Dropped | Location::OtherWorktree) => return None,
+            Ok(Location::Detached) if self.is_author_of_panel() => {
+                Ok(self.for_own_branch(step, proposal, Some(member)))
+            }
+            Ok(location) => self.step_at(&location, proposal, step),
+            Err(error) => Err(error),
+        };
+        Some(found.unwrap_or(NextStep::Show(proposal.change_id)))
     }
 
     /// Chooses between a merge and a rebase of the branch at `tip`, as `propose` does.
@@ -178,7 +227,7 @@ impl Session {
             Duty::Check { name, .. } => self.step_to_run(proposal, member, name)?,
             Duty::Vote | Duty::Renew => NextStep::Sync,
         };
-        Some(self.for_own_branch(step, proposal, Some(member)))
+        Some(step)
     }
 
     /// Whether the user of this clone may land. Where a landing account lands, the host refuses

@@ -2,23 +2,18 @@
 //! author made, and the renewals of each. Every command that looks beyond one proposal asks here.
 
 use std::cmp::Reverse;
+use std::collections::VecDeque;
 
 use git_quorum_audit::notice_kind::NoticeKind;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{RefProposal, Statement, Verdict};
-use git_quorum_repository::store::ChangedPaths;
 
-use super::former_members::present_name;
-use super::stacks::is_below;
 use crate::client::session::Session;
 
 /// How many replacements back earlier versions are looked for.
 const REPLACEMENTS: usize = 32;
-
-/// Among how many of its author's next proposals a repetition is looked for.
-const REPETITIONS_WITHIN: usize = 256;
 
 /// Returns the proposal that `git quorum propose --replaces` made in place of this one, in its
 /// latest version. Returns `None` if the ledger does not say which one that is.
@@ -39,7 +34,7 @@ pub fn successor(tally: &Tally, id: EntryId) -> Option<EntryId> {
             .proposals_by(&old.proposer, seq + 1)
             .take_while(|new| tally.dag().entry(new.place.entry).seq <= end);
         let replaces = later.find(|new| {
-            tally.first_version(new.id) == new.id && replaced_by(tally, new) == Some(first)
+            tally.first_version(new.id) == new.id && replaced_by(tally, new).any(|it| it == first)
         });
         // A renewal replaces nothing. So each step leads to a later entry, and this ends.
         let Some(new) = replaces else {
@@ -60,28 +55,32 @@ fn last_seq_of_request(tally: &Tally, id: EntryId) -> Option<u64> {
         .max()
 }
 
-/// Returns the change that a proposal replaces: one of the same author that its entry withdraws.
+/// Returns the changes that a proposal replaces: those of the same author that its entry withdraws.
+/// There are several if she has folded changes into one.
 ///
 /// Anybody can sign the withdrawal of another member's change, and that makes no version.
-fn replaced_by(tally: &Tally, proposal: &Proposal) -> Option<EntryId> {
+pub(crate) fn replaced_by(tally: &Tally, proposal: &Proposal) -> impl Iterator<Item = EntryId> {
     let entry = tally.dag().entry(proposal.place.entry);
-    for statement in &entry.statements {
-        if let Statement::Withdraw(withdraw) = statement
-            && let Some(old) = tally.proposal(tally.first_version(withdraw.proposal))
-            && old.author == proposal.author
-            && tally.is_withdrawn(old.id)
-        {
-            return Some(old.id);
-        }
-    }
-    None
+    entry.statements.iter().filter_map(move |statement| {
+        let Statement::Withdraw(withdraw) = statement else {
+            return None;
+        };
+        let old = tally.proposal(tally.first_version(withdraw.proposal))?;
+        (old.author == proposal.author && tally.is_withdrawn(old.id)).then_some(old.id)
+    })
 }
 
-/// Returns the changes that a change replaces, directly or through others, the newest first.
+/// Returns the changes that a change replaces, directly or through others, the nearest first.
 pub fn replaced_changes(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
-    let first = tally.first_version(change);
-    let chain = std::iter::successors(Some(first), |id| replaced_by(tally, tally.proposal(*id)?));
-    chain.skip(1).take(REPLACEMENTS)
+    let mut queue = VecDeque::from([tally.first_version(change)]);
+    let all = std::iter::from_fn(move || {
+        let id = queue.pop_front()?;
+        if let Some(proposal) = tally.proposal(id) {
+            queue.extend(replaced_by(tally, proposal));
+        }
+        Some(id)
+    });
+    all.skip(1).take(REPLACEMENTS)
 }
 
 /// Returns those of the [replaced changes](replaced_changes) that are the same change.
@@ -181,49 +180,14 @@ fn judged_version(tally: &Tally, change: EntryId, member: &MemberName) -> Option
 pub fn revisions(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
     let last = tally.first_version(successor(tally, change).unwrap_or(change));
     let back = [last].into_iter().chain(replaced_changes(tally, last));
-    back.take_while(move |id| *id != change)
+    back.take_while(move |id| *id != change).filter(move |id| {
+        replaced_changes(tally, *id).any(|old| old == tally.first_version(change))
+    })
 }
 
 impl Session {
     /// See [`successor`].
     pub(crate) fn successor(&self, id: EntryId) -> Option<EntryId> {
         successor(&self.loaded.tally, id)
-    }
-
-    /// Returns a later proposal by the same author, perhaps under a new name, that asks for the same
-    /// work without `--replaces`. It has the same change, or the same title and a file in common.
-    pub(crate) fn repetition(&self, lost: &Proposal) -> Option<EntryId> {
-        let tally = &self.loaded.tally;
-        let first = tally.proposal(tally.first_version(lost.id))?;
-        let seq = tally.dag().entry(first.place.entry).seq;
-        let later = match present_name(tally, &first.proposer) {
-            Some(new) if *new != first.proposer => tally.proposals_by(new, 0),
-            _ => tally.proposals_by(&first.proposer, seq + 1),
-        };
-        let repeated = later.take(REPETITIONS_WITHIN).find(|new| {
-            new.slot.subject == first.slot.subject
-                && replaced_by(tally, new).is_none()
-                && self.is_same_work(first, new)
-                && !is_below(tally, first.id, new.id)
-        });
-        repeated.map(|new| new.id)
-    }
-
-    fn is_same_work(&self, old: &Proposal, new: &Proposal) -> bool {
-        let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
-        let has_same_title = tally.content(old).title() == tally.content(new).title();
-        let (Some(old), Some(new)) = (tally.ref_change(old.id), tally.ref_change(new.id)) else {
-            return has_same_title;
-        };
-        if new.is_renewal_or_batch() {
-            return false;
-        }
-        if old.change == new.change || !has_same_title {
-            return old.change == new.change;
-        }
-        match [old, new].map(|it| ChangedPaths::between(objects, it.from, it.to)) {
-            [Ok(old), Ok(new)] => old.meets_any(&new),
-            _ => true,
-        }
     }
 }

@@ -1,0 +1,6 @@
+//! `propose` plans the whole branch (`ledger-spec/duties.md`, "The plan of a branch").
+
+mod author;
+mod cases;
+mod project;
+mod property;
