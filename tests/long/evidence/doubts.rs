@@ -245,8 +245,8 @@ fn an_unread_decision_fails_only_backed_until_its_objects_come_or_people_accept_
     assert_never_called_approved(&ben, batch);
 
     // An ordinary change gets a warning, and no lines of others.
-    let next = team.offer("next").to_string();
-    ben.sync();
+    ben.works("git switch -qc next && echo next >next && git add -A && git commit -qm next");
+    let next = id(&ben.ok(&["propose"]));
     let view = ben.run(&["show", &next]).out;
     assert!(
         view.contains("NOT COMPARED") && !view.contains("| +b"),
