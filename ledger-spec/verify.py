@@ -34,9 +34,9 @@ The printed object has the fields of vectors/README.md, and these:
                 commits of a doubted decision are "unknown", also those of an earlier ledger's mismatch
     first_moves with --accounts: the refs whose first moves are proven and open, so that they fail
     classes     with --accounts: "note" or "exception" for each overridden charter, each charter that
-                merges more, each change of people, each author's pass on a batch, each rejection of an
-                equal change, each branch that is named like a tag, and a detached HEAD of a bare
-                repository
+                merges more, each change of people or of a safeguard, each author's pass on a batch, each
+                rejection of an equal change, each branch that is named like a tag, and a detached
+                HEAD of a bare repository
     branches    for each forge branch: the result of each commit, the code of each receipt, the open
                 gaps, whether the branch is rewritten, and whether it passes
 

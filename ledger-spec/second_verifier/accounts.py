@@ -53,6 +53,8 @@ class Accounts:
         self.bypasses: dict[str, dict[str, tuple[str | None, bool]]] = {}
         self.books = [Book(ledger, refs)]
         while (succeeds := self.books[0].succeeds) and (earlier := older(succeeds["ledger"])):
+            if len(earlier.entries) == 1 and succeeds["decided"]:
+                break
             self.books.insert(0, Book(earlier, refs))
         self.charters = [charter for book in self.books for charter in book.charters]
         names = set(refs).union(*(book.chains for book in self.books))

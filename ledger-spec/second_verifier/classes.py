@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from .accounts import Accounts
 from .holders import faulty, holders, meet, rule_of
 from .people import affected_rules
+from .safeguards import changes_a_safeguard, lacks_second_person
 from .starts import protects
 
 if TYPE_CHECKING:
@@ -81,6 +82,9 @@ class Classes:
             if (affected := affected_rules(before, after)) is not None:
                 consenting = self.consenting(after.id)
                 yield f"people {after.id}", NOTE if all(earlier & consenting for earlier in affected) else EXCEPTION
+            if changes_a_safeguard(before, after):
+                is_alone = lacks_second_person(before, self.consenting(after.id), self.book.charters[-1])
+                yield f"safeguards {after.id}", EXCEPTION if is_alone else NOTE
             if merges := class_of_merges(before, after):
                 yield f"merges {after.id}", merges
 
