@@ -4,19 +4,22 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum_core::charter::{ApprovalThreshold, RefName, Threshold};
+use git_quorum_core::charter::{ApprovalThreshold, MemberName, RefName, Threshold};
 use git_quorum_core::consensus::{PAYLOAD_TYPE, Period, Tally, dsse_encoding};
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use serde_json::json;
 
+use super::authors::Authors;
+use super::grounds::judging_charter;
 use super::people_changes::lists_person;
 use super::persons::other_persons;
+use super::vouchers::has_other_voucher;
 use super::walk::Counts;
 
 /// The highest source level that needs no persons.
 pub const WITHOUT_PERSONS: u8 = 3;
 /// The source level that needs two persons for each change.
-const TWO_PERSONS: u8 = 4;
+pub const TWO_PERSONS: u8 = 4;
 
 /// A verified value of a protected ref.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -146,35 +149,103 @@ pub fn merges_statement(tally: &Tally, period: &Period, commit: Oid, counts: Cou
 
 /// Returns the highest source level that these decisions about one ref permit for the last of them.
 /// They must be in order, from the first one of the ref on.
+///
+/// Reads one ledger and no commits, so it can miss an author. [`Continuity`] need not.
 pub fn highest_level(tally: &Tally, decisions: &[EntryId]) -> u8 {
-    for level in [TWO_PERSONS, WITHOUT_PERSONS] {
-        if !unbroken(tally, decisions, level).is_empty() {
-            return level;
-        }
+    let other_people = &|change| other_people_in_ledger(tally, change);
+    Continuity {
+        tally,
+        other_people,
     }
-    1
+    .highest_level(decisions)
 }
 
 /// Returns the last decisions that permit a source level without a lapse. They must be in order,
-/// from the first one of the ref on.
+/// from the first one of the ref on. Reads as little as [`highest_level`].
+pub fn unbroken<'a>(tally: &Tally, decisions: &'a [EntryId], level: u8) -> &'a [EntryId] {
+    let other_people = &|change| other_people_in_ledger(tally, change);
+    Continuity {
+        tally,
+        other_people,
+    }
+    .unbroken(decisions, level)
+}
+
+fn other_people_in_ledger(tally: &Tally, change: EntryId) -> Vec<MemberName> {
+    let authors = Authors {
+        tally,
+        change,
+        sources: &[],
+    };
+    let mut people = other_persons(&authors);
+    people.retain(|it| has_other_voucher(&authors, it, &[]));
+    people.into_iter().map(|it| it.name.clone()).collect()
+}
+
+/// Judges since when a source level holds.
 ///
 /// SLSA tracks each control from a start revision. After a lapse it starts anew, and nothing is
 /// claimed about earlier revisions ("Continuity"). So what happened long ago rules out no level.
-pub fn unbroken<'a>(tally: &Tally, decisions: &'a [EntryId], level: u8) -> &'a [EntryId] {
-    let mut remaining = decisions;
-    while let [earlier @ .., id] = remaining {
-        let before = earlier.last();
-        let permits = match level {
-            0..=1 => true,
-            2..=WITHOUT_PERSONS => keeps_history(tally, before, *id),
-            _ => keeps_history(tally, before, *id) && had_two_persons(tally, *id),
-        };
-        if !permits {
-            break;
+pub struct Continuity<'a> {
+    pub tally: &'a Tally,
+    /// Returns the people other than its authors who approved a change, unless only an author has
+    /// vouched for their keys.
+    pub other_people: &'a dyn Fn(EntryId) -> Vec<MemberName>,
+}
+
+impl Continuity<'_> {
+    pub fn highest_level(&self, decisions: &[EntryId]) -> u8 {
+        for level in [TWO_PERSONS, WITHOUT_PERSONS] {
+            if !self.unbroken(decisions, level).is_empty() {
+                return level;
+            }
         }
-        remaining = earlier;
+        1
     }
-    decisions.get(remaining.len()..).unwrap_or_default()
+
+    pub fn unbroken<'a>(&self, decisions: &'a [EntryId], level: u8) -> &'a [EntryId] {
+        let mut remaining = decisions;
+        while let [earlier @ .., id] = remaining {
+            let before = earlier.last();
+            let permits = match level {
+                0..=1 => true,
+                2..=WITHOUT_PERSONS => keeps_history(self.tally, before, *id),
+                _ => keeps_history(self.tally, before, *id) && self.had_two_persons(*id),
+            };
+            if !permits {
+                break;
+            }
+            remaining = earlier;
+        }
+        decisions.get(remaining.len()..).unwrap_or_default()
+    }
+
+    /// Whether two persons agreed to each change of a decision: its author, and members that approved
+    /// it. A member that only renewed it does not count.
+    fn had_two_persons(&self, id: EntryId) -> bool {
+        // Members approve the parts of a batch, never the batch itself.
+        let mut changes = self.tally.parts_or_itself(id).into_iter();
+        changes.all(|change| self.persons_behind(change) >= 2)
+    }
+
+    /// Counts the persons that agreed to a change. One person can hold several keys, so it counts
+    /// fault domains.
+    fn persons_behind(&self, change: EntryId) -> usize {
+        let tally = self.tally;
+        let Some(judge) = tally.dag().charter(judging_charter(tally, change)) else {
+            return 0;
+        };
+        let others = (self.other_people)(change);
+        let members = others.iter().filter_map(|it| judge.charter.member(it));
+        let domains = BTreeSet::from_iter(members.map(|it| &it.domain));
+        let mut is_by_person = false;
+        if let Some(first) = tally.proposal(tally.first_version(change))
+            && let Some(node) = tally.dag().charter(first.charter)
+        {
+            is_by_person = lists_person(&node.charter, &first.author);
+        }
+        domains.len() + usize::from(is_by_person)
+    }
 }
 
 /// Whether a decision moves its ref forward, from where the decision before left it.
@@ -189,27 +260,4 @@ fn keeps_history(tally: &Tally, before: Option<&EntryId>, id: EntryId) -> bool {
         return false;
     }
     !change.rewrite && change.to.is_some()
-}
-
-/// Whether two persons agreed to each change of a decision: its author, and members that approved
-/// it. A member that only renewed it does not count.
-fn had_two_persons(tally: &Tally, id: EntryId) -> bool {
-    // Members approve the parts of a batch, never the batch itself.
-    let mut changes = tally.parts_or_itself(id).into_iter();
-    changes.all(|change| persons_behind(tally, change) >= 2)
-}
-
-/// Counts the persons that agreed to a change. One person can hold several keys, so it counts fault
-/// domains, and no key for which only the author has vouched.
-fn persons_behind(tally: &Tally, change: EntryId) -> usize {
-    let mut others = other_persons(tally, change);
-    others.retain(|it| !it.is_vouched_by_author);
-    let domains = BTreeSet::from_iter(others.iter().map(|it| &it.member.domain));
-    let mut is_by_person = false;
-    if let Some(first) = tally.proposal(tally.first_version(change))
-        && let Some(node) = tally.dag().charter(first.charter)
-    {
-        is_by_person = lists_person(&node.charter, &first.author);
-    }
-    domains.len() + usize::from(is_by_person)
 }

@@ -25,23 +25,18 @@ pub struct Grounds {
     pub late: BTreeSet<MemberName>,
 }
 
-/// Returns the grounds of a proposal under a charter. A batch has the overriders of all its parts,
-/// and the approvers of the part that has the fewest.
+/// Returns the grounds of a proposal under a charter. A batch has the overriders of any of its parts,
+/// and the approvers of all of them.
 pub fn grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
     let parts = tally.parts_or_itself(id).into_iter();
-    let all: Vec<_> = parts
-        .map(|part| grounds_of_change(tally, charter, part))
-        .collect();
-    let overriders = all
-        .iter()
-        .flat_map(|part| &part.overriders)
-        .cloned()
-        .collect();
-    let fewest = all.into_iter().min_by_key(|part| part.approvers.len());
-    Grounds {
-        overriders,
-        ..fewest.unwrap_or_default()
-    }
+    let each = parts.map(|part| grounds_of_change(tally, charter, part));
+    let all = each.reduce(|one, other| Grounds {
+        approvers: &one.approvers & &other.approvers,
+        approved_by: &one.approved_by & &other.approved_by,
+        overriders: &one.overriders | &other.overriders,
+        late: &one.late & &other.late,
+    });
+    all.unwrap_or_default()
 }
 
 fn grounds_of_change(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {

@@ -10,6 +10,7 @@ use git_quorum_core::ledger::{Entry, Statement, Verdict};
 
 use super::grounds::DecidingVotes;
 use super::judgements::judging;
+use super::second_person::{changed_safeguards, second_people};
 
 /// What a charter changes about one member.
 #[derive(Debug, Clone)]
@@ -88,8 +89,8 @@ pub fn people_changes(tally: &Tally, id: EntryId) -> Vec<PeopleChange> {
     changes
 }
 
-/// Returns whether a statement approves a change of people, and its member held a rule that only
-/// people held.
+/// Returns whether a statement approves a change of people or of a safeguard, and its member is one
+/// of the people whose consent that needs.
 pub fn is_consent(tally: &Tally, member: &MemberName, statement: &Statement) -> bool {
     let Statement::Review(review) = statement else {
         return false;
@@ -97,9 +98,16 @@ pub fn is_consent(tally: &Tally, member: &MemberName, statement: &Statement) -> 
     let Some((before, after)) = base_and_proposed(tally, review.proposal) else {
         return false;
     };
+    if review.verdict != Verdict::Approve {
+        return false;
+    }
+    if second_people(before).iter().any(|it| it.name == *member)
+        && !changed_safeguards(before, after).is_empty()
+    {
+        return true;
+    }
     let rules = rules_of_people(before, after);
-    review.verdict == Verdict::Approve
-        && rules.iter().any(|it| it.before.contains(member))
+    rules.iter().any(|it| it.before.contains(member))
         && !people_changes(tally, review.proposal).is_empty()
 }
 

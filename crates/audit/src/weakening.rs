@@ -1,5 +1,5 @@
-//! Finds the rules that a charter drops or weakens. Only a change of people is also judged by
-//! who signed it.
+//! Finds the rules that a charter drops or weakens. Changes of people and of safeguards are also
+//! judged by who signed them.
 
 use std::collections::BTreeSet;
 
@@ -11,6 +11,7 @@ use git_quorum_core::id::EntryId;
 
 use super::approval_changes::{ApprovalChange, approval_changes};
 use super::people_changes::{PeopleChange, base_and_proposed, is_person, people_changes};
+use super::second_person::{MissingConsent, second_people};
 
 /// A requirement or check that asks for less than under the charter before.
 #[derive(Debug, Clone)]
@@ -264,6 +265,10 @@ pub enum RuleChange {
     },
     Approval(ApprovalChange),
     People(PeopleChange),
+    /// Fewer than two people have changed a safeguard.
+    Alone(MissingConsent),
+    /// A successor gives a check another command. Nobody can consent to a genesis.
+    CommandOfSuccessor(MemberName),
     OwnApprovalCounts,
     ConcentratedDomains,
     SplitDomain,
@@ -322,6 +327,7 @@ pub fn rule_changes(tally: &Tally, proposal: EntryId) -> Vec<RuleChange> {
             .into_iter()
             .map(RuleChange::People),
     );
+    changes.extend(MissingConsent::of(tally, proposal).map(RuleChange::Alone));
     let (old, new): (Vec<_>, Vec<_>) = after
         .voters()
         .partition(|it| before.voters().any(|old| old.key == it.key));
@@ -338,8 +344,22 @@ pub fn rule_changes(tally: &Tally, proposal: EntryId) -> Vec<RuleChange> {
     changes
 }
 
-/// The same for any two charters, but ignores new keys, which are the purpose of a successor.
-pub fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<RuleChange> {
+/// Compares the first charter of a successor with the last one before it. Ignores new keys, which are
+/// its purpose.
+pub fn rule_changes_at_handover(before: &Charter, after: &Charter) -> Vec<RuleChange> {
+    let mut changes = Vec::new();
+    for change in rule_changes_between(before, after) {
+        if let RuleChange::Command { check, .. } = &change
+            && !second_people(before).is_empty()
+        {
+            changes.push(RuleChange::CommandOfSuccessor(check.clone()));
+        }
+        changes.push(change);
+    }
+    changes
+}
+
+fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<RuleChange> {
     let mut changes = Vec::new();
     let old = before.threshold();
     let new = after.threshold();

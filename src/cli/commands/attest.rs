@@ -3,10 +3,12 @@
 use std::path::PathBuf;
 
 use git_quorum_repository::quote;
+use git_quorum_repository::wording::counted;
 use git_quorum_team::client::evidence::attest::{
-    Attest, Attestation, Attested, ForReaders, attest_any,
+    Attest, Attestation, Attested, ForReaders, Since, attest_any,
 };
 use git_quorum_team::client::evidence::attest_merges::AttestedMerges;
+use git_quorum_team::client::evidence::wording::phrases::day;
 use git_quorum_team::client::session::backend::fetch_published;
 
 use crate::cli::reply::{never, reply};
@@ -25,6 +27,9 @@ use crate::cli::{CommandResult, shell, texts};
 ///
 /// For a branch in pull-request mode, the statement has the type urn:git-quorum:merges:v1 instead. It
 /// counts backed changes and acknowledged gaps, and claims no level.
+///
+/// It prints since when the level has held. It warns if another protected ref fails `verify`, and
+/// if you claim level 4 although the rules let a change land with one person.
 ///
 /// The key must not belong to a member. An attestation says what an auditor has seen. It is not
 /// a vote.
@@ -82,10 +87,21 @@ pub fn run(args: AttestArgs) -> CommandResult {
             Attestation::Summary(attested) => attested_text(attested),
             Attestation::Merges(attested) => merges_text(attested),
         };
+        text.extend(view.since.iter().map(since_text));
         text.extend(view.caveat.iter().map(|it| format!("\n    WARNING: {it}")));
         format!("{text}\n{}", view.pem.trim_end())
     };
     reply(answer.notes(fetched.notes), text, never)
+}
+
+fn since_text(since: &Since) -> String {
+    format!(
+        "\n    the level has held since decision {} of {}, for the last {} of {}",
+        since.decision.short(),
+        day(&since.time),
+        since.decisions,
+        counted(since.of, "decision")
+    )
 }
 
 fn merges_text(attested: &AttestedMerges) -> String {

@@ -19,6 +19,8 @@ use crate::cli::{CommandResult, shell};
 /// certificate for each decision, all charters, and a Git bundle with the signed entries and the
 /// protected refs. Its script verify.sh checks all that with git, OpenSSL and Python alone.
 ///
+/// It exports what this clone has, so run `git quorum sync` first.
+///
 /// The same clone makes the same directory, byte for byte, with the same versions of git and
 /// git-quorum. Send the printed digest of manifest.json over a separate channel:
 /// whoever changes the directory can change the manifest too.
@@ -47,7 +49,8 @@ pub const DATA: Data = Data::of::<ExportSummary>();
 pub fn run(args: ExportArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let fetched = fetch_published(&repo, None)?;
-    let answer = export_with_merges(repo, &shell::context(), &args.folder, audit::documents)?;
+    let context = shell::context();
+    let answer = export_with_merges(repo, &context, &args.folder, &fetched, audit::documents)?;
     reply(answer.notes(fetched.notes), exported_text, never)
 }
 
@@ -60,8 +63,13 @@ fn exported_text(summary: &ExportSummary) -> Text {
         exported.files,
         exported.manifest
     ))];
-    if exported.violations > 0 {
-        let line = format!("{} VIOLATIONS: see report.html", exported.violations);
+    if summary.not_synced > 0 {
+        let line = "NOT SYNCED: a protected ref is newer than this copy of the ledger";
+        lines.push(Text::of(Role::Pending, line));
+    }
+    let violations = exported.violations.saturating_sub(summary.not_synced);
+    if violations > 0 {
+        let line = format!("{violations} VIOLATIONS: see report.html");
         lines.push(Text::of(Role::Bad, line));
     }
     if let Some(count) = exported.overridden {

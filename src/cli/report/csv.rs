@@ -113,7 +113,8 @@ enum Cell {
 }
 
 /// The table, with a head. Lines end as RFC 4180 has them. The gaps follow the decisions, and so do
-/// the merges whose clearances are not listed. With a sample, it has only the drawn decisions.
+/// the merges whose clearances are not listed, and the changes of earlier ledgers. With a sample, it
+/// has only the drawn decisions.
 pub fn table(view: &Audited) -> String {
     let Audited {
         register,
@@ -121,7 +122,8 @@ pub fn table(view: &Audited) -> String {
         examination,
         ..
     } = view;
-    let has_forge = !forge.forge_branches.is_empty();
+    let mut all_records = examination.changes.records.iter();
+    let has_forge = !forge.forge_branches.is_empty() || all_records.any(|it| it.forge.is_some());
     let mut names = Vec::from(COLUMNS);
     if has_forge {
         names.extend(FORGE_COLUMNS);
@@ -163,17 +165,24 @@ pub fn table(view: &Audited) -> String {
             .proposal
             .is_some_and(|id| clearances.contains_key(&id));
         let (result, approved_at) = match &record.forge {
-            Some(ForgeCommit::Gap(_)) => (CommitResult::Gap, None),
+            Some(ForgeCommit::Gap(_)) => (Some(CommitResult::Gap), None),
             Some(ForgeCommit::Merge(merge)) if !is_listed => {
-                (merge.result, record.decided.as_ref())
+                (Some(merge.result), record.decided.as_ref())
             }
+            None if record.ledger != examination.ledger => (None, record.decided.as_ref()),
             Some(ForgeCommit::Merge(_)) | None => continue,
         };
         if !register.is_in_sample(record.proposal) {
             continue;
         }
+        let mut all = Vec::from(COLUMNS.map(|name| cell_without_decision(name, record)));
+        if has_forge {
+            let outcome = record.commit.zip(result);
+            all.extend(forge_cells(record.request.as_ref(), outcome, record.gap()));
+        }
+        all.extend(record_cells(record));
         rows.push(Row {
-            cells: cells_without_decision(record, result),
+            cells: all,
             sample: [
                 optional(approved_at),
                 text(&record.description),
@@ -312,16 +321,31 @@ fn spelled(finding: &AuditFinding) -> String {
     )
 }
 
-fn cells_without_decision(record: &ChangeRecord, result: CommitResult) -> Vec<Cell> {
-    let mut all = Vec::from(COLUMNS.map(|name| match name {
+/// Returns a cell of [`COLUMNS`] for a change whose decision has no row.
+fn cell_without_decision(column: &str, record: &ChangeRecord) -> Cell {
+    match column {
         "subject" => text(&record.name),
         "title" => text(&record.title),
+        _ if record.forge.is_some() => text(&""),
+        "decision" => optional(record.proposal),
+        "author" => text(&record.author),
+        "decided" => optional(record.decided.as_ref()),
+        "to" => optional(record.commit),
+        "landed" => text(&record.has_come_in()),
+        "approved_by" => {
+            let models = record.approvers.models.iter().map(|it| it.member.as_str());
+            let people = record.approvers.people.iter().map(|it| it.name.as_str());
+            text(&with_commas(BTreeSet::from_iter(models.chain(people))))
+        }
+        "rejected_by" => text(&with_commas(record.rejections.iter().map(|it| &it.member))),
+        "problem" => optional(
+            record
+                .doubt
+                .map(|it| format!("its decision {}", it.words())),
+        ),
+        "batch" => optional(record.decision.filter(|it| Some(*it) != record.proposal)),
         _ => text(&""),
-    }));
-    let outcome = record.commit.map(|commit| (commit, result));
-    all.extend(forge_cells(record.request.as_ref(), outcome, record.gap()));
-    all.extend(record_cells(record));
-    all
+    }
 }
 
 fn record_cells(record: &ChangeRecord) -> [Cell; RECORD_COLUMNS.len()] {
@@ -336,7 +360,7 @@ fn record_cells(record: &ChangeRecord) -> [Cell; RECORD_COLUMNS.len()] {
     let approvers = &record.approvers;
     [
         optional(record.has_come_in().then_some(&record.time)),
-        text(&record.author),
+        text(&records::authors(record)),
         text(&merger),
         list(approvers.models.iter().map(records::model), is_proposed),
         list(

@@ -212,6 +212,25 @@ impl Table {
         }
         Self { head, rows }
     }
+
+    /// Leaves out a column if it has the same text as the `original` in every row.
+    pub fn without_repetition(mut self, name: &str, original: &str) -> Self {
+        let position = |name: &str| self.head.iter().position(|it| *it == name);
+        let Some((column, original)) = position(name).zip(position(original)) else {
+            return self;
+        };
+        let is_repeated = self.rows.iter().all(|row| {
+            let text = |column: usize| row.cells.get(column).map(|it| &it.text);
+            text(column) == text(original)
+        });
+        if is_repeated {
+            self.head.remove(column);
+            for row in &mut self.rows {
+                row.cells.remove(column);
+            }
+        }
+        self
+    }
 }
 
 pub struct Row {

@@ -2,6 +2,7 @@
 //! untrusted text, which the caller quotes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::once;
 
 use git_quorum_audit::account::Fate;
 use git_quorum_repository::quote::{self, Untrusted};
@@ -19,7 +20,9 @@ pub const NOT_RECORDED: &str = "not recorded";
 
 const VOUCHED_BY_AUTHOR: &str = "only the author vouched for this key";
 
-/// Names the author, with the branch and the co-authors that she claims.
+const GIT_AUTHOR: &str = "also a Git author";
+
+/// Names the authors, with the branch and the co-authors that the proposer claims.
 pub fn author(record: &ChangeRecord) -> String {
     let mut claims = Vec::from_iter(
         record
@@ -34,20 +37,33 @@ pub fn author(record: &ChangeRecord) -> String {
         ));
     }
     if claims.is_empty() {
-        return record.author.clone();
+        return members_that_wrote(record, record.author.clone());
     }
-    format!("{} ({})", record.author, claims.join(", "))
+    members_that_wrote(record, format!("{} ({})", record.author, claims.join(", ")))
 }
 
-/// Returns the name of the author that a record's commit claims, unless it is the proposer's.
-pub fn git_author(record: &ChangeRecord) -> Option<String> {
-    other_author(record, record.git_author.as_ref()?)
+/// Names the authors without their claims.
+pub fn authors(record: &ChangeRecord) -> String {
+    members_that_wrote(record, record.author.clone())
 }
 
-/// Returns the name in the author line of a commit, unless it is that of a record's proposer.
+fn members_that_wrote(record: &ChangeRecord, proposer: String) -> String {
+    let further = record.further_authors.iter().map(ToString::to_string);
+    with_and(once(proposer).chain(further))
+}
+
+/// Returns the names of the authors that a record's commits claim, other than those of its authors.
+pub fn git_authors(record: &ChangeRecord) -> Vec<String> {
+    let authors = record.git_authors.iter();
+    let names = BTreeSet::from_iter(authors.filter_map(|it| other_author(record, it)));
+    names.into_iter().collect()
+}
+
+/// Returns the name in the author line of a commit, unless it is that of one of a record's authors.
 pub fn other_author(record: &ChangeRecord, author: &str) -> Option<String> {
     let name = name_in(author)?;
-    (name != record.author && author != record.author).then_some(name)
+    let is_further_author = record.further_authors.iter().any(|it| it.as_str() == name);
+    (name != record.author && author != record.author && !is_further_author).then_some(name)
 }
 
 /// Returns the name in the author line of a commit.
@@ -100,6 +116,7 @@ pub fn approvers(record: &ChangeRecord) -> Vec<String> {
 pub fn other_people(record: &ChangeRecord) -> Option<String> {
     let names = record.other_people.iter().map(|it| match it.basis {
         _ if it.is_vouched_by_author => format!("{} ({VOUCHED_BY_AUTHOR})", it.name),
+        _ if it.is_git_author => format!("{} ({GIT_AUTHOR})", it.name),
         ApprovalBasis::Signed => it.name.clone(),
         basis => format!("{} ({})", it.name, basis.words()),
     });
@@ -158,18 +175,27 @@ pub fn person(approval: &PersonApproval) -> String {
     format!("{} ({basis})", approval.name)
 }
 
+/// Says how each check ended, and which command it ran if the charter has another one now.
 pub fn checks(record: &ChangeRecord) -> Vec<String> {
-    record.checks.iter().map(check).collect()
+    let texts = record.checks.iter().map(|it| match &it.former_command {
+        Some(command) if it.command_without_consent.is_none() => {
+            let command = Untrusted(command).quoted();
+            format!("{} (the command was then {command})", check(it))
+        }
+        _ => check(it),
+    });
+    texts.collect()
 }
 
-fn check(check: &CheckRecord) -> String {
+/// Says how a check ended.
+pub fn check(check: &CheckRecord) -> String {
     let outcome = check.outcome.words();
     let mut words = format!("{} {outcome}", check.name);
     if check.failures > 0 {
         words += &format!(" after {}", counted(check.failures, "failure"));
     }
-    if let Some(command) = &check.former_command {
-        words += &format!(" (the command was then {})", Untrusted(command).quoted());
+    if check.command_without_consent.is_some() {
+        words += " (ONE PERSON chose the command)";
     }
     words
 }
@@ -314,6 +340,15 @@ pub fn plain_facts(record: &ChangeRecord) -> Vec<String> {
         .filter(|it| it.weight == Weight::Fact);
     let mut lines = Vec::from_iter(facts.map(|it| format!("{}: {}", it.kind.label(), it.text)));
     lines.extend_from_slice(&record.edited_tests);
+    for check in &record.checks {
+        if let Some(command) = &check.command_without_consent {
+            lines.push(format!(
+                "{} ran the command {}, to which no second person has agreed",
+                check.name,
+                Untrusted(command).quoted()
+            ));
+        }
+    }
     if !record.approvers.retracted.is_empty() {
         lines.push(format!(
             "approval retracted by {}",

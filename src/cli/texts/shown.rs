@@ -3,12 +3,14 @@
 //! What others wrote stands behind a bar. Only a title or a path follows words of this program, at
 //! the end of their line.
 
+use std::collections::BTreeSet;
+
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::objects::patch::visible;
-use git_quorum_repository::wording::counted;
+use git_quorum_repository::wording::{counted, with_commas};
 use git_quorum_team::client::changes::forge::repeated::Repeated;
 use git_quorum_team::client::changes::reviewing::base::review_base;
 use git_quorum_team::client::changes::reviewing::change_view::{
@@ -21,6 +23,7 @@ use git_quorum_team::client::{Bounded, SHOWN};
 use super::cautions::{self, Caution, Quotation};
 use super::judgements::{add_earlier_change, add_judgement};
 use super::page::{Page, REASON_CHARS, TEXT_CHARS};
+use super::records::name_in;
 use super::{entry, patch, proposal, question};
 use crate::cli::style::{Role, Text};
 
@@ -169,6 +172,25 @@ fn add_commits(page: &mut Page, material: &ReviewMaterial, said_above: Option<&s
         }
         page.quoted(&Untrusted(message).barred(), REASON_CHARS);
     }
+    if !page.is_full {
+        add_git_authors(page, material);
+    }
+}
+
+/// Names whom the commits claim as their authors, so that a reviewer notices her own name.
+fn add_git_authors(page: &mut Page, material: &ReviewMaterial) {
+    let commits = material.commits.shown.iter().filter(|it| !it.is_merge);
+    let names = BTreeSet::from_iter(commits.filter_map(|it| name_in(&it.author)));
+    if names.is_empty() {
+        return;
+    }
+    let label = if names.len() == 1 {
+        "Git author"
+    } else {
+        "Git authors"
+    };
+    page.line(Role::Plain, label);
+    page.quoted(&Untrusted(&with_commas(names)).barred(), REASON_CHARS);
 }
 
 /// Adds the earlier proposals, and then the reviews and comments on this one.

@@ -5,6 +5,7 @@ mod attest;
 mod checkpoint;
 mod classes;
 mod compare;
+mod daily;
 mod doubts;
 mod earlier;
 #[path = "../../../examples/history/main.rs"]

@@ -5,12 +5,13 @@ mod text;
 use std::mem::ManuallyDrop;
 
 use git_quorum_audit::account::CommitStatus;
+use git_quorum_repository::hint::Hint;
 use git_quorum_team::client::evidence::compat::why::WhyWithRecords;
 use git_quorum_team::client::evidence::explanation::explain;
 use git_quorum_team::client::evidence::explanation::model::{Explanation, Source, Why};
 use git_quorum_team::client::evidence::freshness::Freshness;
 use git_quorum_team::client::session::backend::fetch_published;
-use git_quorum_team::client::{NextStep, SHOWN, Session};
+use git_quorum_team::client::{Code, Error, NextStep, SHOWN, Session};
 
 use crate::cli::reply::{reply, with_hint};
 use crate::cli::style::Text;
@@ -83,7 +84,12 @@ pub fn run(args: WhyArgs) -> CommandResult {
         folder: shell::directory_in_tree(&session.repo),
         name: args.name,
     };
-    let mut answer = explain(&session, &request)?;
+    let mut answer = match explain(&session, &request) {
+        Err(error) if error.code == Code::NotFound && !fetched.has_fetched => {
+            return Err(or_not_synced(&session, error)?.into());
+        }
+        answer => answer?,
+    };
     if fetched.has_fetched {
         answer.view.freshness = Freshness::default();
     }
@@ -104,6 +110,9 @@ pub fn run(args: WhyArgs) -> CommandResult {
         }
         .text(),
     ];
+    if may_be_new(found) {
+        lines.extend(found.freshness.age().map(Text::from));
+    }
     if is_only_old {
         lines.push(Text::from(
             "It is normal that code from before the ledger has no approval.",
@@ -131,6 +140,19 @@ pub fn run(args: WhyArgs) -> CommandResult {
     with_hint(result, step.as_ref().map(hints::step))
 }
 
+/// Adds that what was not found may be newer than this copy, unless the error has better advice.
+fn or_not_synced(session: &Session, mut error: Error) -> Result<Error, Error> {
+    let age = Freshness::of_gaps(session, None, &[])?.age();
+    if let Some(age) = age
+        && error.next.is_none()
+    {
+        error.message = format!("{} {age}", error.message);
+        let words = "check the spelling; if it is newer than that";
+        return Ok(error.hint(Hint::after(words, "git quorum sync")));
+    }
+    Ok(error)
+}
+
 /// Returns whether old commits are the only reason for a negative result.
 fn is_only_old(found: &Explanation) -> bool {
     let mut statuses = Vec::from_iter(found.sources.iter().map(Source::status));
@@ -142,7 +164,8 @@ fn is_only_old(found: &Explanation) -> bool {
 /// Returns whether a sync could turn a negative result into a positive one.
 fn may_be_new(found: &Explanation) -> bool {
     let is_outside = found.sources.iter().any(|it| it.row.is_none());
-    (is_outside && found.freshness.may_be_old)
+    let is_undecided = found.decisions.iter().any(|it| it.decision.is_none());
+    ((is_outside || is_undecided) && found.freshness.may_be_old)
         || found.records.iter().any(|it| found.freshness.may_lack(it))
 }
 
@@ -154,6 +177,10 @@ fn refusal(found: &Explanation) -> String {
         return format!("A decision behind it {}.", doubt.words());
     }
     let Some(name) = &found.name else {
+        if may_be_new(found) {
+            return "The proposal is not decided, or this copy of the ledger is too old to know."
+                .to_owned();
+        }
         return "The proposal is not decided.".to_owned();
     };
     let origins = &found.sources;

@@ -276,7 +276,7 @@ impl<'a> Story<'a> {
         .with(
             Role::Plain,
             indented(
-                circumstances(record, records::git_author(record).as_slice()).as_slice(),
+                circumstances(record, &records::git_authors(record)).as_slice(),
                 "  ",
             ),
         )
@@ -409,7 +409,7 @@ fn git_authors(record: &ChangeRecord, origins: &[&Source]) -> Vec<String> {
     let mut names = BTreeSet::new();
     for origin in origins {
         if origin.lines.is_empty() && origin.commit == record.commit {
-            names.extend(records::git_author(record));
+            names.extend(records::git_authors(record));
         } else {
             names.extend(records::other_author(record, &origin.head.author));
         }
@@ -436,7 +436,12 @@ fn circumstances(record: &ChangeRecord, git_authors: &[String]) -> Option<String
             person.name
         ));
     }
-    let is_by_person = record.approvers.people.iter().any(|it| it.is_author);
+    for person in record.other_people.iter().filter(|it| it.is_git_author) {
+        parts.push(format!("the approver {} is also a Git author", person.name));
+    }
+    let people = &record.approvers.people;
+    let is_by_person = people.iter().any(|it| it.is_author)
+        || (!people.is_empty() && !record.further_authors.is_empty());
     if is_by_person && record.decision.is_some() && record.other_people.is_empty() {
         parts.push("no other person approved".to_owned());
     }

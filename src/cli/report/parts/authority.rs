@@ -1,9 +1,10 @@
 //! Who had authority, and when: the members of each charter, the maintainers and the machines.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use git_quorum_core::charter::Charter;
+use git_quorum_core::charter::{Charter, MemberKind};
 use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::{
     counted, describe_approval_rules, kind_name, with_and, with_commas,
@@ -40,7 +41,10 @@ pub fn section(view: &Audited) -> Option<Section> {
     for period in &view.register.charters {
         if let Some(charter) = view.authority.charter(period.charter) {
             let mut row = row(period, overriders(charter), &decisions);
-            row.notes.extend(describe_approval_rules(charter));
+            // Each later row says what its charter has changed.
+            if rows.is_empty() {
+                row.notes.extend(describe_approval_rules(charter));
+            }
             rows.push(row);
         }
     }
@@ -115,12 +119,20 @@ fn row(
     let cells = [
         day(&period.since).to_owned(),
         period.charter.short(),
-        format!("{} of {}", period.quorum, period.voters),
+        quorum(period),
         members(period, true),
         overriders,
         members(period, false),
     ];
     Row::new(cells).with_notes(notes)
+}
+
+/// A sole voter is no quorum worth a column.
+fn quorum(period: &CharterPeriod) -> String {
+    if period.voters == 1 {
+        return String::new();
+    }
+    format!("{} of {}", period.quorum, period.voters)
 }
 
 fn adoption(row: &ListedDecision) -> String {
@@ -129,10 +141,28 @@ fn adoption(row: &ListedDecision) -> String {
             format!(", by an override of {}", with_and(&decision.overridden_by))
         }
         _ => format!(
-            ", approved by {}",
-            with_and(row.approvers().map(|it| &it.name))
+            ", approved by {}{}",
+            with_and(row.approvers().map(|it| &it.name)),
+            consent(row).unwrap_or_default()
         ),
     }
+}
+
+/// Names the people whose approvals the rule for charters has not counted, such as later ones.
+fn consent(row: &ListedDecision) -> Option<String> {
+    let facts = &row.facts;
+    let mut names = BTreeSet::new();
+    for review in &facts.reviews {
+        let member = &review.member;
+        if review.verdict == Verdict::Approve
+            && member.kind == Some(MemberKind::Human)
+            && !facts.is_taken_back(review)
+            && row.approvers().all(|it| it.name != member.name)
+        {
+            names.insert(&member.name);
+        }
+    }
+    (!names.is_empty()).then(|| format!(", and also by {}", with_and(names)))
 }
 
 /// Names the members with or without a vote, grouped by their kind.

@@ -9,6 +9,7 @@ use git_quorum_team::client::evidence::examination::Examination;
 use git_quorum_team::client::evidence::findings::kind::FindingKind;
 use git_quorum_team::client::evidence::findings::model::{AuditFinding, Basis};
 use git_quorum_team::client::evidence::incidents::Outcome;
+use git_quorum_team::client::evidence::records::record::Tested;
 use git_quorum_team::client::evidence::records::{ChangeRecord, DoubtKind, ExceptionKind};
 use git_quorum_team::client::evidence::register::model::{Exception, Question};
 use git_quorum_team::client::evidence::wording::labels::{change_label, label};
@@ -19,7 +20,9 @@ use crate::cli::report::document::{Block, Cell, Link, Row, Section, Table};
 use crate::cli::texts::records;
 
 /// The column of the people other than the author who approved a change.
-pub const OTHER_PERSON: &str = "Other person";
+const OTHER_PERSON: &str = "Other person";
+
+const APPROVED_BY: &str = "Approved by";
 
 const COLUMNS: [&str; 10] = [
     "Date",
@@ -27,7 +30,7 @@ const COLUMNS: [&str; 10] = [
     "Change",
     "Author",
     "Git author",
-    "Approved by",
+    APPROVED_BY,
     OTHER_PERSON,
     "Checks",
     "Merged by",
@@ -102,10 +105,12 @@ pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usiz
         let Bounded { shown, more } = cut(all, limit, |it| {
             it.is_outvoted()
                 || it.doubt.is_some()
+                || it.tested() < Tested::NotRequired
                 || FindingKind::of_change(it).is_some()
                 || of_ref.iter().any(|bypass| follows(it, bypass))
         });
-        let table = Table::new(&COLUMNS, rows(examined, &shown, of_ref));
+        let table = Table::new(&COLUMNS, rows(examined, &shown, of_ref))
+            .without_repetition(OTHER_PERSON, APPROVED_BY);
         let blocks = vec![
             Block::Table(table),
             Block::left_out(more),
@@ -227,7 +232,7 @@ fn row(examined: &Examination, record: &ChangeRecord, nobody: &str) -> Row {
         },
         title(record),
         records::author(record).into(),
-        records::git_author(record).unwrap_or_default().into(),
+        with_commas(records::git_authors(record)).into(),
         approved_by(record).into(),
         records::other_people(record)
             .unwrap_or(nobody.to_owned())
@@ -243,7 +248,8 @@ fn checks(record: &ChangeRecord) -> String {
     if records::needed_no_tests(record) {
         return "no tests required".to_owned();
     }
-    with_commas(records::checks(record))
+    // The table of charters says which commands the checks had.
+    with_commas(record.checks.iter().map(records::check))
 }
 
 /// Names an override apart, because it takes the place of approvals.

@@ -26,7 +26,7 @@ pub fn section(register: &Register, changes: &Records, forge: &ForgeReport) -> O
         let id = facts.proposal;
         let author = records.get(&id).map(|it| it.author.clone());
         let time = facts.decision.as_ref().map(|it| it.time.clone());
-        let questions = row.exceptions.iter();
+        let questions = remarks(register, row);
         list.push(Decision {
             id,
             number: row.number,
@@ -34,7 +34,7 @@ pub fn section(register: &Register, changes: &Records, forge: &ForgeReport) -> O
             title: facts.title.clone(),
             author: author.unwrap_or_else(|| facts.proposer.name.to_string()),
             time: time.unwrap_or_default(),
-            tags: Vec::from_iter(questions.map(|it| (*it, emphasis(register, *it)))),
+            tags: Vec::from_iter(questions.map(|it| (it, emphasis(register, it)))),
             events: events(row, clearances.get(&id).copied()),
             certificate: row.certificate.clone(),
         });
@@ -62,7 +62,7 @@ pub fn sample(register: &Register) -> Option<Section> {
         .iter()
         .filter(|row| drawn.contains(&row.facts.proposal));
     let decisions = Text::lines(rows.flat_map(|row| {
-        let remarks = row.exceptions.iter().map(|it| Event::remark(*it));
+        let remarks = remarks(register, row).map(Event::remark);
         let events = programs(row).into_iter().map(Event::new).chain(remarks);
         once(decision_record::lines(&row.facts)).chain(events.map(|it| it.text()))
     }));
@@ -70,6 +70,11 @@ pub fn sample(register: &Register) -> Option<Section> {
         "Sample",
         vec![Block::Lines(vec![summary]), Block::Verbatim(decisions)],
     )
+}
+
+fn remarks(register: &Register, row: &ListedDecision) -> impl Iterator<Item = Question> {
+    let questions = row.exceptions.iter().copied();
+    questions.filter(move |it| register.tells_something(*it))
 }
 
 /// A question that finds half of the decisions describes the team's habits, and not one decision.

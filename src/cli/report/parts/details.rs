@@ -145,7 +145,7 @@ fn ledger(register: &Register, mut lines: Vec<String>) -> Option<Section> {
 fn remarks(register: &Register) -> Option<Section> {
     let answers = register.exceptions.iter();
     let rows = answers
-        .filter(|it| !it.decisions.is_empty())
+        .filter(|it| !it.decisions.is_empty() && register.tells_something(it.question))
         .map(|it| Row::new([it.text.to_owned(), counted(it.decisions.len(), "decision")]));
     let table = Table::new(&["Remark", "Applies to"], rows.collect());
     Section::of("Remarks on the decisions below", vec![Block::Table(table)])

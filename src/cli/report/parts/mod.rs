@@ -3,6 +3,7 @@
 
 pub mod attention;
 pub mod authority;
+mod census;
 pub mod changes;
 pub mod commits;
 pub mod decisions;
@@ -24,6 +25,7 @@ use git_quorum_team::client::evidence::wording::terms::used_in;
 
 use super::document::{Block, Document, Row, Section, Severity, Table};
 use super::terminal;
+use census::Census;
 
 /// Returns the report. Long lists are cut after `limit` items.
 pub fn audit(view: &Audited, limit: usize) -> Document {
@@ -34,9 +36,11 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
     } = view;
     let mut verdict = verdict::of(examined, limit);
     let attention = attention::section(&examined.findings, Severity::Exception, limit);
+    let census = Census::of(examined);
+    verdict.details.splice(..0, census.tests());
     let mut members = register.charters.iter().flat_map(|it| &it.members);
     if members.any(|it| it.kind == MemberKind::Human) || changes::has_other_people(examined) {
-        verdict.details.splice(..0, verdict::other_people(examined));
+        verdict.details.splice(..0, census.other_people());
     }
     if attention.is_none() && !examined.changes.records.is_empty() {
         verdict

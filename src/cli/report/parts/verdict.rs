@@ -5,21 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use git_quorum_audit::Backing;
 use git_quorum_core::charter::RefName;
 use git_quorum_repository::quote;
-use git_quorum_repository::wording::{counted, with_and, with_commas, with_or};
+use git_quorum_repository::wording::{counted, with_and, with_commas};
 use git_quorum_team::client::Bounded;
 use git_quorum_team::client::evidence::examination::{AuditVerdict, Examination, Extent};
 use git_quorum_team::client::evidence::findings::kind::FindingKind;
 use git_quorum_team::client::evidence::findings::model::{AuditFinding, Basis};
 use git_quorum_team::client::evidence::freshness::Freshness;
-use git_quorum_team::client::evidence::records::{ChangeState, DoubtKind, ExceptionKind};
 use git_quorum_team::client::evidence::violation::{Failure, ViolationKind};
 use git_quorum_team::client::evidence::wording::findings::summary;
 use git_quorum_team::client::evidence::wording::labels::{label, verdict_label};
 
-use super::changes;
+use super::census::Census;
 use crate::cli::report::document::{Severity, Verdict};
 use crate::cli::style::Role;
-use crate::cli::texts::records::stand_ins;
 
 /// How many refs a sentence names.
 const REFS_NAMED: usize = 3;
@@ -30,7 +28,12 @@ pub const THE_GATE: &str = "whether the server is set up to refuse unapproved pu
 /// The first `limit` notes stand here, because they need no attention.
 pub fn of(examined: &Examination, limit: usize) -> Verdict {
     let entries = counted(examined.entries, "signed entry");
-    let mut sentence = format!("{}. {entries} checked.", approvals(examined));
+    let census = Census::of(examined);
+    let place = match examined.extent {
+        Extent::All => refs(examined),
+        Extent::Period => format!("{} in this period", refs(examined)),
+    };
+    let mut sentence = format!("{}. {entries} checked.", census.approvals(&place));
     let mut details = Vec::new();
     if let Some((worst, how)) = examined.failures().next() {
         details.push(format!("According to the ledger, {sentence}"));
@@ -49,10 +52,11 @@ pub fn of(examined: &Examination, limit: usize) -> Verdict {
         details
             .push("The ledger vouches for no commit before the first approved change.".to_owned());
     }
-    details.extend(applied_rules(examined));
-    details.extend(without_quorum(examined));
+    details.extend(census.applied_rules());
+    details.extend(census.without_approvals());
     details.extend(concerns(examined));
-    details.extend(outvoted(examined));
+    details.extend(census.outvoted());
+    details.extend(examined.age());
     let notes = examined
         .findings
         .iter()
@@ -72,152 +76,6 @@ pub fn of(examined: &Examination, limit: usize) -> Verdict {
         sentence,
         details,
     }
-}
-
-/// Counts the changes that came in although a member, or a person, had rejected them.
-fn outvoted(examined: &Examination) -> Option<String> {
-    let records = &examined.changes.records;
-    let all = Vec::from_iter(records.iter().filter(|it| it.is_outvoted()));
-    if all.is_empty() {
-        return None;
-    }
-    let who = if all.iter().any(|it| it.approval_rule.is_some()) {
-        "the approvals"
-    } else {
-        "the quorum"
-    };
-    let changes = counted(all.len(), "change");
-    let mut line = format!("For {changes}, {who} outvoted a rejection, which the rules allow.");
-    let of_people = all.iter().map(|it| it.outvoted_people.len()).sum();
-    if of_people > 0 {
-        line += &format!(
-            " That includes {} by a person.",
-            counted(of_people, "rejection")
-        );
-    }
-    Some(line)
-}
-
-/// Says which rule applied to how many changes. Empty if the quorum applied to all.
-fn applied_rules(examined: &Examination) -> Vec<String> {
-    let mut counts: BTreeMap<_, usize> = BTreeMap::new();
-    for record in examined.of_period() {
-        let rule = record.approval_rule.as_ref();
-        if record.quorum.is_some() {
-            *counts.entry(rule.map(|it| it.text.as_str())).or_default() += 1;
-        }
-    }
-    if counts.keys().all(Option::is_none) {
-        return Vec::new();
-    }
-    let lines = counts.into_iter().map(|(rule, count)| {
-        let changes = counted(count, "change");
-        let who = rule.unwrap_or("a quorum of the voters");
-        format!("For {changes}, the rules required the approval of {who}.")
-    });
-    lines.collect()
-}
-
-/// Says how many changes a person other than their author approved.
-pub fn other_people(examined: &Examination) -> Option<String> {
-    let mut changes = examined.of_period();
-    if changes.is_empty() {
-        return None;
-    }
-    let total = changes.len() + examined.bypasses().len();
-    changes.retain(|it| !it.other_people.is_empty());
-    let share = match (changes.len(), total) {
-        (0, _) => {
-            return Some("No change was approved by a person other than its author.".to_owned());
-        }
-        (1, 1) => "the 1 change".to_owned(),
-        (count, _) if count == total => format!("all {total} changes"),
-        (count, _) => format!("{count} of {total} changes"),
-    };
-    let mut line = format!("A person other than the author approved {share}.");
-    if changes.len() < total && examined.commits.is_none() {
-        let column = changes::OTHER_PERSON;
-        line += &format!(" For the rest, the column \"{column}\" says \"none\".");
-    }
-    changes.retain(|record| record.other_people.iter().all(|it| it.is_vouched_by_author));
-    if !changes.is_empty() {
-        let doubtful = counted(changes.len(), "change");
-        line += &format!(" For {doubtful}, only the author has vouched for that person's key.");
-    }
-    Some(line)
-}
-
-/// Says how many changes have their approvals. Has no full stop.
-fn approvals(examined: &Examination) -> String {
-    let place = match examined.extent {
-        Extent::All => refs(examined),
-        Extent::Period => format!("{} in this period", refs(examined)),
-    };
-    let changes = examined.of_period();
-    if changes.is_empty() {
-        return format!("no approved change has landed on {place}");
-    }
-    let total = changes.len() + examined.bypasses().len();
-    let approved = changes
-        .iter()
-        .filter(|it| it.state != ChangeState::Gap && it.doubt.is_none() && stand_ins(it).is_empty())
-        .count();
-    // Other unapproved commits are not counted, so these would not be all changes.
-    let is_complete = !examined
-        .findings
-        .iter()
-        .any(|it| it.fails() || it.kind.is_about_unapproved_commits());
-    let share = match total {
-        _ if approved < total => format!("{approved} of {}", counted(total, "change")),
-        _ if !is_complete => counted(total, "change"),
-        1 => "the 1 change".to_owned(),
-        _ => format!("all {total} changes"),
-    };
-    if changes.iter().any(|it| it.approval_rule.is_some()) {
-        return format!("the required members approved {share} on {place}");
-    }
-    format!("a quorum approved {share} on {place}")
-}
-
-/// Accounts for the changes that lack the required approvals, except gaps.
-fn without_quorum(examined: &Examination) -> Vec<String> {
-    let mut lines = Vec::new();
-    let mut replaced = 0;
-    let mut by = BTreeSet::new();
-    for record in &examined.changes.records {
-        let acts = stand_ins(record);
-        replaced += usize::from(!acts.is_empty());
-        by.extend(acts.iter().map(|it| match it.kind {
-            ExceptionKind::Override => "an override",
-            _ => "a maintainer",
-        }));
-    }
-    if replaced > 0 {
-        lines.push(format!(
-            "For {}, {} took the place of the required approvals, which the rules allow.",
-            counted(replaced, "other change"),
-            with_or(by)
-        ));
-    }
-    for doubt in [DoubtKind::Mismatch, DoubtKind::Unread] {
-        let changes = examined.of_period().into_iter();
-        let count = changes.filter(|it| it.doubt == Some(doubt)).count();
-        if count > 0 {
-            let changes = counted(count, "change");
-            lines.push(format!(
-                "{changes} came in by a decision that {}.",
-                doubt.words()
-            ));
-        }
-    }
-    let bypasses = examined.bypasses().len();
-    if bypasses > 0 {
-        lines.push(format!(
-            "{} came in without approval, by a bypass, which the rules forbid.",
-            counted(bypasses, "change")
-        ));
-    }
-    lines
 }
 
 /// Names the refs that have changes, each with the value of its account. Without any change, it

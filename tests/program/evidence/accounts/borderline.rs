@@ -68,7 +68,7 @@ pub fn with_tests(charter: &Charter, count: usize, command: Option<&str>) -> Cha
 
 impl Project {
     /// A pass that has not run has no log.
-    fn pass(&mut self, member: &str, proposal: EntryId, has_run: bool) {
+    pub fn pass(&mut self, member: &str, proposal: EntryId, has_run: bool) {
         let report = CheckReport {
             evidence: Vec::new(),
             log: has_run.then(|| Digest::of(b"ok")),

@@ -76,7 +76,7 @@ fn apply_table(charter: &mut Value) {
     });
 }
 
-fn first_charter(plain: &Charter, mode: Mode, people: &[Name]) -> Charter {
+pub fn first_charter(plain: &Charter, mode: Mode, people: &[Name]) -> Charter {
     let mut charter = match mode {
         Mode::Requirement => json!(plain),
         _ => json!(plain.next_upgrade().unwrap().next_upgrade().unwrap()),

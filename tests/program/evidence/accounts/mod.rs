@@ -5,13 +5,16 @@ mod approval_rules;
 mod borderline;
 mod classes;
 mod crew;
+mod formats;
 mod growth;
 mod history;
 mod judge;
 mod ledger;
+mod office;
 mod people;
 mod periods;
 mod project;
+mod second_person;
 mod sentences;
 
 use std::collections::BTreeMap;

@@ -278,12 +278,19 @@ impl Year {
         } else {
             1
         };
-        let signers = Vec::from_iter(available.iter().take(needed + self.rng.below(2)));
+        let mut signers = Vec::from_iter(available.iter().take(needed + self.rng.below(2)));
         let id = self
             .crew
             .amend(&Vec::from_iter(signers.iter().map(|it| it.key)), edit);
         if signers.is_empty() {
             self.passed_over.push(id);
+        }
+        // Whoever `next` asks for her consent gives it.
+        for other in available.iter().skip(signers.len()) {
+            if self.crew.project.server().charters_for(other.key) == [id] {
+                self.crew.say(other.key, approve(id));
+                signers.push(other);
+            }
         }
         let sets = signers.iter().map(|it| &it.depends_on | &[it.first].into());
         sets.reduce(|one, other| &one & &other).unwrap_or_default()

@@ -126,6 +126,17 @@ impl Server {
             .collect()
     }
 
+    /// Returns the charters that `next` asks a member to review.
+    pub fn charters_for(&self, member: &str) -> Vec<EntryId> {
+        let output = self.run(&["next", "--as", member, "--json"]);
+        let answer: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let tasks = answer["data"]["tasks"]["shown"].as_array().unwrap().iter();
+        let charters = tasks.filter(|it| it["charter"].is_object());
+        charters
+            .map(|it| it["proposal"].as_str().unwrap().parse().unwrap())
+            .collect()
+    }
+
     pub fn passes_strictly(&self, options: &[&str]) -> bool {
         let output = self.run(&[&["verify", "--strict"], options].concat());
         assert!(matches!(output.status.code(), Some(0 | 7)), "{output:?}");

@@ -1,27 +1,30 @@
 //! An auditor's signed statement that a protected ref holds what was decided.
 
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
-use git_quorum_audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
+use git_quorum_audit::account::dates::date_of;
+use git_quorum_audit::attestation::{Continuity, SourceSummary, WITHOUT_PERSONS};
 use git_quorum_audit::dsse::{Envelope, EnvelopeSignature};
 use git_quorum_audit::grounds::grounds;
 use git_quorum_audit::uri::{normal_uri, repository_uri};
 use git_quorum_audit::{Location, RefAudit, Strictness};
-use git_quorum_core::charter::RefName;
+use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::{PAYLOAD_TYPE, Subject};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Repo, public_address};
 use git_quorum_repository::signer::AuditorKey;
 use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::attest_caveats::caveat;
 use super::attest_merges::{AttestedMerges, attest_merges};
 use super::certificate::pem;
 use super::derivation::{Detail, Material, derive};
 use super::examination::Examination;
 use super::merges::report::ForgeReport;
+use super::records::{ApprovalBasis, ChangeRecord};
 use super::selection::Selection;
 use super::values::audited_values;
 use super::violation::verify_with_progress;
@@ -92,6 +95,22 @@ pub struct ForReaders<T> {
     /// What speaks against the level that the auditor claims. Absent if nothing does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caveat: Option<String>,
+    /// Since when the level has held. Absent for a branch that a forge merges.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<Since>,
+}
+
+/// The decisions for which a source level has held without a lapse.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Since {
+    /// The first of them.
+    pub decision: EntryId,
+    /// Its time, as its voters claim it.
+    pub time: String,
+    /// How many they are.
+    pub decisions: usize,
+    /// How many decisions have landed on the ref in this ledger.
+    pub of: usize,
 }
 
 /// Verifies the present value of a protected ref, and writes a signed summary to a new file. Refuses
@@ -104,7 +123,7 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
     }
     let examination = verified(&session, &name)?;
     let caveat = caveat(&session, &examination, &name, request.level)?.map(Note::ToDo);
-    let view = write_summary(&session, context, request, &key, &name, examination)?;
+    let (view, _) = write_summary(&session, context, request, &key, &name, &examination)?;
     Ok(Answer::yes(view).notes(session.notes).notes(caveat))
 }
 
@@ -124,6 +143,7 @@ pub fn attest_any(
     }
     let examination = verified(&session, &name)?;
     let caveat = caveat(&session, &examination, &name, request.level)?;
+    let mut since = None;
     let attestation = match period {
         Some(period) => Attestation::Merges(attest_merges(
             &session,
@@ -132,19 +152,18 @@ pub fn attest_any(
             &key,
             &request.file,
         )?),
-        None => Attestation::Summary(write_summary(
-            &session,
-            context,
-            request,
-            &key,
-            &name,
-            examination,
-        )?),
+        None => {
+            let (attested, held) =
+                write_summary(&session, context, request, &key, &name, &examination)?;
+            since = held;
+            Attestation::Summary(attested)
+        }
     };
     let view = ForReaders {
         attestation,
         pem: pem(&key.public()),
         caveat,
+        since,
     };
     Ok(Answer::yes(view).notes(session.notes))
 }
@@ -156,45 +175,6 @@ fn open(repo: Repo, context: &Context, request: &Attest) -> Result<(Session, Aud
     let key = AuditorKey::from_file(&request.key, &context.passphrase)?;
     refuse_member(&session, &key, &request.key)?;
     Ok((session, key))
-}
-
-/// Says what speaks against a summary. The statement of a forge branch lists its gaps itself.
-fn caveat(
-    session: &Session,
-    examination: &Examination,
-    name: &RefName,
-    level: u8,
-) -> Result<Option<String>> {
-    if session.loaded.tally.period(name).is_some() {
-        return Ok(None);
-    }
-    let mut reasons = Vec::new();
-    if let Some(worst) = examination.unapproved().next() {
-        reasons.push(format!(
-            "{} (see `git quorum audit`)",
-            quote::line(&findings::summary(worst))
-        ));
-    }
-    reasons.extend(movable_tags(session, level)?);
-    Ok((!reasons.is_empty()).then(|| reasons.join("; ")))
-}
-
-/// Says so if the charter lets tags move although the level forbids that. The server may have
-/// rules of its own, so this refuses nothing.
-fn movable_tags(session: &Session, level: u8) -> Result<Option<String>> {
-    let (_, charter) = session.charter()?;
-    if level < 2
-        || charter
-            .protected()
-            .iter()
-            .any(|it| it.matches("refs/tags/*"))
-    {
-        return Ok(None);
-    }
-    Ok(Some(format!(
-        "level {level} demands tags that nobody can move or delete, but the charter does not \
-         protect all tags. Unless the server does, run: git quorum charter protect 'refs/tags/*'"
-    )))
 }
 
 fn no_summary(name: &RefName) -> Error {
@@ -212,10 +192,11 @@ fn write_summary(
     request: &Attest,
     key: &AuditorKey,
     name: &RefName,
-    examination: Examination,
-) -> Result<Attested> {
+    examination: &Examination,
+) -> Result<(Attested, Option<Since>)> {
     let value = present_value(session, examination, name)?;
-    let summary = summary_of(session, context, request, key, &value)?;
+    let since = held_since(session, examination, value, request.level)?;
+    let summary = summary_of(session, context, request, key, value, since.as_ref())?;
     let tally = &session.loaded.tally;
     let grounds = grounds(tally, summary.charter, summary.decision);
     let levels = if grounds.overriders.is_empty() {
@@ -230,7 +211,7 @@ fn write_summary(
     let keyid = signature.keyid.clone();
     let envelope = Envelope::new(PAYLOAD_TYPE, &statement, vec![signature]);
     write_new(&request.file, json_line(&envelope)?.as_bytes())?;
-    Ok(Attested {
+    let attested = Attested {
         file: request.file.clone(),
         levels,
         name: summary.name,
@@ -239,7 +220,8 @@ fn write_summary(
         resource: summary.resource,
         verifier: summary.verifier,
         keyid,
-    })
+    };
+    Ok((attested, since))
 }
 
 /// Refuses the key of a present or former member. Members would attest to their own decisions, and
@@ -295,14 +277,64 @@ fn verified(session: &Session, name: &RefName) -> Result<Examination> {
 }
 
 /// Returns the present value of a ref: as the remote shows it, or as it is here without a remote.
-fn present_value(session: &Session, examination: Examination, name: &RefName) -> Result<RefAudit> {
+fn present_value<'a>(
+    session: &Session,
+    examination: &'a Examination,
+    name: &RefName,
+) -> Result<&'a RefAudit> {
     let present = session.ref_value(name.as_str())?;
-    let mut values = examination.values.into_iter();
+    let mut values = examination.values.iter();
     let backed = values.find(|audit| audit.value.is_some() && audit.value == present);
     backed.ok_or_else(|| {
         let message = format!("{name} does not exist, so there is nothing to attest.");
         Error::new(Code::NotFound, message)
     })
+}
+
+/// Returns since when a level has held.
+///
+/// # Errors
+/// If it does not hold for the last decision.
+fn held_since(
+    session: &Session,
+    examination: &Examination,
+    audit: &RefAudit,
+    level: u8,
+) -> Result<Option<Since>> {
+    let missing = || Error::internal("The decision behind a backed value is not here.");
+    let tally = &session.loaded.tally;
+    let subject = Subject::Ref(audit.name.clone());
+    let chain = tally.chain(&subject).ok_or_else(missing)?.decided;
+    let landed = chain.get(..audit.landed).ok_or_else(missing)?;
+    let records = examination.changes.by_proposal();
+    let continuity = Continuity {
+        tally,
+        other_people: &|change| established_people(&records, change),
+    };
+    check_level(level, continuity.highest_level(landed), &audit.name)?;
+    let unbroken = continuity.unbroken(landed, level);
+    let Some(&first) = unbroken.first() else {
+        return Ok(None);
+    };
+    Ok(Some(Since {
+        decision: first,
+        time: rfc3339(date_of(tally, first).ok_or_else(missing)?),
+        decisions: unbroken.len(),
+        of: landed.len(),
+    }))
+}
+
+/// Returns the other people of a change who have signed with a key that bears no mark.
+fn established_people(
+    records: &HashMap<EntryId, &ChangeRecord>,
+    change: EntryId,
+) -> Vec<MemberName> {
+    let people = records
+        .get(&change)
+        .into_iter()
+        .flat_map(|it| &it.other_people);
+    let signers = people.filter(|it| it.basis == ApprovalBasis::Signed && !it.is_vouched_by_author);
+    signers.filter_map(|it| it.name.parse().ok()).collect()
 }
 
 fn summary_of(
@@ -311,13 +343,10 @@ fn summary_of(
     request: &Attest,
     key: &AuditorKey,
     audit: &RefAudit,
+    since: Option<&Since>,
 ) -> Result<SourceSummary> {
     let missing = || Error::internal("The decision behind a backed value is not here.");
     let tally = &session.loaded.tally;
-    let subject = Subject::Ref(audit.name.clone());
-    let chain = tally.chain(&subject).ok_or_else(missing)?.decided;
-    let landed = chain.get(..audit.landed).ok_or_else(missing)?;
-    check_level(request.level, highest_level(tally, landed), &audit.name)?;
     let (value, id) = audit.value.zip(audit.decision).ok_or_else(missing)?;
     let decision = tally.decision(id).ok_or_else(missing)?;
     let charter = tally.dag().charter(decision.charter).ok_or_else(missing)?;
@@ -339,7 +368,7 @@ fn summary_of(
         charter_digest: charter.digest,
         threshold: charter.charter.threshold(),
         level: request.level,
-        since: unbroken(tally, landed, request.level).first().copied(),
+        since: since.map(|it| it.decision),
         resource,
         verifier,
         time: rfc3339(context.clock.entry_time()),

@@ -18,13 +18,10 @@ pub(super) fn open_books<'a>(
     predecessors: &'a [Predecessor],
     mut values: Values,
 ) -> Result<Books<'a>> {
-    let sessions = Vec::from_iter(
-        predecessors
-            .iter()
-            .rev()
-            .map(|it| &it.session)
-            .chain([session]),
-    );
+    let readable = predecessors.iter().take_while(|it| !it.has_only_genesis());
+    let mut sessions = vec![session];
+    sessions.extend(readable.map(|it| &it.session));
+    sessions.reverse();
     let (_, charter) = session.charter()?;
     for name in BTreeSet::from_iter(
         sessions

@@ -93,6 +93,7 @@ pub(super) fn derive(
     let mut freshness = Freshness::default();
     if !material.fetched.has_fetched {
         freshness = Freshness::of(session, &verification.refs, &branches, &changes.records)?;
+        freshness.ends_early = selection.period.ends_after(freshness.newest);
     }
     let mut found = Examination {
         ledger: session.ledger(),

@@ -13,7 +13,7 @@ use git_quorum_repository::repo::{Objects, Repo, RepoError};
 use git_quorum_repository::store::determined_commit;
 
 use super::records::Approvers;
-use super::records::record::ChangeRecord;
+use super::records::record::{ChangeRecord, ExceptionKind};
 use crate::client::session::Session;
 
 /// The doubts, by their decisions and by the parts of those.
@@ -70,6 +70,8 @@ impl Doubted {
                 record.approvers = Approvers::default();
                 record.other_people.clear();
                 record.own_approval_counted = false;
+                let exceptions = &mut record.exceptions;
+                exceptions.retain(|it| it.kind != ExceptionKind::SelfApproval);
             }
         }
     }

@@ -133,6 +133,13 @@ impl Predecessor {
         found.ok_or_else(|| Error::new(Code::NotFound, "The earlier ledger is not here."))
     }
 
+    /// Returns whether this clone lacks all entries of the members, although they have decided
+    /// something. Such a copy cannot show that a commit had no decision.
+    pub fn has_only_genesis(&self) -> bool {
+        let entries = self.session.loaded.tally.dag().entries();
+        entries.len() == 1 && !self.succession.decided.is_empty()
+    }
+
     /// Returns the values that the successor has taken over.
     pub fn values(&self) -> Vec<RefAudit> {
         let tally = &self.session.loaded.tally;

@@ -161,6 +161,14 @@ impl Examination {
             .any(|it| matches!(it.place, Location::Named(_)))
     }
 
+    /// Says how old this copy of the ledger is, if a newer one may give another answer.
+    pub fn age(&self) -> Option<String> {
+        if self.freshness.ends_early || self.has(FindingKind::NotSynced) {
+            return self.freshness.age();
+        }
+        None
+    }
+
     pub fn has(&self, kind: FindingKind) -> bool {
         self.findings.iter().any(|it| it.kind == kind)
     }

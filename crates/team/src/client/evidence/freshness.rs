@@ -9,6 +9,7 @@ use git_quorum_audit::{Location, RefAudit};
 use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::Oid;
+use git_quorum_repository::time::rfc3339;
 
 use super::merges::branch::BranchView;
 use super::merges::cause::GapCause;
@@ -21,6 +22,10 @@ use crate::client::session::Session;
 pub struct Freshness {
     /// Whether a remote can have entries that this copy lacks.
     pub may_be_old: bool,
+    /// The latest time that an entry of this copy claims, in seconds since 1970.
+    pub newest: u64,
+    /// Whether the period of a report ends later than that.
+    pub ends_early: bool,
     /// The values of refs about which this copy proves nothing wrong.
     values: BTreeSet<(RefName, Oid)>,
     gaps: BTreeSet<Oid>,
@@ -76,12 +81,26 @@ impl Freshness {
         }
         Ok(Self {
             may_be_old: true,
+            newest: time_of_newest_entry(&session.loaded.tally),
+            ends_early: false,
             values: BTreeSet::new(),
             gaps: records
                 .iter()
                 .filter_map(|it| unseen_gap(&session.loaded.tally, value, it))
                 .collect(),
         })
+    }
+
+    /// Says how old this copy is, for a reader whose answer depends on that. `None` if no remote can
+    /// have newer entries.
+    pub fn age(&self) -> Option<String> {
+        if !self.may_be_old {
+            return None;
+        }
+        let time = rfc3339(self.newest);
+        Some(format!(
+            "The newest entry in this copy of the ledger is from {time}."
+        ))
     }
 
     /// Returns whether a value can be newer than this copy.
@@ -95,6 +114,12 @@ impl Freshness {
             .gap()
             .is_some_and(|gap| self.gaps.contains(&gap.commit))
     }
+}
+
+fn time_of_newest_entry(tally: &Tally) -> u64 {
+    let dag = tally.dag();
+    let times = dag.childless().map(|it| dag.entry(it).time);
+    times.max().unwrap_or_default()
 }
 
 fn was_synced(session: &Session, name: &RefName, value: Oid) -> Result<bool> {

@@ -7,6 +7,7 @@ pub mod acknowledge_move;
 pub mod amendments;
 pub mod applied_rule;
 pub mod attest;
+mod attest_caveats;
 pub mod attest_merges;
 pub mod audited_decision;
 mod books;

@@ -116,6 +116,11 @@ impl Period {
         }
     }
 
+    /// Whether the caller has named a time as its end, and that is later than this one.
+    pub fn ends_after(&self, time: u64) -> bool {
+        matches!(self.to, Some(Bound::Time(end)) if end > time)
+    }
+
     /// Whether a moment belongs to the period.
     pub fn contains(&self, moment: Moment) -> bool {
         self.overlaps(moment, moment)

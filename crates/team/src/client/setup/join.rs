@@ -17,6 +17,7 @@ use crate::client::error::{Error, Result, path_setting};
 use crate::client::session::identity::{Identity, OWNER_KEY_SETTING, OWNER_SETTING};
 use crate::client::session::own_key::{OwnKey, needs_agent};
 use crate::client::session::project::{named_ledger, refuse_newer_ledger};
+use crate::client::session::published::Geneses;
 use crate::client::session::{Session, choose_remote, find_id, pinned_ledger};
 use crate::client::{Code, Context, NextStep, Note, WriteOptions, public_key};
 
@@ -200,6 +201,7 @@ fn fetch_and_join(
     if let Some(remote) = remote {
         session.fetch(remote)?;
         session.loaded.save_fetched();
+        fetch_earlier_ledgers(&mut session, remote)?;
     }
     let options = &with_own_key(&session, context, request.options.clone())?;
     if request.options.key.is_none()
@@ -239,6 +241,26 @@ fn fetch_and_join(
         Answer::yes(view)
     };
     Ok(answer.notes(session.notes).notes(caveat))
+}
+
+/// Fetches the ledgers that the joined one continues, because audits need them. A member can work
+/// without them, so a failure is only a note.
+fn fetch_earlier_ledgers(session: &mut Session, remote: &str) -> Result<()> {
+    let Some(succession) = session.succession()? else {
+        return Ok(());
+    };
+    let repo = &session.repo;
+    let earlier = succession.ledger;
+    let fetched = Geneses::find(repo, Some(remote)).and_then(|it| it.fetch(repo, remote, earlier));
+    if let Err(error) = fetched {
+        session.notes.push(Note::ToDo(format!(
+            "The earlier ledger {} could not be fetched, so audits lack its changes until you repeat \
+             this command: {}",
+            earlier.short(),
+            quote::line(&error.message)
+        )));
+    }
+    Ok(())
 }
 
 /// Fills in the member of a given key, the key of a given member, or both from an earlier request.

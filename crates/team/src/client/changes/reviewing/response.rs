@@ -1,6 +1,7 @@
 //! The response to an action on one proposal.
 
 use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -43,7 +44,10 @@ impl ProposalAnswer {
             proposal: Origins::of(session)?.label(session.view(id)?),
         };
         let next = step(&view.proposal);
-        let notes = notes_on_last_word(session, &view.proposal, writer.member());
+        let mut notes = notes_on_last_word(session, &view.proposal, writer.member());
+        if session.loaded.tally.opinion(writer.member(), id) == Some(Verdict::Approve) {
+            notes.extend(session.note_on_authorship(id, writer.member())?);
+        }
         Ok(Answer::yes(view)
             .next(next)
             .notes(session.daily_notes(Some(writer.member())))

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use git_quorum_audit::judgements::{causal_rank, said_about};
+use git_quorum_audit::second_person::MissingConsent;
 use git_quorum_core::charter::{MemberName, ProposedCharter};
 use git_quorum_core::consensus::{Opinion, RoundReport, Tally};
 use git_quorum_core::id::{EntryId, Oid};
@@ -162,6 +163,10 @@ pub(super) fn show_to(
         notes.extend(session.note_on_choice(&about.proposal, member));
         if let Some(member) = member {
             record_shown(session, member, about.proposal.id)?;
+            notes.extend(session.note_on_authorship(about.proposal.id, member)?);
+            if MissingConsent::of(tally, id).is_some_and(|it| it.asks(tally, member)) {
+                next = Some(next_to_judge(tally, id));
+            }
         }
     }
     if let Some(node) = tally.dag().charter(id) {

@@ -12,6 +12,7 @@ use git_quorum_repository::analysis::absences::describe_absences;
 use git_quorum_repository::store::LaneEvent;
 use git_quorum_repository::wording::with_or;
 
+use super::second_person::{note_on_missing_consent, notes_on_overrides};
 use super::status::is_pending;
 use crate::client::session::Session;
 use crate::client::{Answer, NextStep, Note};
@@ -22,8 +23,8 @@ impl Session {
         Answer::yes(view).next(next).notes(self.daily_notes(None))
     }
 
-    /// Returns the notes of this session, and what nobody may miss: bypassed refs, and charters that
-    /// weaken a rule that the member holds. `None` means the member of this clone.
+    /// Returns the notes of this session, and what nobody may miss: bypassed refs, overrides, and
+    /// charters that weaken a rule that the member holds. `None` means the member of this clone.
     #[doc(hidden)]
     pub fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {
         let mut notes = self.notes_after_sync(member);
@@ -60,7 +61,9 @@ impl Session {
             for charter in self.charters_new_to(member) {
                 notes.extend(self.weakening_notes(charter, member));
                 notes.extend(self.note_on_consent(charter, member));
+                notes.extend(note_on_missing_consent(&self.loaded.tally, charter, member));
             }
+            notes.extend(notes_on_overrides(self, member));
         }
         notes
     }

@@ -19,6 +19,7 @@ pub mod proposal;
 pub(super) mod proposal_state;
 pub mod proposal_step;
 pub(crate) mod rivals;
+pub(crate) mod second_person;
 mod stack_status;
 pub mod stacks;
 pub mod standing_out;

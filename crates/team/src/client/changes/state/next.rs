@@ -19,6 +19,7 @@ use super::lost::MERGES_TRIED;
 use super::origins::Origins;
 use super::outvotable::Outvotable;
 use super::proposal::ProposalView;
+use super::second_person::consents_due;
 use super::stacks::waits_for_lower;
 use super::status::{Blocker, Duty};
 use super::versions::{commented_before, judged_before, replaced_changes};
@@ -29,6 +30,7 @@ use crate::client::changes::reviewing::findings::SignedFinding;
 use crate::client::changes::reviewing::request_versions::standing_reviews;
 use crate::client::changes::reviewing::unchanged_levels::step_to_unchanged_levels;
 use crate::client::error::{Error, Result};
+use crate::client::evidence::wording::rules::missing_consent;
 use crate::client::excerpt::REASON;
 pub use crate::client::excerpt::start_of;
 use crate::client::input::known_author;
@@ -240,6 +242,7 @@ impl Session {
                 .flat_map(|open| self.comment_tasks(open, member)),
         );
         tasks.extend(self.question_tasks(member));
+        tasks.extend(self.consent_tasks(member));
         // One at a time, so that spot checks never crowd out changes that wait.
         if let Some(drawn) = self.due_spot_checks(member)?.first() {
             let step = NextStep::ReadPatch(drawn.change_id);
@@ -405,6 +408,23 @@ impl Session {
                 ..task
             })
             .collect()
+    }
+
+    /// Asks a member to judge the charters that one other person has decided.
+    fn consent_tasks(&self, member: &MemberName) -> Vec<Task> {
+        let tally = &self.loaded.tally;
+        let mut tasks = Vec::new();
+        for missing in consents_due(tally, member) {
+            if let Some(proposal) = tally.proposal(missing.charter) {
+                let title = tally.content(proposal).title();
+                let step = NextStep::Review(proposal.id);
+                tasks.push(Task {
+                    reason: format!("in force, but {}", missing_consent(&missing)),
+                    ..Task::new(TaskKind::Review, proposal.id, title, &proposal.author, step)
+                });
+            }
+        }
+        tasks
     }
 
     /// `ahead` is an approved change that the proposal conflicts with.

@@ -17,12 +17,14 @@ use git_quorum_repository::quote;
 
 use super::books::{fetched_value, open_books};
 use super::doubted::Doubted;
+use super::earlier::Predecessor;
 use super::facts::proposal_facts;
 use super::freshness::Freshness;
 use super::merges::commits::RequestFact;
 use super::merges::origins::Periods;
 use super::records::defects::KnownDefect;
 use super::records::earlier_verdicts::Judge;
+use super::records::other_people::mark_keys_of_successors;
 use super::records::record::{ChangeRecord, ChangeState};
 use super::records::recorder::Recorder;
 use super::records::search::Search;
@@ -273,6 +275,7 @@ fn with_records(tracer: &Tracer<'_>, mut sources: Vec<Source>) -> Result<Explana
             );
         }
     }
+    mark_keys(session, &mut records)?;
     for ledger in tracer.ledgers() {
         Judge::new(&ledger.loaded.tally, objects).add_all(&mut records);
     }
@@ -330,6 +333,7 @@ fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<Explanation
         doubted.examine(session, id, value);
         doubted.mark_records(&mut found.records);
     }
+    mark_keys(session, &mut found.records)?;
     Judge::new(tally, session.loaded.objects()).add_all(&mut found.records);
     found.known_defects = defects_of(&found.records);
     if found.records.iter().any(|it| it.doubt.is_some()) {
@@ -339,6 +343,17 @@ fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<Explanation
         return Ok(Answer::yes(found).notes(note));
     }
     Ok(Answer::no(Code::NoDecision, found).next(NextStep::Status(session.change_id(id))))
+}
+
+/// Marks the approvers as the audit does. Reads the earlier ledgers only if there are people to mark.
+fn mark_keys(session: &Session, records: &mut [ChangeRecord]) -> Result<()> {
+    if records.iter().any(|it| !it.other_people.is_empty()) {
+        let predecessors = Predecessor::all(session)?;
+        let earlier = predecessors.iter().rev().map(|it| &it.session);
+        let ledgers = Vec::from_iter(earlier.chain([session]).map(|it| &it.loaded.tally));
+        mark_keys_of_successors(records, &ledgers);
+    }
+    Ok(())
 }
 
 fn defects_of(records: &[ChangeRecord]) -> Vec<KnownDefect> {

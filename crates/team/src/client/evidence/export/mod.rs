@@ -17,14 +17,15 @@ use super::compat::audit::report::Report;
 use super::compat::conclusions::FindingView;
 use super::compat::violations::violations;
 use super::examination::AuditVerdict;
-use super::findings::kind::Severity;
+use super::findings::kind::{FindingKind, Severity};
 use super::merges::report::ForgeReport;
 use super::register::model::{CharterPeriod, Question, Register};
 use super::register::{Audited, report_of};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
+use crate::client::session::published::Refresh;
 use crate::client::session::{Session, check_whole, succession_of};
-use crate::client::{Context, NextStep};
+use crate::client::{Context, NextStep, Note};
 use new_directory::{FileDigest, NewDirectory};
 
 const README: &str = include_str!("README.txt");
@@ -97,6 +98,9 @@ pub struct ExportSummary {
     /// none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unapproved: Vec<FindingView>,
+    /// How many of the violations may only mean that this copy of the ledger is old.
+    #[serde(skip)]
+    pub not_synced: usize,
 }
 
 /// The file that lists the exported refs and the digests of all other files.
@@ -126,7 +130,9 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
             charters: charters.to_vec(),
         })
     };
-    Ok(export_with_merges(repo, context, &request.folder, documents)?.map(|it| it.exported))
+    let fetched = &Refresh::default();
+    let answer = export_with_merges(repo, context, &request.folder, fetched, documents)?;
+    Ok(answer.map(|it| it.exported))
 }
 
 /// The same as [`export`]. The files for people can also show what a forge has merged.
@@ -134,6 +140,7 @@ pub fn export_with_merges(
     repo: Repo,
     context: &Context,
     directory: &Path,
+    fetched: &Refresh,
     documents: impl Fn(&Audited, &[CharterRecord]) -> Result<Vec<Document>>,
 ) -> Result<Answer<ExportSummary>> {
     check_whole(&repo)?;
@@ -143,6 +150,7 @@ pub fn export_with_merges(
     let register = &audited.register;
     let mut refs = refs_of(&session, register)?;
     add_forge_refs(&session, &audited.forge, &mut refs)?;
+    add_earlier_ledgers(&session, &mut refs)?;
     for document in documents(&audited, &charters_of(&session, register)?)? {
         folder.write(&document.name, document.text.as_bytes())?;
     }
@@ -202,8 +210,21 @@ pub fn export_with_merges(
     let view = ExportSummary {
         exported,
         unapproved,
+        not_synced: examination
+            .failures()
+            .filter(|(it, _)| it.kind == FindingKind::NotSynced)
+            .count(),
     };
-    Ok(Answer::yes(view).next(next).notes(session.notes))
+    let mut notes = session.notes;
+    if !fetched.has_fetched
+        && let Some(age) = examination.freshness.age()
+    {
+        notes.push(Note::ToDo(format!(
+            "{age} The export lacks whatever the remote has received since the last sync. To \
+             include that, run `git quorum sync`, and export to a new directory."
+        )));
+    }
+    Ok(Answer::yes(view).next(next).notes(notes))
 }
 
 /// Returns the refs of the bundle: those that carry the ledger, and the protected refs as the
@@ -229,7 +250,7 @@ fn refs_of(session: &Session, register: &Register) -> Result<BTreeMap<String, Oi
     Ok(refs)
 }
 
-/// Adds what a walk needs: the forge's values, the cleared commits, and the earlier ledgers.
+/// Adds what a walk needs: the forge's values, and the cleared commits.
 fn add_forge_refs(
     session: &Session,
     forge: &ForgeReport,
@@ -242,9 +263,12 @@ fn add_forge_refs(
         refs.remove(branch.name.as_str());
         refs.extend(branch.value.map(|value| (branch.name.to_string(), value)));
     }
-    let loaded = &session.loaded;
-    add_cleared_commits(loaded, refs)?;
-    let mut earlier = succession_of(loaded)?;
+    add_cleared_commits(&session.loaded, refs)
+}
+
+/// The report lists their changes too.
+fn add_earlier_ledgers(session: &Session, refs: &mut BTreeMap<String, Oid>) -> Result<()> {
+    let mut earlier = succession_of(&session.loaded)?;
     while let Some(succession) = earlier {
         let old = match load(&session.repo, succession.ledger, Trust::Nothing) {
             // The report says that the earlier ledger is missing.

@@ -1,7 +1,7 @@
 //! The findings about changes of the rules (`ledger-spec/accounts.md`, section 8).
 
 use git_quorum_audit::account::Books;
-use git_quorum_audit::weakening::{RuleChange, rule_changes, rule_changes_between};
+use git_quorum_audit::weakening::{RuleChange, rule_changes, rule_changes_at_handover};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 
@@ -59,7 +59,7 @@ fn of_first_charter(earlier: &Tally, successor: &Tally) -> Option<AuditFinding> 
     let ledger = successor.dag().ledger();
     let before = earlier.dag().charter(earlier.charter_in_force())?;
     let after = successor.dag().charter(ledger)?;
-    let changes = rule_changes_between(&before.charter, &after.charter);
+    let changes = rule_changes_at_handover(&before.charter, &after.charter);
     let kind = kind_of(&changes, None)?;
     Some(AuditFinding::new(
         kind,
@@ -69,13 +69,18 @@ fn of_first_charter(earlier: &Tally, successor: &Tally) -> Option<AuditFinding> 
 
 /// Returns `None` if there is nothing to say.
 fn kind_of(changes: &[RuleChange], overridden: Option<&CharterOverride>) -> Option<FindingKind> {
-    let weaker = Vec::from_iter(changes.iter().filter(|it| it.protects_less()));
+    let (alone, weaker): (Vec<_>, Vec<_>) = changes
+        .iter()
+        .filter(|it| it.protects_less())
+        .partition(|it| matches!(it, RuleChange::Alone(_) | RuleChange::CommandOfSuccessor(_)));
     if weaker.iter().any(|it| !matches!(it, RuleChange::People(_))) {
         Some(FindingKind::RulesWeakened)
     } else if !weaker.is_empty() {
         Some(FindingKind::WithoutConsent)
     } else if overridden.is_some_and(CharterOverride::is_by_voter) {
         Some(FindingKind::RulesOverridden)
+    } else if !alone.is_empty() {
+        Some(FindingKind::WithoutSecondPerson)
     } else if overridden.is_some() || !changes.is_empty() {
         Some(FindingKind::RulesChanged)
     } else {

@@ -72,6 +72,9 @@ pub enum FindingKind {
     RulesWeakened,
     /// A charter changes which people approve, and none of those who did so before has consented.
     WithoutConsent,
+    /// The rules ask for a second person, but one person has changed the checks, the approvers or who
+    /// may override.
+    WithoutSecondPerson,
     /// A voter's override has decided a charter, which protects as much as the one before it.
     RulesOverridden,
     /// Git takes another ref for a protected one.
@@ -134,6 +137,7 @@ impl FindingKind {
             | Self::NotCompared
             | Self::RulesWeakened
             | Self::WithoutConsent
+            | Self::WithoutSecondPerson
             | Self::RulesOverridden
             | Self::Shadow
             | Self::DefaultBranch => Severity::Exception,

@@ -2,11 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::authors::Authors;
+use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
 
 use super::commits::Commits;
 use super::record::ChangeRecord;
 use super::testimony::Testimony;
+use crate::client::Result;
 use crate::client::changes::forge::request::is_web_address;
 use crate::client::changes::messages::notice_format::Observation;
 use crate::client::changes::proposing::branch_claim::claimed_branch;
@@ -52,6 +56,51 @@ pub(super) fn add_author(
         }),
         None => RequestFact::of(tally, facts.proposal),
     };
+}
+
+/// Adds what the commits of a change in direct mode show about its authors.
+pub(super) fn add_authors_of_commits(
+    record: &mut ChangeRecord,
+    tally: &Tally,
+    commits: &dyn Commits,
+    id: EntryId,
+) -> Result<()> {
+    if tally.is_for_forge(id) {
+        return Ok(());
+    }
+    record.sources = commits.sources(tally, id)?;
+    record.further_authors = authors_of(record, tally, id).besides_proposer();
+    // A new ref has no commits of its own.
+    if let Some(first) = tally.ref_change(tally.first_version(id))
+        && let Some((from, to)) = first.from.zip(first.to)
+    {
+        record.git_authors = commits.authors(Some(from), to)?;
+    }
+    Ok(())
+}
+
+pub(super) fn authors_of<'a>(
+    record: &'a ChangeRecord,
+    tally: &'a Tally,
+    id: EntryId,
+) -> Authors<'a> {
+    Authors {
+        tally,
+        change: id,
+        sources: &record.sources,
+    }
+}
+
+/// Returns whether the author line of a commit seems to name a member: as its name or the local part
+/// of its address, or as a word of those. The number of a new key does not count.
+pub(super) fn names_member(author: &str, member: &MemberName) -> bool {
+    let (stem, _) = MemberName::split_number(member.as_str());
+    let (name, address) = author.split_once('<').unwrap_or((author, ""));
+    let local_part = address.split(['@', '>']).next().unwrap_or_default();
+    [name.trim(), local_part].into_iter().any(|text| {
+        let mut words = text.split(|c: char| !c.is_alphanumeric()).chain([text]);
+        words.any(|it| it.eq_ignore_ascii_case(stem))
+    })
 }
 
 /// Returns the author that the commit of a record names. A tool is the author of a renewal's merge,
@@ -109,6 +158,17 @@ fn credited_in(message: &str) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_git_author_names_a_member_by_a_whole_word_of_its_name_or_address() {
+        let ann = "ann-2".parse().unwrap();
+        for author in ["Ann Lee <a@x.org>", "A. Lee <7+ann@x.org>", "ann <>"] {
+            assert!(names_member(author, &ann), "{author}");
+        }
+        for author in ["Joanna <anna@x.org>", "Ben <ben@ann.org>", ""] {
+            assert!(!names_member(author, &ann), "{author}");
+        }
+    }
 
     #[test]
     fn only_trailers_name_co_authors() {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use git_quorum_audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
+use git_quorum_audit::second_person::command_without_consent;
 use git_quorum_core::charter::{MemberName, Threshold};
 use git_quorum_core::consensus::{ConditionKind, Tally, head_of_report};
 use git_quorum_core::id::Oid;
@@ -38,6 +39,10 @@ pub struct CheckRecord {
     /// charter has another command now, or none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub former_command: Option<String>,
+    /// The command that it has passed with, if one person has chosen that, and the consent of a second
+    /// one is missing. Absent otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command_without_consent: Option<String>,
     /// Who waived it, with their sources apart.
     #[serde(skip)]
     pub(crate) waived_by: Vec<Claim>,
@@ -146,11 +151,15 @@ pub(super) fn checks_of(testimony: &Testimony<'_>, head: Option<Oid>) -> Vec<Che
                 passed_runs: None,
                 skipped_runs: None,
                 former_command: None,
+                command_without_consent: None,
                 waived_by,
             };
             if matches!(record.outcome, CheckOutcome::Passed) {
                 record.failures = reports.iter().filter(|it| !it.passed).count();
                 record.former_command = former_command(testimony, &record.name);
+                record.command_without_consent =
+                    command_without_consent(tally, testimony.charter_id, &record.name)
+                        .map(str::to_owned);
                 // The proposals of a pull request are tested on different heads.
                 if !tally.is_for_forge(facts.proposal) {
                     let id = facts.proposal;

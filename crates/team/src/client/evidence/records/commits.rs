@@ -2,18 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::authors::sources;
 use git_quorum_audit::cherry_picks::cherry_picks;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::{
-    Ancestry, CommitHead, FileLines, ObjectKind, Objects, RepoError,
+    Ancestry, CommitHead, FileLines, ObjectKind, Objects, RepoError, if_usable,
 };
 
 use crate::client::Result;
 use crate::client::changes::checks::earlier_failures::tests_edited_after_failure;
 
-/// How many commits of a change are searched for trailers.
+/// How many commits of a change are searched for trailers and authors.
 const MESSAGES: usize = 100;
 
 /// Plain facts about commits.
@@ -36,6 +37,16 @@ pub trait Commits: Sync {
     /// Returns a text file, or no bytes if the path has none. `None` if the commit is missing.
     fn text(&self, commit: Oid, path: &str) -> Result<Option<Vec<u8>>>;
 
+    /// Returns the authors that the same commits name as [`Self::messages`] reads, merges aside.
+    fn authors(&self, _from: Option<Oid>, _to: Oid) -> Result<BTreeSet<String>> {
+        Ok(BTreeSet::new())
+    }
+
+    /// Returns the earlier proposals of other members whose commits a change lets in.
+    fn sources(&self, _: &Tally, _change: EntryId) -> Result<Vec<EntryId>> {
+        Ok(Vec::new())
+    }
+
     /// Says which existing tests a change has edited after a failed check.
     fn edited_tests(&self, _: &Tally, _change: EntryId) -> Vec<String> {
         Vec::new()
@@ -43,6 +54,14 @@ pub trait Commits: Sync {
 }
 
 impl Commits for Objects {
+    fn authors(&self, from: Option<Oid>, to: Oid) -> Result<BTreeSet<String>> {
+        Ok(if_usable(read_authors(self, from, to))?.unwrap_or_default())
+    }
+
+    fn sources(&self, tally: &Tally, change: EntryId) -> Result<Vec<EntryId>> {
+        Ok(sources(tally, self, change)?)
+    }
+
     fn edited_tests(&self, tally: &Tally, change: EntryId) -> Vec<String> {
         tests_edited_after_failure(tally, self, change)
     }
@@ -84,15 +103,35 @@ impl Commits for Objects {
 }
 
 fn read_messages(objects: &Objects, from: Option<Oid>, to: Oid) -> Result<Vec<String>> {
-    let parents = objects.parents(to)?;
-    let base = from.or(parents.first().copied());
-    let commits = if parents == base.as_slice() {
-        vec![to]
-    } else {
-        Ancestry::new(objects).latest_new(to, base, MESSAGES)?.0
-    };
-    commits
+    latest_commits(objects, from, to)?
         .into_iter()
         .map(|it| Ok(CommitText::read(objects, it)?.message))
         .collect()
+}
+
+fn read_authors(
+    objects: &Objects,
+    from: Option<Oid>,
+    to: Oid,
+) -> std::result::Result<BTreeSet<String>, RepoError> {
+    let mut authors = BTreeSet::new();
+    for commit in latest_commits(objects, from, to)? {
+        if objects.parents(commit)?.len() < 2 {
+            authors.insert(objects.commit_head(commit)?.author);
+        }
+    }
+    Ok(authors)
+}
+
+fn latest_commits(
+    objects: &Objects,
+    from: Option<Oid>,
+    to: Oid,
+) -> std::result::Result<Vec<Oid>, RepoError> {
+    let parents = objects.parents(to)?;
+    let base = from.or(parents.first().copied());
+    if parents == base.as_slice() {
+        return Ok(vec![to]);
+    }
+    Ok(Ancestry::new(objects).latest_new(to, base, MESSAGES)?.0)
 }

@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_audit::provenance::Provenance;
 use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::ConditionKind;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::wording::{with_and, with_commas};
 
 use super::approvers::ApprovalBasis;
+use super::authors::authors_of;
 use super::checks::CheckOutcome;
-use super::defects::acceptance;
+use super::objections::objections;
 use super::record::{ChangeException, ChangeRecord, ExceptionKind as Kind, ForgeCommit, Weight};
 use super::testimony::Testimony;
 use crate::client::approver::approvers;
@@ -21,7 +23,7 @@ use crate::client::evidence::merges::cause::GapCause;
 use crate::client::session::witnesses::Claim;
 
 impl ChangeException {
-    fn new(kind: Kind, text: impl ToString) -> Self {
+    pub(super) fn new(kind: Kind, text: impl ToString) -> Self {
         Self {
             kind,
             weight: match kind {
@@ -53,7 +55,7 @@ impl ChangeException {
         }
     }
 
-    fn by(self, names: impl IntoIterator<Item = impl ToString>) -> Self {
+    pub(super) fn by(self, names: impl IntoIterator<Item = impl ToString>) -> Self {
         self.attributed_to(names.into_iter().map(Claim::established).collect())
     }
 
@@ -120,7 +122,11 @@ pub(super) fn of_proposal(
     found.extend(objections(testimony, record));
     found.extend(checks(record));
     found.extend(self_approvals(testimony, record));
-    found.extend(approvals_with_new_keys(testimony));
+    let with_new_keys = approvals_with_new_keys(testimony);
+    if with_new_keys.is_empty() {
+        found.extend(only_authors(testimony, record));
+    }
+    found.extend(with_new_keys);
     found.extend(replaced_version(testimony));
     found.extend(unread_files(testimony, record));
     found.extend(absent_reviewers(testimony));
@@ -209,56 +215,6 @@ fn dismissals_by_owners(findings: &[TrackedFinding]) -> impl Iterator<Item = Cha
     })
 }
 
-/// Returns the objections that nobody has accepted, overruled or overridden.
-fn objections(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<ChangeException> {
-    let facts = testimony.facts;
-    let mut objectors = BTreeSet::from_iter(record.rejections.iter().map(|it| &it.member));
-    objectors.extend(record.known_defects.iter().map(|it| &it.member));
-    objectors.extend(facts.objections.iter().map(|it| &it.member));
-    objectors.retain(|it| acceptance(testimony, it).is_none());
-    let mut found = Vec::new();
-    for member in objectors {
-        let ignored =
-            ChangeException::new(Kind::OverObjection, format!("{member} had rejected it"));
-        found.push(if objects_late(testimony, record, member) {
-            let text = match record.gap() {
-                Some(_) => format!("{member} rejected it after the merge"),
-                None => format!("{member} rejected it, but no deciding vote knew that"),
-            };
-            ChangeException::new(Kind::LateObjection, text)
-        } else if record.gap().is_some() {
-            ignored.by(&record.merged_by)
-        } else if facts.objections.iter().any(|it| it.member == *member) {
-            // This charter lets no quorum outvote an objection.
-            let approvers = facts.decision.iter().flat_map(|it| &it.approvals);
-            ignored.by(approvers.map(|it| &it.name).filter(|it| *it != member))
-        } else {
-            ChangeException {
-                weight: Weight::Outvoted,
-                outvoted: Some(member.clone()),
-                ..ignored
-            }
-        });
-    }
-    found
-}
-
-/// Returns whether a member rejected too late, or did so again after its objection was answered.
-fn objects_late(testimony: &Testimony<'_>, record: &ChangeRecord, member: &MemberName) -> bool {
-    let facts = testimony.facts;
-    let was_answered = facts
-        .overrides
-        .iter()
-        .chain(&facts.overrulings)
-        .any(|it| it.over.contains(member));
-    let last = facts.reviews.iter().rfind(|it| it.member.name == *member);
-    record
-        .rejections
-        .iter()
-        .any(|it| it.member == *member && it.is_late)
-        || (was_answered && last.is_some_and(|it| testimony.is_late(it.entry)))
-}
-
 fn checks(record: &ChangeRecord) -> impl Iterator<Item = ChangeException> {
     record.checks.iter().filter_map(|check| {
         let name = &check.name;
@@ -306,6 +262,43 @@ fn self_approvals(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<Chang
         }
     }
     found
+}
+
+/// Returns `None` unless a rule that leaves out the author was met by authors alone.
+fn only_authors(testimony: &Testimony<'_>, record: &ChangeRecord) -> Option<ChangeException> {
+    let Testimony {
+        tally,
+        facts,
+        charter,
+        ..
+    } = *testimony;
+    if record.further_authors.is_empty() || !facts.overrides.is_empty() {
+        return None;
+    }
+    let authors = authors_of(record, tally, facts.proposal);
+    let is_author = |name| charter.member(name).is_some_and(|it| authors.include(it));
+    // An approval that came after the decision has let nothing in.
+    let is_timely = |name: &&MemberName| testimony.said_in_time(name, Verdict::Approve);
+    for condition in &facts.conditions {
+        let leaves_out_author = match condition.kind {
+            ConditionKind::Quorum => testimony.threshold.leaves_out_author(),
+            ConditionKind::Requirement => {
+                let mut rules = charter.rules().requirements.iter();
+                rules.any(|it| it.not_author && Some(&it.name) == condition.name.as_ref())
+            }
+            ConditionKind::Check => false,
+        };
+        let approvers = Vec::from_iter(condition.by.iter().filter(is_timely));
+        if leaves_out_author && !approvers.is_empty() && approvers.iter().copied().all(is_author) {
+            let text = format!(
+                "only {} approved it, and it has work that {} had proposed before",
+                with_and(&approvers),
+                with_and(&record.further_authors)
+            );
+            return Some(ChangeException::new(Kind::SelfApproval, text).by(approvers));
+        }
+    }
+    None
 }
 
 /// Returns the approvals that the tally has counted only because the author had got a new key.

@@ -19,8 +19,9 @@ pub(crate) mod landings;
 #[doc(hidden)]
 pub mod maintainers;
 mod moved_line;
+mod objections;
 mod observations;
-mod other_people;
+pub(crate) mod other_people;
 pub(crate) mod reader;
 #[doc(hidden)]
 pub mod record;

@@ -1,15 +1,18 @@
-//! The people other than its author who have approved a change (`ledger-spec/records.md`, section
+//! The people other than its authors who have approved a change (`ledger-spec/records.md`, section
 //! 8).
 
 use git_quorum_audit::persons::other_persons;
+use git_quorum_audit::vouchers::has_other_voucher;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::approvers::{ApprovalBasis, Approvers};
+use super::authors::{authors_of, names_member};
+use super::record::ChangeRecord;
 
-/// A person other than the author who approved a change before it came in.
+/// A person other than the authors who approved a change before it came in.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct OtherPerson {
@@ -21,26 +24,55 @@ pub struct OtherPerson {
     /// own. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_vouched_by_author: bool,
+    /// Whether a commit of the change seems to name this member as its author. Agents often commit
+    /// under their owners' names, so that proves nothing. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_git_author: bool,
 }
 
 /// Returns the members among them. `id` must be decided.
-pub(super) fn signers(tally: &Tally, id: EntryId, approvers: &Approvers) -> Vec<OtherPerson> {
+pub(super) fn signers(record: &ChangeRecord, tally: &Tally, id: EntryId) -> Vec<OtherPerson> {
     let mut found = Vec::new();
-    if approvers.people.is_empty() {
+    if record.approvers.people.is_empty() {
         return found;
     }
-    for person in other_persons(tally, id) {
-        let name = person.member.name.to_string();
-        let mut listed = approvers.people.iter();
+    let authors = authors_of(record, tally, id);
+    for member in other_persons(&authors) {
+        let name = member.name.to_string();
+        let mut listed = record.approvers.people.iter();
         if listed.any(|it| it.name == name && it.basis == ApprovalBasis::Signed) {
+            let mut git_authors = record.git_authors.iter();
             found.push(OtherPerson {
                 name,
                 basis: ApprovalBasis::Signed,
-                is_vouched_by_author: person.is_vouched_by_author,
+                is_vouched_by_author: !has_other_voucher(&authors, member, &[]),
+                is_git_author: git_authors.any(|it| names_member(it, &member.name)),
             });
         }
     }
     found
+}
+
+/// Follows the vouchers of each key back through the `ledgers`, of which the earliest comes first. A
+/// record is made from one ledger, whose genesis vouches for all its members.
+pub(crate) fn mark_keys_of_successors(records: &mut [ChangeRecord], ledgers: &[&Tally]) {
+    if ledgers.len() < 2 {
+        return;
+    }
+    for record in records {
+        let own = ledgers.iter().find(|it| it.dag().ledger() == record.ledger);
+        let Some((tally, id)) = own.zip(record.proposal) else {
+            continue;
+        };
+        let authors = authors_of(record, tally, id);
+        let mut marked = other_persons(&authors);
+        marked.retain(|it| !has_other_voucher(&authors, it, ledgers));
+        let names = Vec::from_iter(marked.iter().map(|it| it.name.to_string()));
+        for person in &mut record.other_people {
+            person.is_vouched_by_author |=
+                person.basis == ApprovalBasis::Signed && names.contains(&person.name);
+        }
+    }
 }
 
 /// Returns those who approved on the forge, in one of these ways.
@@ -51,6 +83,7 @@ pub(super) fn on_forge(approvers: &Approvers, bases: &[ApprovalBasis]) -> Vec<Ot
         name: it.name.clone(),
         basis: it.basis,
         is_vouched_by_author: false,
+        is_git_author: false,
     });
     found.collect()
 }

@@ -6,6 +6,7 @@ use git_quorum_audit::{RefAudit, audit_ref};
 
 use super::earlier_verdicts::Judge;
 use super::history::{BranchFacts, LedgerFacts, Records};
+use super::other_people::mark_keys_of_successors;
 use super::record::ForgeCommit;
 use crate::client::Result;
 use crate::client::evidence::earlier::Predecessor;
@@ -52,6 +53,9 @@ pub(crate) fn read_records(
     for ledger in &ledgers {
         Judge::new(ledger.tally, objects).add_applying(&mut all.records);
     }
+    let tallies = Vec::from_iter(ledgers.iter().map(|it| it.tally));
+    mark_keys_of_successors(&mut all.records, &tallies);
+    mark_keys_of_successors(&mut all.waiting, &tallies);
     Ok(all)
 }
 

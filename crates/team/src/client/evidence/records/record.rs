@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::approvers::{Approvers, Rejection};
-use super::checks::{AuthorsPass, CheckRecord};
+use super::checks::{AuthorsPass, CheckOutcome, CheckRecord};
 use super::defects::{KnownDefect, by_line};
 use super::other_people::OtherPerson;
 use crate::client::evidence::applied_rule::AppliedRule;
@@ -52,6 +52,17 @@ pub struct ChangeRecord {
     pub request: Option<RequestFact>,
     /// A login or a member. Without a proposal, it is the author that the commit claims.
     pub author: String,
+    /// The other members that wrote it, because they proposed it or one of its commits before.
+    /// Absent if there are none.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub further_authors: BTreeSet<MemberName>,
+    /// The earlier proposals of other members whose commits it lets in.
+    #[serde(skip)]
+    pub(super) sources: Vec<EntryId>,
+    /// The authors that its latest 100 commits name, merges aside.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub git_authors: BTreeSet<String>,
     /// The author that its commit names. Nothing proves it. Absent if the commit is not here.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub git_author: Option<String>,
@@ -82,7 +93,7 @@ pub struct ChangeRecord {
     /// Who approved it.
     #[serde(flatten)]
     pub approvers: Approvers,
-    /// The people other than its author who approved it in time. Absent if there are none.
+    /// The people other than its authors who approved it in time. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_people: Vec<OtherPerson>,
     /// The people whose rejections were outvoted. Absent if there are none.
@@ -152,6 +163,20 @@ pub struct Quorum {
     /// Whether the objection of one voter would have stopped the change. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub objections: bool,
+}
+
+/// How the tests of a change ended, the worst first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[doc(hidden)]
+pub enum Tested {
+    Failed,
+    Waived,
+    /// Nothing shows that a check ran on what came in.
+    Unknown,
+    /// A check passed with a command to which no second person has consented.
+    WithoutConsent,
+    NotRequired,
+    Passed,
 }
 
 /// What the walk of a forge branch says about a commit.
@@ -227,7 +252,7 @@ pub enum ExceptionKind {
     Dismissed,
     /// A check was waived.
     Waiver,
-    /// The author gave an approval that is meant to come from a person.
+    /// An author gave an approval that is meant to come from another person.
     SelfApproval,
     /// The forge merged other content than was cleared, and the voters cleared that afterwards.
     MergedDifferently,
@@ -300,6 +325,24 @@ impl ChangeRecord {
                 .earlier_verdicts
                 .iter()
                 .any(|it| it.fate == Fate::Outvoted)
+    }
+
+    /// Returns the worst result among its checks.
+    #[doc(hidden)]
+    pub fn tested(&self) -> Tested {
+        if self.proposal.is_none() || self.doubt.is_some() {
+            return Tested::Unknown;
+        }
+        let results = self.checks.iter().map(|check| match check.outcome {
+            CheckOutcome::Passed if check.command_without_consent.is_some() => {
+                Tested::WithoutConsent
+            }
+            CheckOutcome::Passed => Tested::Passed,
+            CheckOutcome::Failed { .. } => Tested::Failed,
+            CheckOutcome::Waived { .. } => Tested::Waived,
+            CheckOutcome::NotRun { .. } | CheckOutcome::NoResult => Tested::Unknown,
+        });
+        results.min().unwrap_or(Tested::NotRequired)
     }
 
     /// Returns its defects, each with the findings of all reviewers at that line.

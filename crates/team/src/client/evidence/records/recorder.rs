@@ -10,7 +10,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::time::rfc3339;
 
 use super::approvers::{ApprovalBasis, Approvers, author_as_member, rejections};
-use super::authors::{add_author, co_authors, git_author};
+use super::authors::{add_author, add_authors_of_commits, co_authors, git_author};
 use super::checks::{AuthorsPass, checks_of};
 use super::commits::Commits;
 use super::defects::{blocking_findings, known_defects};
@@ -170,6 +170,7 @@ impl<'a> Recorder<'a> {
         record.description.clone_from(&facts.text);
         record.decided = facts.decision.as_ref().map(|it| it.time.clone());
         add_author(record, &testimony, observation);
+        add_authors_of_commits(record, self.tally, self.commits, id)?;
         record.approvers = Approvers::of(&testimony, observation);
         record.other_people = self.other_people(record, id);
         let mut voters = facts.decision.iter().flat_map(|it| &it.approvals);
@@ -213,13 +214,16 @@ impl<'a> Recorder<'a> {
             return Vec::new();
         }
         let on_forge = [ApprovalBasis::Maintainer, ApprovalBasis::Observed];
-        let mut found = other_people::signers(self.tally, id, approvers);
+        let mut found = other_people::signers(record, self.tally, id);
         found.extend(other_people::on_forge(approvers, &on_forge));
         found
     }
 
     fn finish(&self, mut record: ChangeRecord) -> ChangeRecord {
         record.git_author = git_author(self.tally, self.commits, &record);
+        if record.git_authors.is_empty() {
+            record.git_authors.extend(record.git_author.clone());
+        }
         record.co_authors = co_authors(self.tally, self.commits, &record);
         record.exceptions.sort_by_key(|it| it.kind);
         record
@@ -240,6 +244,9 @@ impl<'a> Recorder<'a> {
             decision: None,
             request: None,
             author: String::new(),
+            further_authors: BTreeSet::new(),
+            sources: Vec::new(),
+            git_authors: BTreeSet::new(),
             git_author: None,
             author_account: None,
             branch: None,

@@ -212,6 +212,7 @@ fn report_on(
     let maker = RowMaker::new(
         session,
         &verified,
+        &examination.changes,
         &examination.settled_moves(),
         request.certificates,
     );

@@ -36,6 +36,13 @@ pub struct Register {
 }
 
 impl Register {
+    /// Returns whether a question is worth a remark on each decision. In a team without people, no
+    /// decision could have been approved by one.
+    pub fn tells_something(&self, question: Question) -> bool {
+        let mut members = self.charters.iter().flat_map(|it| &it.members);
+        question != Question::AgentsOnly || members.any(|it| it.kind == MemberKind::Human)
+    }
+
     /// Returns whether a decision was drawn. Without a sample, that holds for everything.
     pub fn is_in_sample(&self, decision: Option<EntryId>) -> bool {
         let Some(sample) = &self.sample else {
@@ -83,13 +90,13 @@ pub struct SubjectCount {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Question {
-    /// Only members of the author's fault domain approved it.
+    /// Only members of its authors' fault domains approved it.
     OwnDomainOnly,
     /// No person approved it, with or without a vote.
     AgentsOnly,
-    /// Only members of one fault domain approved it.
+    /// Only members of one fault domain approved it, and no approval rule asks for just one.
     OneDomainOnly,
-    /// No approval has a text or evidence.
+    /// No approval has a text or evidence, and none is a person's.
     NoReviewText,
     /// A member rejected it last.
     Objection,

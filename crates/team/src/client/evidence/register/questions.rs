@@ -9,6 +9,7 @@ use git_quorum_core::ledger::Verdict;
 use super::model::{Delays, Exception, ListedDecision, Question, changes};
 use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::evidence::facts::{ProposalFacts, ReviewFact, Signer};
+use crate::client::evidence::records::record::{ChangeRecord, ExceptionKind};
 use crate::client::evidence::records::testimony::Testimony;
 
 /// Members that an auditor wants to know about.
@@ -20,10 +21,12 @@ pub(super) struct Suspects {
     pub convicted: BTreeSet<MemberName>,
 }
 
-/// Returns the questions that the facts answer with yes.
+/// Returns the questions that the facts answer with yes. None finds what is ordinary for people, or
+/// under an approval rule. Only a change of a ref has a `record`.
 pub(super) fn questions_about(
     tally: &Tally,
     facts: &ProposalFacts,
+    record: Option<&ChangeRecord>,
     suspects: &Suspects,
 ) -> Vec<Question> {
     let Some(decision) = &facts.decision else {
@@ -38,18 +41,26 @@ pub(super) fn questions_about(
         .iter()
         .filter(|r| r.verdict == Verdict::Approve);
     let has_no_text = approving.all(ReviewFact::is_silent);
+    let has_person = approvals.iter().any(|s| s.kind == Some(MemberKind::Human));
+    let is_one_enough = facts.rule.as_ref().is_some_and(|it| it.count == 1);
+    let has = |kind: ExceptionKind| {
+        record.is_some_and(|it| it.exceptions.iter().any(|it| it.kind == kind))
+    };
+    let is_by_authors_only = has(ExceptionKind::SelfApproval)
+        && record.is_some_and(|it| !it.further_authors.is_empty() && it.other_people.is_empty());
     let mut questions = all_questions(true);
     questions.retain(|question| match question {
         Question::OwnDomainOnly => {
-            !approvals.is_empty() && domains.iter().all(|d| **d == facts.proposer.domain)
+            is_by_authors_only
+                || (!approvals.is_empty() && domains.iter().all(|d| **d == facts.proposer.domain))
         }
         Question::AgentsOnly => {
-            !approvals.is_empty()
-                && approvals.iter().all(|s| s.kind != Some(MemberKind::Human))
-                && facts.approving_maintainers(tally).is_empty()
+            !approvals.is_empty() && !has_person && facts.approving_maintainers(tally).is_empty()
         }
-        Question::OneDomainOnly => domains.len() == 1 || share_panel(tally, facts, &approvals),
-        Question::NoReviewText => has_no_text,
+        Question::OneDomainOnly => {
+            !is_one_enough && (domains.len() == 1 || share_panel(tally, facts, &approvals))
+        }
+        Question::NoReviewText => !approvals.is_empty() && has_no_text && !has_person,
         Question::Objection => facts.last_reviews().into_iter().any(is_objection),
         Question::TakenBack => !facts.taken_back_by().is_empty(),
         Question::PassedByHand => facts.counted_passes().iter().any(|pass| pass.by_hand),
@@ -59,7 +70,13 @@ pub(super) fn questions_about(
         Question::Rewrite => facts.rewrite,
         Question::Overridden => !facts.overrides.is_empty(),
         Question::Overruled => !facts.overrulings.is_empty(),
-        Question::StandingObjection => !facts.objections.is_empty(),
+        Question::StandingObjection => {
+            // Nobody could have acted on the slow rejection of an earlier version.
+            let is_excused = record.is_some()
+                && !has(ExceptionKind::OverObjection)
+                && !has(ExceptionKind::LateObjection);
+            !facts.objections.is_empty() && !is_excused
+        }
         // These need more than the facts.
         Question::NotCompared
         | Question::UnexplainedStart
@@ -75,10 +92,6 @@ fn all_questions(has_policy: bool) -> Vec<Question> {
         questions.extend(Question::OF_POLICY);
     }
     questions
-}
-
-fn is_approval(review: &ReviewFact) -> bool {
-    review.verdict == Verdict::Approve && review.relayed().is_none()
 }
 
 fn is_objection(review: &ReviewFact) -> bool {
@@ -100,8 +113,13 @@ fn share_panel(tally: &Tally, facts: &ProposalFacts, members: &[&Signer]) -> boo
 /// Returns the members that approved a proposal, and for each whether it did so without a word.
 pub(crate) fn approvers_of(facts: &ProposalFacts) -> BTreeMap<&MemberName, bool> {
     let mut silent = BTreeMap::new();
-    for review in facts.reviews.iter().filter(|it| is_approval(it)) {
-        *silent.entry(&review.member.name).or_insert(true) &= review.is_silent();
+    for review in &facts.reviews {
+        let member = &review.member.name;
+        if review.verdict == Verdict::Approve
+            && facts.approved_by.iter().any(|it| it.name == *member)
+        {
+            *silent.entry(member).or_insert(true) &= review.is_silent();
+        }
     }
     silent
 }

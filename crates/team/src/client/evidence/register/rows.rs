@@ -7,6 +7,7 @@ use git_quorum_audit::{DecisionAudit, ObjectCheck, Verification, commits_let_in}
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::repo::Objects;
 
 use super::model::{ListedDecision, Question};
@@ -16,8 +17,9 @@ use crate::client::evidence::certificate::certificate_text;
 use crate::client::evidence::facts::proposal_facts;
 use crate::client::evidence::fault_view::convicted;
 use crate::client::evidence::period::Moments;
+use crate::client::evidence::records::history::Records;
 use crate::client::evidence::records::landings::landings;
-use crate::client::evidence::records::record::ChangeState;
+use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::evidence::unexplained::UnexplainedMove;
 use crate::client::session::Session;
 
@@ -72,6 +74,8 @@ pub(super) struct RowMaker<'a> {
     tally: &'a Tally,
     objects: &'a Objects,
     suspects: Suspects,
+    /// The record of each decided change.
+    records: HashMap<EntryId, &'a ChangeRecord>,
     states: HashMap<EntryId, ChangeState>,
     commits: BTreeMap<EntryId, usize>,
     unexplained: BTreeSet<EntryId>,
@@ -82,6 +86,7 @@ impl<'a> RowMaker<'a> {
     pub fn new(
         session: &'a Session,
         verified: &'a Verification,
+        changes: &'a Records,
         unexplained: &[UnexplainedMove],
         with_certificates: bool,
     ) -> Self {
@@ -95,8 +100,11 @@ impl<'a> RowMaker<'a> {
                 &verified.refs,
             ));
         }
+        let decided = changes.records.iter().chain(&changes.waiting);
+        let records = decided.filter(|it| it.gap().is_none());
         Self {
             tally,
+            records: records.filter_map(|it| Some((it.proposal?, it))).collect(),
             objects: session.loaded.objects(),
             suspects: Suspects {
                 removed: removed_members(tally),
@@ -117,16 +125,27 @@ impl<'a> RowMaker<'a> {
         if !matches!(found.decision.objects, ObjectCheck::Same) {
             facts.merges.clear();
         }
-        let mut problem = None;
+        let parts = self.tally.parts_or_itself(id);
+        let doubt = parts.iter().find_map(|it| self.records.get(it)?.doubt);
+        // The approvals were given to other commits than may have come in.
+        if doubt.is_some() {
+            facts.approved_by.clear();
+            facts.reviews.retain(|it| it.verdict != Verdict::Approve);
+            if let Some(decision) = &mut facts.decision {
+                decision.approvals.clear();
+            }
+        }
+        let mut problem = doubt.map(|it| format!("its decision {}", it.words()));
         // The commits of a batch are those of its parts, and merges of them.
         if found.decision.proposal == id {
             let (differs, unchecked) = problem_of(self.tally, self.objects, found.decision);
-            problem = differs.or(unchecked);
+            problem = differs.or(unchecked).or(problem);
         }
         let mut exceptions = Vec::new();
         // Members review the parts of a batch, not the batch itself.
         if self.tally.parts(id).is_empty() {
-            exceptions = questions_about(self.tally, &facts, &self.suspects);
+            let record = self.records.get(&id).copied();
+            exceptions = questions_about(self.tally, &facts, record, &self.suspects);
         }
         if problem.is_some() {
             exceptions.push(Question::NotCompared);

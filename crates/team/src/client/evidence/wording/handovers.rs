@@ -6,6 +6,8 @@ use git_quorum_repository::wording::{counted, fault_sentence};
 use super::violations::violation;
 use crate::client::evidence::earlier::{EarlierLedger, EarlierProblem};
 
+const FETCH: &str = "If the remote has them, `git quorum join` fetches them.";
+
 /// Returns the result for an earlier ledger in one line.
 pub fn earlier_ledger(earlier: &EarlierLedger) -> String {
     let result = if earlier.passes() {
@@ -50,9 +52,12 @@ pub fn missing_evidence(earlier: &EarlierLedger) -> Vec<String> {
 
 fn problem(problem: &EarlierProblem) -> String {
     match problem {
-        EarlierProblem::Absent => "Its entries are not here.".to_owned(),
+        EarlierProblem::Absent => format!("Its entries are not here. {FETCH}"),
         EarlierProblem::Succession(NotASuccessor::UnknownDecision(id)) => {
-            format!("Its entries end before {}, the handover.", id.short())
+            format!(
+                "Its entries end before {}, the handover. {FETCH}",
+                id.short()
+            )
         }
         EarlierProblem::Succession(NotASuccessor::OtherDecision(name)) => {
             format!("Its successor does not continue {name} from the last decision.")

@@ -60,6 +60,7 @@ fn kind_label(kind: FindingKind) -> &'static str {
         FindingKind::NotCompared => "Not compared",
         FindingKind::RulesWeakened => "Rules weakened",
         FindingKind::WithoutConsent => "People changed without consent",
+        FindingKind::WithoutSecondPerson => "Rules changed by one person",
         FindingKind::RulesOverridden => "Rules changed by override",
         FindingKind::Shadow => "Shadowed ref",
         FindingKind::DefaultBranch => "Default branch",

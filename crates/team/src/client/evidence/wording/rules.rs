@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use git_quorum_audit::approval_changes::{ApprovalChange, Approved};
 use git_quorum_audit::people_changes::{PeopleChange, PeopleChangeKind};
+use git_quorum_audit::second_person::{MissingConsent, Safeguard};
 use git_quorum_audit::weakening::RuleChange;
 use git_quorum_core::charter::{Charter, Condition, RefName};
 use git_quorum_repository::quote::{Untrusted, first_few};
@@ -128,6 +129,15 @@ pub(super) fn phrase(change: &RuleChange) -> String {
         ),
         RuleChange::Approval(change) => approval_phrase(change),
         RuleChange::People(change) => people_phrase(change),
+        RuleChange::Alone(missing) => format!(
+            "{}. This is an exception until {} consents with: git quorum approve {}",
+            missing_consent(missing),
+            with_or(&missing.awaited),
+            missing.charter.short()
+        ),
+        RuleChange::CommandOfSuccessor(check) => {
+            format!("the creator of the new ledger has changed the check \"{check}\" alone")
+        }
         RuleChange::OwnApprovalCounts => {
             "approvals from the author's own fault domain now count".to_owned()
         }
@@ -162,6 +172,20 @@ pub(super) fn phrase(change: &RuleChange) -> String {
         }
         RuleChange::Policy => "gives a member override, or ends objections".to_owned(),
     }
+}
+
+/// Says who has changed which safeguards. Has no full stop.
+pub(crate) fn missing_consent(missing: &MissingConsent) -> String {
+    let changed = with_and(missing.changed.iter().map(|it| match it {
+        Safeguard::Checks => "the checks",
+        Safeguard::Approvers => "the approvers",
+        Safeguard::Overriders => "who may override",
+    }));
+    if missing.consenting.is_empty() {
+        return format!("no approver has agreed to this change of {changed}");
+    }
+    let people = with_and(&missing.consenting);
+    format!("only {people} agreed to this change of {changed}")
 }
 
 fn approval_phrase(change: &ApprovalChange) -> String {

@@ -64,8 +64,9 @@ const TERMS: &[Term] = &[
         name: "Other person",
         signs: &["other person"],
         meaning: "A person, and not a program, who approved a change that she did not write. The \
-                  column with this name says \"none\" if only programs or the author approved. An \
-                  approval that came after the decision does not count.",
+                  column with this name says \"none\" if only programs or authors approved. Whoever \
+                  had proposed one of its commits before is an author too. An approval that came \
+                  after the decision does not count.",
     },
     Term {
         name: "Vouched",
@@ -137,7 +138,8 @@ const TERMS: &[Term] = &[
         name: "Git author",
         signs: &["git author"],
         meaning: "The name that a commit gives as its author. Anybody can write any name there. The \
-                  column \"Author\" names who proposed the change.",
+                  column \"Author\" names who proposed the change. An AI agent often commits under the \
+                  name of the person who runs it.",
     },
     Term {
         name: "Independent",

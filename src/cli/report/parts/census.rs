@@ -1,0 +1,275 @@
+//! The sentences that count changes. All of them count the same list, so that they add up.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use git_quorum_repository::quote::{Untrusted, first_few};
+use git_quorum_repository::wording::{counted, with_or};
+use git_quorum_team::client::evidence::examination::Examination;
+use git_quorum_team::client::evidence::findings::model::{AuditFinding, Basis};
+use git_quorum_team::client::evidence::records::record::Tested;
+use git_quorum_team::client::evidence::records::{
+    ChangeRecord, ChangeState, DoubtKind, ExceptionKind, OtherPerson,
+};
+use git_quorum_team::client::evidence::wording::phrases;
+
+use crate::cli::texts::records::stand_ins;
+
+/// How many changes a sentence names. The table has all.
+const NAMED: usize = 10;
+
+type IsMarked = fn(&OtherPerson) -> bool;
+
+/// What can weaken the word of a second person.
+const MARKS: [(IsMarked, &str); 2] = [
+    (
+        |it| it.is_vouched_by_author,
+        "only the author has vouched for that person's key",
+    ),
+    (|it| it.is_git_author, "that person is also a Git author"),
+];
+
+/// The changes that came in during the period.
+pub struct Census<'a> {
+    records: Vec<&'a ChangeRecord>,
+    /// Each of these is one change without a record.
+    bypasses: Vec<&'a AuditFinding>,
+    /// Whether no other unapproved commit is known.
+    is_complete: bool,
+}
+
+/// On what grounds a change with a record came in. Each has exactly one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Grounds {
+    Approvals,
+    /// An override or a maintainer took their place.
+    StandIn,
+    Doubt(DoubtKind),
+    Gap,
+}
+
+impl Grounds {
+    fn of(record: &ChangeRecord) -> Self {
+        match record.doubt {
+            Some(doubt) => Self::Doubt(doubt),
+            None if record.state == ChangeState::Gap => Self::Gap,
+            None if stand_ins(record).is_empty() => Self::Approvals,
+            None => Self::StandIn,
+        }
+    }
+}
+
+impl<'a> Census<'a> {
+    pub fn of(examined: &'a Examination) -> Self {
+        let mut findings = examined.findings.iter();
+        Self {
+            records: examined.of_period(),
+            bypasses: examined.bypasses(),
+            is_complete: !findings.any(|it| it.fails() || it.kind.is_about_unapproved_commits()),
+        }
+    }
+
+    fn total(&self) -> usize {
+        self.records.len() + self.bypasses.len()
+    }
+
+    fn those(&self, is_wanted: impl Fn(&ChangeRecord) -> bool) -> Vec<&'a ChangeRecord> {
+        let records = self.records.iter().copied();
+        records.filter(|it| is_wanted(it)).collect()
+    }
+
+    fn on(&self, grounds: Grounds) -> Vec<&'a ChangeRecord> {
+        self.those(|it| Grounds::of(it) == grounds)
+    }
+
+    /// Returns words such as "3 of 5 changes".
+    fn share(&self, count: usize) -> String {
+        match self.total() {
+            total if count < total => format!("{count} of {}", counted(total, "change")),
+            1 => "the 1 change".to_owned(),
+            total => format!("all {total} changes"),
+        }
+    }
+
+    /// Says how many changes on some refs have their approvals. Has no full stop.
+    pub fn approvals(&self, place: &str) -> String {
+        if self.records.is_empty() {
+            return format!("no approved change has landed on {place}");
+        }
+        let approved = self.on(Grounds::Approvals).len();
+        // Other unapproved commits are not counted, so these would not be all changes.
+        let share = if approved == self.total() && !self.is_complete {
+            counted(approved, "change")
+        } else {
+            self.share(approved)
+        };
+        if self.records.iter().any(|it| it.approval_rule.is_some()) {
+            return format!("the required members approved {share} on {place}");
+        }
+        format!("a quorum approved {share} on {place}")
+    }
+
+    /// Accounts for each change that [`Self::approvals`] does not count.
+    pub fn without_approvals(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        let replaced = self.on(Grounds::StandIn);
+        if !replaced.is_empty() {
+            let acts = replaced.iter().flat_map(|it| stand_ins(it));
+            let by = BTreeSet::from_iter(acts.map(|it| match it.kind {
+                ExceptionKind::Override => "an override",
+                _ => "a maintainer",
+            }));
+            lines.push(format!(
+                "For {}, {} took the place of the required approvals, which the rules allow.",
+                counted(replaced.len(), "other change"),
+                with_or(by)
+            ));
+        }
+        let mut add = |count: usize, how: &str| {
+            if count > 0 {
+                lines.push(format!("{} came in {how}.", counted(count, "change")));
+            }
+        };
+        for doubt in [DoubtKind::Mismatch, DoubtKind::Unread] {
+            let how = format!("by a decision that {}", doubt.words());
+            add(self.on(Grounds::Doubt(doubt)).len(), &how);
+        }
+        add(self.on(Grounds::Gap).len(), "without a clearance");
+        let how = "without approval, by a bypass, which the rules forbid";
+        add(self.bypasses.len(), how);
+        lines
+    }
+
+    /// Says which rule applied to how many changes. Empty if the quorum applied to all.
+    pub fn applied_rules(&self) -> Vec<String> {
+        let mut counts: BTreeMap<_, usize> = BTreeMap::new();
+        for record in self.those(|it| it.quorum.is_some()) {
+            let rule = record.approval_rule.as_ref();
+            *counts.entry(rule.map(|it| it.text.as_str())).or_default() += 1;
+        }
+        if counts.keys().all(Option::is_none) {
+            return Vec::new();
+        }
+        let lines = counts.into_iter().map(|(rule, count)| {
+            let changes = counted(count, "change");
+            let who = rule.unwrap_or("a quorum of the voters");
+            format!("For {changes}, the rules required the approval of {who}.")
+        });
+        lines.collect()
+    }
+
+    /// Counts the changes that came in although a member, or a person, had rejected them.
+    pub fn outvoted(&self) -> Option<String> {
+        let all = self.those(ChangeRecord::is_outvoted);
+        if all.is_empty() {
+            return None;
+        }
+        let who = if all.iter().any(|it| it.approval_rule.is_some()) {
+            "the approvals"
+        } else {
+            "the quorum"
+        };
+        let changes = counted(all.len(), "change");
+        let mut line = format!("For {changes}, {who} outvoted a rejection, which the rules allow.");
+        let of_people = all.iter().map(|it| it.outvoted_people.len()).sum();
+        if of_people > 0 {
+            line += &format!(
+                " That includes {} by a person.",
+                counted(of_people, "rejection")
+            );
+        }
+        Some(line)
+    }
+
+    /// Counts the changes that a person other than their authors approved, and names the others.
+    pub fn other_people(&self) -> Option<String> {
+        if self.records.is_empty() {
+            return None;
+        }
+        let approved = self.those(|it| !it.other_people.is_empty());
+        if approved.is_empty() {
+            return Some("No change was approved by a person other than its author.".to_owned());
+        }
+        let share = self.share(approved.len());
+        let mut line = format!("A person other than the author approved {share}.");
+        let others = self.those(|it| it.other_people.is_empty());
+        line.extend(self.name_others(others.into_iter().map(name)));
+        for (is_marked, words) in MARKS {
+            let marked = approved.iter();
+            let count = marked
+                .filter(|it| it.other_people.iter().all(is_marked))
+                .count();
+            if count > 0 {
+                line += &format!(" For {}, {words}.", counted(count, "change"));
+            }
+        }
+        Some(line)
+    }
+
+    /// Counts the changes that passed their tests, and names the others.
+    pub fn tests(&self) -> Option<String> {
+        if self.records.is_empty() {
+            return None;
+        }
+        let mut others = self.those(|it| it.tested() != Tested::Passed);
+        let passed = self.records.len() - others.len();
+        if passed == 0 && others.iter().all(|it| it.tested() == Tested::NotRequired) {
+            return Some("The rules required no tests for any change.".to_owned());
+        }
+        others.sort_by_key(|it| it.tested());
+        let mut line = format!("The tests passed for {}.", self.share(passed));
+        let names = others.into_iter();
+        line.extend(
+            self.name_others(names.map(|it| format!("{} ({})", name(it), why(it.tested())))),
+        );
+        Some(line)
+    }
+
+    /// Names the bypasses, and then these changes. `None` if there are neither.
+    fn name_others(&self, records: impl Iterator<Item = String>) -> Option<String> {
+        let mut names = Vec::from_iter(self.bypasses.iter().filter_map(|it| name_bypass(it)));
+        names.extend(records);
+        let start = match names.len() {
+            0 => return None,
+            1 => "The other one is".to_owned(),
+            count => format!("The other {count} are"),
+        };
+        let end = if names.len() > NAMED {
+            " The table has them all."
+        } else {
+            "."
+        };
+        let listed = first_few(names.into_iter(), NAMED);
+        Some(format!(" {start} {listed}{end}"))
+    }
+}
+
+fn name(record: &ChangeRecord) -> String {
+    let title = phrases::quoted_title(record);
+    format!("{} {title}", phrases::commit(record))
+}
+
+/// Names a bypass by its last commit, as the table does.
+fn name_bypass(bypass: &AuditFinding) -> Option<String> {
+    let Basis::Incident(_, incident, content) = &bypass.basis else {
+        return None;
+    };
+    let commit = incident.commits.first()?;
+    let head = content.commits.shown.iter().find(|it| it.commit == *commit);
+    let title = head.map(|it| format!(" {}", Untrusted(&it.title).quoted()));
+    Some(format!(
+        "{}{} (a bypass)",
+        commit.short(),
+        title.unwrap_or_default()
+    ))
+}
+
+fn why(tested: Tested) -> &'static str {
+    match tested {
+        Tested::Failed => "failed",
+        Tested::Waived => "waived",
+        Tested::Unknown => "no run is established",
+        Tested::WithoutConsent => "one person had changed the test command",
+        Tested::NotRequired => "no tests required",
+        Tested::Passed => "passed",
+    }
+}

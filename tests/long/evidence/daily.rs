@@ -1,0 +1,126 @@
+//! What the members of a team and its auditor are told in their own clones, before a report surprises
+//! them.
+
+use testutils::fixtures::box_team::{BoxTeam, entry};
+
+#[test]
+fn next_leads_the_other_approver_to_consent_to_a_new_test_command() {
+    let team = BoxTeam::new("merges");
+    team.approved("first");
+    team.work();
+    let proposed = team.ann.works(
+        "git quorum sync && git quorum charter require-check tests --role tester --run 'test -d .'",
+    );
+    assert!(proposed.contains("unless ben consents"), "{proposed}");
+    team.work();
+    team.ben.sync();
+    assert_eq!(team.ben.run(&["verify", "--strict"]).code, 7);
+
+    let asked = team.ben.works("git quorum next");
+    assert!(asked.contains("only ann agreed"), "{asked}");
+    let task = &team.ben.ok(&["next"])["tasks"]["shown"][0];
+    let approval = task["charter"]["approval"].as_str().unwrap();
+    let shown = team.ben.works(task["command"].as_str().unwrap());
+    assert!(shown.contains(approval), "{shown}");
+    team.ben.works(approval);
+    assert!(team.ben.ok(&["next"])["tasks"]["shown"][0].is_null());
+    team.ben.ok(&["verify", "--strict"]);
+}
+
+#[test]
+fn an_approver_is_warned_of_her_own_commit_in_another_members_change() {
+    const WARNING: &str = "You are an author of";
+    let team = BoxTeam::new("merges");
+    let own = team.ann.propose("door");
+    team.ann.ok(&["withdraw", &own]);
+    team.coder.sync();
+    team.coder.ok(&["checkout", &own]);
+    team.coder.commit("note", "A note.");
+    let change = entry(&team.coder.ok(&["propose", "--revive", "-m", "Add a note"]));
+    for (member, is_author) in [(&team.ann, true), (&team.ben, false)] {
+        member.sync();
+        for command in ["show", "approve"] {
+            let text = member.works(&format!("git quorum {command} {change}"));
+            assert_eq!(text.contains(WARNING), is_author, "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_stale_clone_says_how_old_it_is_where_that_matters_and_a_sync_helps() {
+    const AGE: &str = "The newest entry in this copy of the ledger is from 20";
+    let team = BoxTeam::new("merges");
+    team.approved("first");
+    team.work();
+    let known = team.approved("second");
+    team.ben.sync();
+    team.work();
+    let unknown = team.approved("third");
+    team.work();
+    assert!(!team.ben.works("git quorum verify").contains(AGE));
+    assert!(
+        team.ben
+            .works("git quorum audit --to 2200-01-01")
+            .contains(AGE)
+    );
+
+    team.ben.git(&["pull", "-q"]);
+    let lines = [
+        "why third:1".to_owned(),
+        format!("why {known}"),
+        format!("why {unknown}"),
+        "verify".to_owned(),
+        "audit".to_owned(),
+        "export ../stale".to_owned(),
+    ];
+    for line in &lines {
+        let run = team.ben.sh(&format!("git quorum {line}"));
+        let text = run.out + &run.err;
+        assert!(text.contains(AGE), "{line}: {text}");
+        assert!(text.contains("git quorum sync"), "{line}: {text}");
+        assert!(!text.contains("VIOLATION"), "{line}: {text}");
+    }
+    team.ben.sync();
+    for line in &lines[..5] {
+        let text = team.ben.works(&format!("git quorum {line}"));
+        assert!(!text.contains(AGE), "{line}: {text}");
+    }
+}
+
+#[test]
+fn an_auditor_who_joins_after_a_recovery_gets_the_earlier_ledger_and_exports_it() {
+    let team = BoxTeam::new("merges");
+    team.approved("first");
+    team.work();
+    let world = &team.ann.world;
+    let key = |name| world.key(name).display().to_string();
+    team.ann.works(&format!(
+        "git quorum sync && git quorum init --succeeds 'The box is lost.' --as ann --key {ann} \
+         --protect main --member ann={ann}.pub --member ben={}.pub --member box={}.pub",
+        key("ben"),
+        key("new-box"),
+        ann = key("ann")
+    ));
+    let successor = team.ann.git(&[
+        "for-each-ref",
+        "--format=%(refname:lstrip=2)",
+        "refs/quorum-successor",
+    ]);
+    team.ann.ok(&["switch-ledger", &successor, "--accept"]);
+    team.ann.sync();
+    let ledger = team.ann.git(&["config", "quorum.ledger"]);
+
+    let auditor = world.seat("auditor", team.server.dir.to_str().unwrap());
+    auditor.ok(&["join", "--genesis", &ledger]);
+    auditor.ok(&["verify", "--strict"]);
+    assert_eq!(
+        auditor.ok(&["why", "first:1"])["records"][0]["people"][0]["name"],
+        "ann"
+    );
+    let exported = auditor.works(
+        "git quorum export ../evidence && cat ../evidence/decisions.csv && \
+         git bundle list-heads ../evidence/ledger.bundle",
+    );
+    assert!(exported.contains("\"first\",\"coder\""), "{exported}");
+    assert!(exported.contains("/lane/coder"), "{exported}");
+}
