@@ -1,10 +1,20 @@
-//! Why a download has failed, in words for the author and in Git's words for the tester.
+//! The limits of downloads, and why one has failed, in words for the author and in Git's words for the tester.
 
-use super::{MAX_BYTES, MAX_SUBMODULES, MAX_TIME};
+use std::time::Duration;
+
 use crate::repo::process::cause::{RemoteCause, contains_any};
 use crate::repo::process::git::Output;
 use crate::repo::text::quoted_lines;
 use crate::repo::{GitError, RepoError, Timeout};
+
+/// How long all downloads for one commit may take.
+pub(super) const MAX_TIME: Duration = Duration::from_secs(30 * 60);
+
+/// The most bytes of Git LFS that are fetched for one commit.
+pub(super) const MAX_BYTES: u64 = 8 << 30;
+
+/// The most submodules of one commit, with those inside of others.
+pub(super) const MAX_SUBMODULES: usize = 256;
 
 /// Why files could not be fetched.
 #[derive(Debug)]

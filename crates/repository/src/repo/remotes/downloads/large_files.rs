@@ -99,7 +99,11 @@ impl Run<'_> {
         let pointers = &holder.lacking_lfs_files(pointers)?;
         // The clone's settings for Git LFS are about the project, and not about its submodules.
         let inherited: &[&str] = if part.path.is_empty() { &["lfs."] } else { &[] };
-        let mut staging = Staging::new(self, part.proposed.commit.format(), inherited)?;
+        let mut staging = Staging::new(
+            &self.downloads.repo,
+            part.proposed.commit.format(),
+            inherited,
+        )?;
         staging.set("remote.origin.url", checked(address)?);
         if let Some(endpoint) = endpoint {
             staging.set("lfs.url", endpoint);
@@ -117,7 +121,7 @@ impl Run<'_> {
         let command = staging
             .git("lfs")
             .args(["fetch", "--all", "origin", BRANCH]);
-        let fetched = staging.download(command, address);
+        let fetched = self.download(command, address);
         // After a failure, another address may have the rest.
         holder.add_lfs_files(pointers, &staging.git_dir().join(STORE))?;
         fetched

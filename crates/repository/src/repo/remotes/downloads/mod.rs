@@ -11,23 +11,17 @@ mod submodules;
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use git_quorum_core::id::Oid;
 
+use self::failure::{MAX_BYTES, MAX_SUBMODULES, MAX_TIME};
 pub use self::failure::{NotFetched, Obstacle};
 use crate::repo::objects::export::listing::key_below;
+use crate::repo::process::git::GitCommand;
+use crate::repo::process::time_limit::TimeLimit;
 use crate::repo::text::clean_bytes;
 use crate::repo::{Lacking, Objects, Prepared, Repo, RepoError};
-
-/// How long all downloads for one commit may take.
-const MAX_TIME: Duration = Duration::from_secs(30 * 60);
-
-/// The most bytes of Git LFS that are fetched for one commit.
-const MAX_BYTES: u64 = 8 << 30;
-
-/// The most submodules of one commit, with those inside of others.
-const MAX_SUBMODULES: usize = 256;
 
 /// Where a clone may fetch what the commits of one proposal need.
 #[derive(Debug, Clone)]
@@ -129,6 +123,19 @@ impl Run<'_> {
         }
         staging::prune(&self.downloads.repo, &used);
         Ok(())
+    }
+
+    /// Runs a command that talks to `address`, within the limits of this run.
+    fn download(&self, command: GitCommand, address: &str) -> Result<(), NotFetched> {
+        let limit = TimeLimit {
+            deadline: Some(self.deadline),
+            ..self.downloads.repo.time_limit(address)?
+        };
+        let ended = command.limited(limit).output_until(self.stop);
+        match ended.map_err(RepoError::from)? {
+            output if output.status.success() => Ok(()),
+            output => Err(NotFetched::of(&output)),
+        }
     }
 
     fn project(&self, commit: Oid) -> Result<Part, RepoError> {

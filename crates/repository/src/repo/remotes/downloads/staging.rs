@@ -10,9 +10,7 @@ use std::time::Duration;
 use git_quorum_core::id::{ObjectFormat, Oid};
 use tempfile::TempDir;
 
-use super::{NotFetched, Run};
 use crate::repo::process::git::GitCommand;
-use crate::repo::process::time_limit::TimeLimit;
 use crate::repo::{Repo, RepoError, list_directory, remove_all};
 
 /// The age at which a fetched submodule is removed, by a download that has no use for it.
@@ -31,7 +29,7 @@ const TRANSPORT_SETTINGS: [&str; 7] = [
 
 /// A new bare repository, which is removed with this value.
 pub(super) struct Staging<'a> {
-    run: &'a Run<'a>,
+    clone: &'a Repo,
     directory: TempDir,
     /// What every command gets beside the user's global settings.
     settings: Vec<(String, String)>,
@@ -39,8 +37,7 @@ pub(super) struct Staging<'a> {
 
 impl<'a> Staging<'a> {
     /// `more` are the starts of further keys to take from the settings of the clone.
-    pub fn new(run: &'a Run<'a>, format: ObjectFormat, more: &[&str]) -> Result<Self, RepoError> {
-        let repo = &run.downloads.repo;
+    pub fn new(repo: &'a Repo, format: ObjectFormat, more: &[&str]) -> Result<Self, RepoError> {
         // Inside the clone, so that the user's `includeIf "gitdir:"` applies, and a rename works.
         let parent = staging_directory(repo);
         let failed = RepoError::io(&parent);
@@ -50,7 +47,7 @@ impl<'a> Staging<'a> {
         settings.retain(|(key, _)| starts.iter().any(|start| key.starts_with(start)));
         settings.extend(repo.no_hooks()?);
         let staging = Self {
-            run,
+            clone: repo,
             directory: tempfile::tempdir_in(&parent).map_err(failed)?,
             settings,
         };
@@ -73,7 +70,7 @@ impl<'a> Staging<'a> {
     }
 
     pub fn git(&self, name: &'static str) -> GitCommand {
-        let mut command = self.run.downloads.repo.git_in(&self.git_dir(), name);
+        let mut command = self.clone.git_in(&self.git_dir(), name);
         for (key, value) in &self.settings {
             // A value can be a token, and other processes can read arguments.
             command = command.hidden_config(key, value);
@@ -81,22 +78,9 @@ impl<'a> Staging<'a> {
         command
     }
 
-    /// Runs a command that talks to `address`, within the limits of the run.
-    pub fn download(&self, command: GitCommand, address: &str) -> Result<(), NotFetched> {
-        let limit = TimeLimit {
-            deadline: Some(self.run.deadline),
-            ..self.run.downloads.repo.time_limit(address)?
-        };
-        let ended = command.limited(limit).output_until(self.run.stop);
-        match ended.map_err(RepoError::from)? {
-            output if output.status.success() => Ok(()),
-            output => Err(NotFetched::of(&output)),
-        }
-    }
-
     /// Keeps the repository as the holder of a submodule's commit, and returns it.
     pub fn keep(self, commit: Oid) -> Result<Repo, RepoError> {
-        let repo = &self.run.downloads.repo;
+        let repo = self.clone;
         let parent = repo.fetched_submodules();
         let target = parent.join(commit.to_string());
         let failed = RepoError::io(&target);

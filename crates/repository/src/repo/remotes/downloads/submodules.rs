@@ -123,14 +123,14 @@ impl Run<'_> {
     }
 
     fn fetch_commit(&self, address: &str, commit: Oid) -> Result<Repo, NotFetched> {
-        let mut staging = Staging::new(self, commit.format(), &[])?;
+        let mut staging = Staging::new(&self.downloads.repo, commit.format(), &[])?;
         staging.set("remote.origin.url", checked(address)?);
         let fetch = |options: &[&str]| {
             let command = fetch_options(staging.git("fetch"))
                 // Git allows submodules fewer protocols than it allows the user.
                 .env("GIT_PROTOCOL_FROM_USER", "0")
                 .args(options);
-            staging.download(command, address)
+            self.download(command, address)
         };
         // Below `refs/remotes/`, the commit counts as pushed.
         let refspec = format!("{commit}:refs/remotes/origin/HEAD");

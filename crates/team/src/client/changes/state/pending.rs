@@ -8,7 +8,6 @@ use std::path::PathBuf;
 
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_core::id::EntryId;
-use git_quorum_repository::repo::Keeper;
 use git_quorum_repository::store::charter_in_force;
 use git_quorum_repository::time::rfc3339;
 use git_quorum_repository::wording::{and_more, duration};
@@ -235,11 +234,7 @@ impl Waits {
     /// Says what has waited for which voter and since when, who is silent, and what the watchers of
     /// this clone report. A panel has its health in place of the first two.
     pub fn notes(&self, session: &Session) -> Vec<Note> {
-        if !session
-            .repo
-            .kind()
-            .is_ok_and(|it| matches!(it.keeper, Keeper::Team))
-        {
+        if session.is_author_of_panel() || session.has_panel_elsewhere() {
             return session.notes_on_watchers();
         }
         let waits = self.for_voters(session).take(SHOWN);

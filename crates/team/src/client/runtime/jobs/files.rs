@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::{Downloads, Keeper, Prepared, Repo};
+use git_quorum_repository::repo::{Downloads, Prepared, Repo};
 
 use crate::client::changes::checks::check::{proposed_commit, refuse_lacking_in};
 use crate::client::changes::checks::no_result::FilesNotFetched;
@@ -25,13 +25,13 @@ pub struct CheckFiles {
 }
 
 impl CheckFiles {
-    /// Nothing is fetched without a `remote`, and outside of a team's clone.
+    /// Nothing is fetched without a `remote`, or where a panel tests.
     pub fn of(session: &Session, proposal: EntryId, remote: Option<&str>) -> Result<Self> {
         let tally = &session.loaded.tally;
         let change = tally.ref_change(proposal);
         let mut downloads = None;
         if let (Some(remote), Some(change)) = (remote, change)
-            && matches!(session.repo.kind()?.keeper, Keeper::Team)
+            && !session.is_author_of_panel()
         {
             let landed = match session.ref_value(change.name.as_str())? {
                 Some(value) if session.loaded.objects().contains(value)? => Some(value),
