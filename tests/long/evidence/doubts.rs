@@ -68,6 +68,9 @@ fn assert_never_called_approved(seat: &Seat, batch: EntryId) {
     }
     let report = seat.run(&["audit"]).out;
     assert!(report.contains("approved 2 of 4 changes"), "{report}");
+    let table = seat.run(&["audit", "--format", "csv"]).out;
+    let approved_by_ann = table.lines().filter(|it| it.contains(",\"ann\","));
+    assert_eq!(approved_by_ann.count(), 2, "{table}");
     let report: Value = serde_json::from_str(&seat.run(&["audit", "--json"]).out).unwrap();
     for record in report["data"]["records"].as_array().unwrap() {
         let is_doubted = record["decision"] == json!(batch);
