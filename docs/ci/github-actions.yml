@@ -6,8 +6,8 @@
 #  - Write the full id of your ledger into LEDGER below. `git quorum status` shows it. It is no
 #    secret.
 #  - Do not make it a required check. GitHub would then refuse every renewed change and every batch:
-#    their commits are made by a tool, and no workflow has run on them. To refuse undecided pushes,
-#    use a landing account (docs/guides/forges.md).
+#    their commits are made by a tool, and this workflow has not run on them. To refuse undecided
+#    pushes, use a landing account (docs/guides/forges.md).
 #  - Land with `git quorum land`, which pushes the decided commit itself. Every merge button creates
 #    a commit that nobody decided.
 name: quorum

@@ -151,6 +151,14 @@ pub const SETTINGS: &[Row] = &[
         "true if a watcher without confinement or a runner also tests changes that fewer than a quorum have approved. Their code can then read its key.",
     ),
     (
+        "quorum.ciTokenFile",
+        "The file with the token that reads the forge's CI, for checks that name workflows or statuses.",
+    ),
+    (
+        "quorum.ciUrl",
+        "The address of the repository's page on the forge, for those checks. By default it follows from the remote.",
+    ),
+    (
         "quorum.logLines",
         "How many of the last lines of its output a failed command puts into the ledger. By default 20.",
     ),

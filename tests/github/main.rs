@@ -21,3 +21,4 @@ mod mock;
 mod posts;
 mod requests;
 mod rules;
+mod team_ci;

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 pub use self::state::{State, commit, user};
 use testutils::openapi::Call;
 
-const TOKEN: &str = "token-of-the-mock";
+pub const TOKEN: &str = "token-of-the-mock";
 
 /// A response before it is completed and checked. A null body is no body.
 pub struct Reply {
@@ -184,6 +184,12 @@ fn respond(state: &mut State, request: &Request) -> String {
 fn dispatch(state: &mut State, request: &Request) -> Result<Reply, String> {
     if let Some(job) = request.target.strip_prefix("/storage/") {
         return Ok(Reply::new(200, json!(state.logs[job])));
+    }
+    // A client finds out without its token which forge this is.
+    match (request.target.as_str(), request.header("authorization")) {
+        ("/api/v1/version", "") => return Ok(Reply::failure(404, "Not Found")),
+        ("/api/v3/meta", "") => return Ok(Reply::failure(401, "Must authenticate")),
+        _ => {}
     }
     match request.header("authorization").strip_prefix("Bearer ") {
         Some(TOKEN) => {}

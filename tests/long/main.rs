@@ -22,6 +22,7 @@ mod every_format;
 mod evidence;
 mod failures;
 mod false_decisions;
+mod forge_ci;
 mod gate;
 mod growth;
 mod hosts;

@@ -2,9 +2,9 @@
 
 use crate::error::unless_missing;
 use crate::{
-    Account, Address, Answer, Changes, Comment, Cursor, Error, JobLog, Labelling, MergeEvent,
-    MergeMethod, MergeOutcome, NewRequest, NewReview, Post, Push, Repository, Request, Result,
-    Review, Rules, Run, Status, Thread, UpdateOutcome,
+    Account, Address, Answer, Changes, Comment, Cursor, Error, Job, JobLog, Labelling, MergeEvent,
+    MergeMethod, MergeOutcome, NewRequest, NewReview, Post, Push, PushRun, Repository, Request,
+    Result, Review, Rules, Run, Status, Thread, UpdateOutcome,
 };
 
 /// One repository on a forge, seen with one token.
@@ -162,6 +162,17 @@ pub trait Forge: Send + Sync {
     /// Does what [`Forge::runs`] does, but returns `None` if the forge hides runs from this token.
     fn visible_runs(&self, head: &str) -> Result<Option<Vec<Run>>> {
         self.runs(head).map(Some)
+    }
+
+    /// Returns the runs that pushes of a commit to branches have started. `None` if the forge hides
+    /// runs from this token.
+    fn push_runs(&self, _commit: &str) -> Result<Option<Vec<PushRun>>> {
+        Err(unsupported("list the runs of a push"))
+    }
+
+    /// Returns the jobs of the latest attempt of a run.
+    fn jobs(&self, _run: &Run) -> Result<Vec<Job>> {
+        Err(unsupported("list the jobs of a run"))
     }
 
     /// Returns the files of the workflows that are switched off, such as `old.yml`.

@@ -22,9 +22,10 @@ use crate::http::{Client, Method};
 use crate::review_body::body_with_comments;
 use crate::wire::{commit_argument, encode, encode_branch, forbidden, segment, utc};
 use crate::{
-    Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
+    Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, Job, JobLog, Labelling,
     MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, PostKind, Push,
-    Repository, Request, Result, Review, Rules, Run, Status, Token, UpdateOutcome, workflows,
+    PushRun, Repository, Request, Result, Review, Rules, Run, Status, Token, UpdateOutcome,
+    workflows,
 };
 
 pub(crate) struct Gitea {
@@ -197,7 +198,17 @@ impl Forge for Gitea {
     }
 
     fn visible_runs(&self, head: &str) -> Result<Option<Vec<Run>>> {
-        self.list_runs(&commit_argument(head)?)
+        let listed = self.list_runs(&commit_argument(head)?)?;
+        Ok(listed.map(|runs| runs.into_iter().map(Run::from).collect()))
+    }
+
+    fn push_runs(&self, commit: &str) -> Result<Option<Vec<PushRun>>> {
+        let listed = self.list_runs(&commit_argument(commit)?)?;
+        Ok(listed.map(|runs| runs.into_iter().filter_map(json::Run::of_push).collect()))
+    }
+
+    fn jobs(&self, run: &Run) -> Result<Vec<Job>> {
+        Ok(self.list_jobs(run)?.into_iter().map(Job::from).collect())
     }
 
     fn disabled_workflows(&self) -> Result<Vec<String>> {

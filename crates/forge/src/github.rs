@@ -24,10 +24,10 @@ use crate::http::{Client, Method, Response};
 use crate::token_source::TokenSource;
 use crate::wire::{commit_argument, segment, utc};
 use crate::{
-    Account, Address, Answer, App, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
-    MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, Push, Repository,
-    Request, Result, Review, Rules, Run, Status, Thread, UpdateOutcome, poll, text, wire,
-    workflows,
+    Account, Address, Answer, App, Changes, Comment, Cursor, Error, Forge, Job, JobLog, Labelling,
+    MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, Push, PushRun,
+    Repository, Request, Result, Review, Rules, Run, Status, Thread, UpdateOutcome, poll, text,
+    wire, workflows,
 };
 
 /// The version of the API is fixed, so that a later one cannot remove a field that we read.
@@ -76,6 +76,27 @@ impl GitHub {
             installation: Some(installation.clone()),
             ..Self::new(address, installation, network)?
         })
+    }
+
+    fn list_runs(&self, head: &str) -> Result<Vec<api::Run>> {
+        let head = commit_argument(head)?;
+        let path = format!("/actions/runs?head_sha={head}&exclude_pull_requests=true&per_page=100");
+        let pages: Vec<api::Runs> = match self.get_pages(&path) {
+            // If the repository is visible, this is a server without Actions.
+            Err(Error::NotFound) => return self.get::<api::Repository>("").map(|_| Vec::new()),
+            pages => pages?,
+        };
+        if pages.iter().any(|page| page.total_count > MAX_RUNS) {
+            return Err(Error::TooLarge);
+        }
+        Ok(pages.into_iter().flat_map(|it| it.workflow_runs).collect())
+    }
+
+    /// The list is empty if the run has been deleted.
+    fn list_jobs(&self, run: &Run) -> Result<Vec<api::Job>> {
+        let path = format!("/actions/runs/{}/jobs?filter=latest&per_page=100", run.id);
+        let pages: Vec<api::Jobs> = unless_missing(self.get_pages(&path))?.unwrap_or_default();
+        Ok(pages.into_iter().flat_map(|page| page.jobs).collect())
     }
 
     /// Returns a path below the repository.
@@ -298,21 +319,20 @@ impl Forge for GitHub {
     }
 
     fn runs(&self, head: &str) -> Result<Vec<Run>> {
-        let head = commit_argument(head)?;
-        let path = format!("/actions/runs?head_sha={head}&exclude_pull_requests=true&per_page=100");
-        let pages: Vec<api::Runs> = match self.get_pages(&path) {
-            // If the repository is visible, this is a server without Actions.
-            Err(Error::NotFound) => return self.get::<api::Repository>("").map(|_| Vec::new()),
-            pages => pages?,
-        };
-        if pages.iter().any(|page| page.total_count > MAX_RUNS) {
-            return Err(Error::TooLarge);
-        }
-        let runs = pages.into_iter().flat_map(|page| page.workflow_runs);
+        let runs = self.list_runs(head)?.into_iter();
         Ok(runs
             .filter(api::Run::is_about_its_commit)
             .map(Run::from)
             .collect())
+    }
+
+    fn push_runs(&self, commit: &str) -> Result<Option<Vec<PushRun>>> {
+        let runs = self.list_runs(commit)?.into_iter();
+        Ok(Some(runs.filter_map(|it| it.of_push(commit)).collect()))
+    }
+
+    fn jobs(&self, run: &Run) -> Result<Vec<Job>> {
+        Ok(self.list_jobs(run)?.into_iter().map(Job::from).collect())
     }
 
     fn disabled_workflows(&self) -> Result<Vec<String>> {
@@ -325,9 +345,7 @@ impl Forge for GitHub {
     }
 
     fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
-        let path = format!("/actions/runs/{}/jobs?filter=latest&per_page=100", run.id);
-        let pages: Vec<api::Jobs> = unless_missing(self.get_pages(&path))?.unwrap_or_default();
-        let mut jobs = pages.into_iter().flat_map(|page| page.jobs);
+        let mut jobs = self.list_jobs(run)?.into_iter();
         let Some(job) = jobs.find(api::Job::has_failed) else {
             return Ok(None);
         };

@@ -19,6 +19,7 @@ mod mock;
 mod network;
 mod origin;
 mod poll;
+mod push_run;
 mod pushes;
 mod review_body;
 #[cfg(all(unix, any(test, feature = "testing")))]
@@ -38,3 +39,4 @@ pub use forge::Forge;
 pub use git_quorum_forge_types::{Account, Error, GitAddress, Result, Token, UrlParts};
 pub use github::Installation;
 pub use network::Network;
+pub use push_run::{Job, PushRun};

@@ -21,6 +21,7 @@
 )]
 
 mod project;
+mod runner;
 mod server;
 mod user;
 
@@ -29,6 +30,7 @@ use std::time::{Duration, Instant};
 #[doc(hidden)]
 pub use git_quorum_forge_types::testing::temp_root;
 pub use project::Project;
+pub use runner::{Ending, Runner, Task};
 pub use server::Gitea;
 pub use user::User;
 

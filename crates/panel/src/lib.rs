@@ -16,4 +16,5 @@ pub mod service;
 #[cfg(feature = "ci")]
 mod simulator;
 pub mod start;
+pub mod team_ci;
 pub mod workflows;

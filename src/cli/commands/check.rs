@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ConditionKind, ConditionReport};
@@ -23,6 +24,7 @@ use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::client::changes::reviewing::review::note_on_renewal;
 use git_quorum_team::client::changes::state::status::Blocker;
 use git_quorum_team::client::file::digest_and_size;
+use git_quorum_team::client::runtime::jobs::ci::{CiRun, RunResult, ScratchBranches};
 use git_quorum_team::client::runtime::jobs::schedule::is_approved;
 use git_quorum_team::client::runtime::jobs::{
     CheckCommand, CheckFiles, RunLog, RunOptions, SecondOpinion, disputed_version,
@@ -39,7 +41,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, confining, texts};
+use crate::cli::{CommandResult, confining, panel, texts};
 
 /// Report whether a proposal passed a check, and push.
 ///
@@ -58,6 +60,9 @@ use crate::cli::{CommandResult, confining, texts};
 /// The charter's command runs as under your watcher: confined if quorum.confine is set, with its time
 /// limit, and with its --env if the change is approved. If the author has commented on your
 /// failure, the command runs on the version that has failed.
+///
+/// If the charter names workflows of the forge in place of a command, this pushes the approved
+/// commit to a new branch below quorum-ci/, waits for them, and deletes the branch.
 ///
 /// The directory has the files of submodules and of Git LFS too. A team's clone fetches those that
 /// it lacks, but from an address that the proposal adds only once the proposal has its approvals.
@@ -205,21 +210,29 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let member = writer.member().clone();
     let remote = writer.remote_in_use().filter(|_| !args.incomplete);
     let files = CheckFiles::of(writer.session(), report.proposal, remote)?;
+    let ci_run = prepare_ci(&args, &writer, &report)?;
+    let is_ci = ci_run.is_some();
     // The writer holds the lock of the key, which others need while the command runs.
     drop(writer);
     let session = shell::open_session(&context)?;
-    let host = host(false)?;
-    let confines = args.confine || (args.command.is_empty() && confines_tests(&session.repo)?);
-    let confinement = confining::if_asked(confines, &host, &session.repo, options.key.as_deref())?;
-    let run_options = run_options(&args, &host, &session, &member, report.proposal)?;
-    let ran = run_command(
-        &args,
-        &session,
-        &run_options,
-        confinement.as_ref(),
-        files,
-        &mut report,
-    );
+    let ran = if let Some(ci_run) = ci_run {
+        wait_for_ci(&args, ci_run, &mut report)
+    } else {
+        let host = host(false)?;
+        let repo = &session.repo;
+        let confines = args.confine || (args.command.is_empty() && confines_tests(repo)?);
+        let confinement = confining::if_asked(confines, &host, repo, options.key.as_deref())?;
+        let run_options = run_options(&args, &host, &session, &member, report.proposal)?;
+        let confinement = confinement.as_ref();
+        run_command(
+            &args,
+            &session,
+            &run_options,
+            confinement,
+            files,
+            &mut report,
+        )
+    };
     if let Err(error) = ran {
         if args.command.is_empty() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
             let mut writer = Writer::open(session, &context, &options)?;
@@ -231,6 +244,9 @@ pub fn run(args: CheckArgs) -> CommandResult {
     // Fetches again: the author may have withdrawn the proposal while the command ran.
     let mut writer = Writer::open(session, &context, &options)?;
     let mut answer = sign(&mut writer, report)?.notes(renewal);
+    if is_ci && let Err(error) = ScratchBranches::default().delete_unused(&writer, None) {
+        note_if_possible(format!("A branch for CI may be left. {}", error.message));
+    }
     if !passed {
         answer.outcome = Outcome::No(Code::CheckFailed);
     }
@@ -239,6 +255,40 @@ pub fn run(args: CheckArgs) -> CommandResult {
         |view| text_of(view, &name, passed),
         |answer| failure(answer, &name),
     )
+}
+
+/// Returns `None` unless the forge's CI is to perform the check.
+fn prepare_ci(
+    args: &CheckArgs,
+    writer: &Writer,
+    report: &CheckReport,
+) -> Result<Option<CiRun>, Error> {
+    if !args.command.is_empty() {
+        return Ok(None);
+    }
+    let watcher = WatcherTests::read(&writer.session().repo, writer.member());
+    let seconds = args.timeout.or(watcher.map(|it| it.timeout));
+    let time_limit = Duration::from_secs(seconds.unwrap_or(TIMEOUT));
+    let check = (report.proposal, report.name.clone());
+    CiRun::of(writer, &check, panel::connect_ci, time_limit)
+}
+
+/// Lets the forge test the proposal, and puts the result into the report.
+fn wait_for_ci(args: &CheckArgs, run: CiRun, report: &mut CheckReport) -> Result<(), Error> {
+    note_if_possible(format!("{}: {}", report.name, run.describe()));
+    let log = run.log_path().map(Path::to_owned);
+    let RunResult { outcome, evidence } = run.run_anew()?;
+    if let (Some(log), Some(copy)) = (log, &args.log) {
+        std::fs::copy(log, copy).map_err(|error| Error::file(copy, error))?;
+    }
+    report.passed = outcome.passed;
+    report.log = Some(outcome.log);
+    report.evidence.splice(..0, evidence);
+    report.evidence.truncate(limits::EVIDENCE);
+    if report.text.is_empty() {
+        report.text = outcome.text;
+    }
+    Ok(())
 }
 
 /// Returns how the command runs. That of the charter also gets the options of the member's watcher.

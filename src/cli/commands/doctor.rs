@@ -1,5 +1,6 @@
 //! `git quorum doctor`: tests whether the gate holds.
 
+mod ci;
 mod health;
 mod machines;
 mod text;
@@ -30,6 +31,8 @@ use crate::cli::{CommandResult, Failure, confining, panel, presentation, shell};
 ///
 /// In a team's clone, it also says whether the host has refused a landing of this clone, or has
 /// accepted one without a gate. A clone that only lands needs no hooks.
+///
+/// If a check names the forge's CI, it reads the workflows, and tries the token of a tester.
 ///
 /// In pull-request mode, it also tries each read of the forge's API with the panel's token, and
 /// shows whether the forge requires the status "git-quorum".
@@ -105,6 +108,7 @@ pub fn run(args: DoctorArgs) -> CommandResult {
         notes.extend(session.notes_on_watchers());
         if let Ok((_, charter)) = session.charter() {
             notes.extend(note_on_owner_keys(charter, &shell::context()));
+            ci::examine(&session, charter, &mut diagnosis.findings)?;
         }
         roster = panel::roster(&session)?;
     }

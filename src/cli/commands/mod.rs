@@ -14,6 +14,7 @@ mod check_certificate;
 mod check_proof;
 mod checkout;
 mod checkpoint;
+mod ci_args;
 mod comment;
 mod compare;
 mod completions;

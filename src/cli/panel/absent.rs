@@ -4,6 +4,8 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::CiNames;
+use git_quorum_core::id::Oid;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::client::changes::attention::Need;
@@ -11,6 +13,7 @@ use git_quorum_team::client::changes::attention::takeover::notice;
 use git_quorum_team::client::changes::forge::roster::MachineRoster;
 use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::client::changes::state::progress::Progress;
+pub use git_quorum_team::client::runtime::jobs::ci::without_forges as connect_ci;
 use git_quorum_team::client::{Answer, Code, Error, Result, Session};
 
 use super::interface::{PageReview, Panel, ProgramReview};
@@ -49,6 +52,16 @@ pub fn await_delivery(_: &Repo, _: &Progress) -> Vec<Text> {
 }
 
 pub fn finish_moves() {}
+
+pub fn examine_workflows(_: &Repo, _: &str, _: &CiNames, _: Oid) -> Result<Vec<String>> {
+    let warning = "This build of git-quorum can neither examine workflows nor wait for them, so a \
+                   tester needs the full build.";
+    Ok(vec![warning.to_owned()])
+}
+
+pub fn try_ci_token(repo: &Repo, remote: &str, _: &CiNames, _: Oid, _: &Path) -> Result<()> {
+    connect_ci(repo, remote).map(drop)
+}
 
 pub fn require() -> Result<()> {
     Err(refusal())

@@ -11,8 +11,9 @@ pub use interface::{PageReview, Panel, ProgramReview};
 mod absent;
 #[cfg(not(feature = "panel"))]
 pub use absent::{
-    Health, await_delivery, commands, export, finish_moves, has_directory, of_clone, prompt,
-    remove, require, review, review_in_page, roster, stop_service, takeover,
+    Health, await_delivery, commands, connect_ci, examine_workflows, export, finish_moves,
+    has_directory, of_clone, prompt, remove, require, review, review_in_page, roster, stop_service,
+    takeover, try_ci_token,
 };
 
 #[cfg(feature = "panel")]
@@ -44,4 +45,8 @@ pub use self::{
     program_review::{prompt, review},
     review::review_in_page,
     stop::{export, has_directory, remove, stop_service},
+};
+#[cfg(feature = "panel")]
+pub use git_quorum_panel::team_ci::{
+    connect as connect_ci, examine_workflows, try_token as try_ci_token,
 };

@@ -1,7 +1,7 @@
 //! Words about a step of the choreography, for text, Mermaid and HTML.
 
 use git_quorum_repository::analysis::flow::{FlowStep, StepKind};
-use git_quorum_repository::wording::with_commas;
+use git_quorum_repository::wording::{describe_run, with_commas};
 
 /// The detail of a step that needs others than the author.
 pub const NOT_AUTHOR: &str = "the author's fault domain does not count";
@@ -58,8 +58,8 @@ pub fn terms(step: &FlowStep) -> Vec<String> {
     if step.answer {
         facts.push("the author must cite a decided answer".to_owned());
     }
-    if let Some(command) = &step.run {
-        facts.push(format!("runs {command:?}"));
+    if let Some(run) = &step.run {
+        facts.push(describe_run(run));
     }
     facts
 }

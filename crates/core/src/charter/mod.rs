@@ -4,6 +4,7 @@
 mod approval;
 mod approval_threshold;
 mod check;
+mod ci;
 mod condition;
 mod document;
 mod domains;
@@ -30,6 +31,7 @@ mod workflow;
 pub use approval::{Approval, ApprovalError, ApprovalRule};
 pub use approval_threshold::ApprovalThreshold;
 pub use check::CharterError;
+pub use ci::{CI_BRANCHES, CiName, CiNames};
 pub use condition::{Condition, Holders};
 pub use document::{Charter, ProposedCharter};
 pub use domains::DomainLoad;

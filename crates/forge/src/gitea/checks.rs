@@ -54,7 +54,7 @@ impl Gitea {
 
     /// Gitea lists runs only for the repository's owner, and only since version 1.25. Every job
     /// also has a commit status, so other tokens miss no result.
-    pub(super) fn list_runs(&self, head: &str) -> Result<Option<Vec<Run>>> {
+    pub(super) fn list_runs(&self, head: &str) -> Result<Option<Vec<json::Run>>> {
         let path = format!("/actions/runs?head_sha={head}&limit=50");
         let runs: Vec<json::Run> = match self.counted(&path) {
             Err(Error::NotFound) => return Ok(None),
@@ -64,12 +64,15 @@ impl Gitea {
             result => result?,
         };
         let for_head = runs.into_iter().filter(|run| run.is_for(head));
-        Ok(Some(for_head.map(Run::from).collect()))
+        Ok(Some(for_head.collect()))
+    }
+
+    pub(super) fn list_jobs(&self, run: &Run) -> Result<Vec<json::Job>> {
+        self.counted(&format!("/actions/runs/{}/jobs?limit=50", run.id))
     }
 
     pub(super) fn first_failure(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
-        let path = format!("/actions/runs/{}/jobs?limit=50", run.id);
-        let jobs: Vec<json::Job> = self.counted(&path)?;
+        let jobs = self.list_jobs(run)?;
         let has_failed = |job: &json::Job| job.conclusion.as_deref() == Some("failure");
         let Some(job) = jobs.into_iter().filter(has_failed).min_by_key(|job| job.id) else {
             return Ok(None);

@@ -274,6 +274,18 @@ impl Run {
     pub(super) fn is_for(&self, head: &str) -> bool {
         self.head_sha.as_deref().or(self.commit_sha.as_deref()) == Some(head)
     }
+
+    /// Returns `None` unless a push to a branch has started the run.
+    pub(super) fn of_push(self) -> Option<crate::PushRun> {
+        let (_, branch) = self.path.as_ref()?.split_once("@refs/heads/")?;
+        if self.event != "push" {
+            return None;
+        }
+        Some(crate::PushRun {
+            branch: branch.to_owned(),
+            run: self.into(),
+        })
+    }
 }
 
 impl From<Run> for data::Run {
@@ -296,6 +308,15 @@ pub(super) struct Job {
     pub id: u64,
     pub name: String,
     pub conclusion: Option<String>,
+}
+
+impl From<Job> for crate::Job {
+    fn from(json: Job) -> Self {
+        Self {
+            state: check_state(&json.conclusion.unwrap_or_default()),
+            name: json.name,
+        }
+    }
 }
 
 #[derive(Deserialize)]

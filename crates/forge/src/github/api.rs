@@ -309,6 +309,8 @@ pub(super) struct Run {
     run_attempt: Option<u64>,
     /// For example `.github/workflows/ci.yml`, possibly followed by `@` and a ref.
     path: String,
+    head_branch: Option<String>,
+    head_sha: Option<String>,
     event: String,
     status: Option<String>,
     conclusion: Option<String>,
@@ -320,6 +322,17 @@ impl Run {
     pub(super) fn is_about_its_commit(&self) -> bool {
         let is_agent = AGENT_PATHS.iter().any(|path| self.path.starts_with(path));
         !is_agent && !DEFAULT_BRANCH_EVENTS.contains(&self.event.as_str())
+    }
+
+    /// Returns `None` unless a push of `commit` has started the run.
+    pub(super) fn of_push(self, commit: &str) -> Option<crate::PushRun> {
+        if self.event != "push" || self.head_sha.as_deref() != Some(commit) {
+            return None;
+        }
+        Some(crate::PushRun {
+            branch: self.head_branch.clone()?,
+            run: self.into(),
+        })
     }
 }
 
@@ -369,6 +382,15 @@ pub(super) struct Job {
 impl Job {
     pub(super) fn has_failed(&self) -> bool {
         run_state(Some(&self.status), self.conclusion.as_deref()) == CheckState::Failure
+    }
+}
+
+impl From<Job> for crate::Job {
+    fn from(job: Job) -> Self {
+        Self {
+            state: run_state(Some(&job.status), job.conclusion.as_deref()),
+            name: job.name,
+        }
     }
 }
 

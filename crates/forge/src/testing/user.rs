@@ -103,6 +103,17 @@ pub(super) fn call(
     token: Option<&str>,
     body: &Value,
 ) -> Result<(u16, Value), ureq::Error> {
+    let login = token.map(|token| ("authorization", format!("token {token}")));
+    call_with(method, url, login.as_slice(), body)
+}
+
+/// Like [`call`], with other headers in place of a token.
+pub(super) fn call_with(
+    method: &str,
+    url: &str,
+    headers: &[(&str, String)],
+    body: &Value,
+) -> Result<(u16, Value), ureq::Error> {
     let config = ureq::Agent::config_builder()
         .proxy(None)
         .http_status_as_error(false)
@@ -112,8 +123,8 @@ pub(super) fn call(
         .method(method)
         .uri(url)
         .header("content-type", "application/json");
-    if let Some(token) = token {
-        request = request.header("authorization", format!("token {token}"));
+    for (name, value) in headers {
+        request = request.header(*name, value);
     }
     let agent = config.build().new_agent();
     let mut response = match body {

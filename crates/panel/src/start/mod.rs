@@ -43,6 +43,7 @@ pub use command::{Started, start};
 pub use comparison::show_ci;
 pub(crate) use detect::{forge_remote, installed_presets, preset_and_model};
 pub use forge::access::{Access, PLAN_ADVICE};
+pub(crate) use forge::address::detect_forge;
 pub use forge::address::note_on_mirror;
 pub use forge::advice::Advice;
 pub use forge::ci::CiOverview;

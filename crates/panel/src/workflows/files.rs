@@ -7,6 +7,7 @@ use git_quorum_team::detection::ci::yaml;
 use serde_json::Value;
 
 use super::advice::is_advice;
+use super::conditions::conditional_jobs;
 use super::trigger::{Event, Firing, Occasion, Trigger};
 
 /// Stands for the branch of an ordinary request, which no filter names.
@@ -24,6 +25,8 @@ pub(super) struct Workflow {
     pub title: String,
     /// Whether it only posts our own review.
     pub is_advice: bool,
+    /// The jobs that depend on the event or the branch.
+    pub conditional_jobs: Vec<String>,
     on: Value,
     /// The error says why the file cannot be read.
     pub triggers: Result<Vec<Trigger>, String>,
@@ -46,10 +49,12 @@ impl Workflows {
         let documents = yaml::parse(text);
         let field = |key| documents.iter().flatten().next()?.get(key).cloned();
         let on = field("on").unwrap_or_default();
+        let jobs = field("jobs").unwrap_or_default();
         let workflow = Workflow {
             file: path.rsplit('/').next().unwrap_or(path).to_owned(),
             title: yaml::texts(&field("name").unwrap_or_default()).concat(),
-            is_advice: is_advice(&field("jobs").unwrap_or_default()),
+            is_advice: is_advice(&jobs),
+            conditional_jobs: conditional_jobs(&jobs),
             triggers: if is_commented_out(text) {
                 Ok(Vec::new())
             } else {

@@ -2,14 +2,17 @@
 //! ([Which CI counts](../../../../docs/reference/forge-ci.md)).
 
 mod advice;
+mod conditions;
 mod expectation;
 mod files;
 mod filter;
+mod test_branches;
 mod tree;
 mod trigger;
 
 pub(crate) use expectation::{Basis, Choice, Demand, Expectation, Versions};
 pub(crate) use files::{Applies, Workflows};
+pub(crate) use test_branches::Obstacle;
 pub(crate) use tree::{read_workflows, workflow_directory};
 pub(crate) use trigger::Occasion;
 

@@ -25,5 +25,5 @@ pub use merged_lines::{how_to_merge_lines, options_of_check};
 pub use names::{and_more, counted, describe_threshold, duration, quorum_size, with_and, with_or};
 pub use names::{kind_name, with_commas};
 pub use policy::describe_policy;
-pub use workflow::describe_workflow;
+pub use workflow::{describe_ci, describe_run, describe_workflow};
 pub use wrap::fill_lines;

@@ -2,7 +2,25 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum_core::charter::Workflow;
+use git_quorum_core::charter::{CiName, CiNames, Workflow};
+
+use super::with_and;
+
+/// Says what a check does, as in `runs "make test"`. `run` is the charter's text.
+pub fn describe_run(run: &str) -> String {
+    match CiNames::parse(run) {
+        Some(names) => format!("waits for {}", describe_ci(&names)),
+        None => format!("runs {run:?}"),
+    }
+}
+
+/// Names the results of a forge's CI that a check waits for.
+pub fn describe_ci(names: &CiNames) -> String {
+    with_and(names.iter().map(|name| match name {
+        CiName::Workflow(file) => format!("the forge's workflow {file:?}"),
+        _ => format!("the status {:?} (any writer can post it)", name.as_str()),
+    }))
+}
 
 /// Returns everything that a workflow says, one fact a line.
 ///
@@ -12,8 +30,8 @@ pub fn describe_workflow(workflow: &Workflow) -> Vec<String> {
     let mut facts = Vec::new();
     for step in &workflow.steps {
         let name = &step.name;
-        if let Some(command) = &step.run {
-            facts.push(format!("{name} runs {command:?}"));
+        if let Some(run) = &step.run {
+            facts.push(format!("{name} {}", describe_run(run)));
         }
         for before in &step.after {
             facts.push(format!("{name} comes after {before}"));

@@ -14,6 +14,7 @@ use git_quorum_repository::repo::Repo;
 
 use crate::client::Result;
 use crate::client::runtime::jobs::RunOptions;
+use crate::client::runtime::jobs::ci::TOKEN_FILE_KEY;
 pub use installation::{Installation, find_program};
 pub use notifier::Notifier;
 pub use words::Words;
@@ -93,6 +94,7 @@ pub fn secrets_of_clone(repo: &Repo) -> Result<Vec<PathBuf>> {
         paths.extend(repo.git_dir().parent().map(Path::to_owned));
     }
     paths.extend(repo.config_path("quorum.key")?);
+    paths.extend(repo.config_path(TOKEN_FILE_KEY)?);
     Ok(paths)
 }
 

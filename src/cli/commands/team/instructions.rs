@@ -97,7 +97,11 @@ pub(super) fn steps(
         .iter()
         .partition(|it| needs_no_watcher(charter, it));
     if !voters.is_empty() {
-        let confine = if team.checks { " --confine" } else { "" };
+        let confine = if charter.has_local_checks() {
+            " --confine"
+        } else {
+            ""
+        };
         steps.push(format!(
             "Send this command to {}:\n       git quorum team watch --genesis {ledger}{confine} --background",
             with_and(voters)

@@ -1,5 +1,6 @@
 //! `git quorum team`: makes a team, runs it, and removes its members.
 
+mod ci;
 mod instructions;
 mod member_args;
 mod new;

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use git_quorum_core::charter::MemberName;
 use git_quorum_core::charter::Version;
+use git_quorum_core::charter::{CiNames, MemberName};
 use git_quorum_repository::analysis::absences::may_be_away;
 use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_team::client::charter::approvals::Approvals;
@@ -19,10 +19,12 @@ use git_quorum_team::client::{Code, Note, Result, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::ci::CiSetup;
 use super::instructions::{steps, summary};
 use super::member_args::Members;
 use super::test_advice::advice_on_tests;
 use crate::cli::approver_keys::{ApproverKeys, PassphraseArgs};
+use crate::cli::commands::ci_args::CiArgs;
 use crate::cli::commands::init::parse_version;
 use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
@@ -48,7 +50,7 @@ use crate::cli::{CommandResult, Failure, shell};
 /// Members vote after the last approval, so a quorum of their watchers must be running then. People
 /// who are not always online should be approvers.
 ///
-/// With --check, two changes of one file keep their approvals if their lines merge and the tests
+/// With --check or --ci, two changes of one file keep their approvals if their lines merge and the tests
 /// pass. That leaves out the files that steer CI, agents and reviews, such as CODEOWNERS.
 /// --lines-except adds exceptions, and '**' turns merging off. With --lines or --lists, only those
 /// paths are merged.
@@ -61,6 +63,7 @@ use crate::cli::{CommandResult, Failure, shell};
 /// After a failure, run the same command again: it keeps what exists. To restore a deleted
 /// worktree, name only its member.
 #[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("tests").args(["check", "workflows", "statuses"]).multiple(true))]
 pub struct NewArgs {
     /// The members: NAME, or NAME=KEY with a public key or its file. With four, one may be faulty.
     #[arg(value_name = "NAME", required = true)]
@@ -98,10 +101,16 @@ pub struct NewArgs {
     #[arg(long, value_name = "BRANCH")]
     protect: Vec<String>,
     /// Require a check `tests` with this shell command. Members run it for each other.
-    #[arg(long, value_name = "COMMAND")]
+    #[arg(long, value_name = "COMMAND", conflicts_with = "ci")]
     check: Option<String>,
+    #[command(flatten)]
+    ci: CiArgs,
+    /// The file with the token that reads the forge's CI. It stays there, and quorum.ciTokenFile
+    /// names it.
+    #[arg(long, value_name = "FILE", requires = "ci")]
+    token_file: Option<PathBuf>,
     /// Merge lines only in these paths, as in .gitignore. Repeat for each.
-    #[arg(long, value_name = "PATTERN", requires = "check")]
+    #[arg(long, value_name = "PATTERN", requires = "tests")]
     lines: Vec<String>,
     #[command(flatten)]
     policy: PolicyArgs,
@@ -113,6 +122,10 @@ pub const EXAMPLES: Examples = &[
     (
         "git quorum team new box --approver ann=ann.pub --approver ben=ben.pub \\\n    --author coder=coder.pub --approvals 1 --check 'make test'",
         "The tests must pass, and one other person must approve. This machine tests and votes.",
+    ),
+    (
+        "git quorum team new box --approver ann=ann.pub --approver ben=ben.pub \\\n    --approvals 1 --ci ci.yml --token-file ~/forge-token",
+        "The same people, and the forge runs its workflow ci.yml as the tests.",
     ),
     (
         "git quorum team new box --approver ann --author coder --approvals 1 --check 'make test'",
@@ -204,10 +217,11 @@ fn make_team(args: NewArgs) -> CommandResult {
     }
     members.find_own(OwnKey::requested(&repo)?.map(|it| it.public));
     let humans = members.named(&args.human)?;
+    let ci_names = args.ci.names();
     let request = NewTeam {
         names: members.here,
         protect: None,
-        check: args.check,
+        check: args.check.or(ci_names.as_ref().map(CiNames::run)),
         lines: parse_paths(&args.lines)?,
         parent: args.dir.as_deref().map(shell::absolute).transpose()?,
         clones: args.clones,
@@ -231,6 +245,17 @@ fn make_team(args: NewArgs) -> CommandResult {
         program: Some(install::this_program()?),
         passphrases: Some(Box::new(keys.clone())),
     };
+    let mut ci = None;
+    if let Some(names) = &ci_names {
+        let named = args.token_file.as_deref();
+        let token_file = named.map(shell::absolute).transpose()?;
+        ci = Some(CiSetup::examine(
+            &repo,
+            names,
+            &options.protect,
+            token_file,
+        )?);
+    }
     let made = new_team_with(&repo, &context, &request, &options)?.notes(keys.notes());
     let session = Session::open(repo, &context)?;
     let (_, charter) = session.charter()?;
@@ -244,6 +269,10 @@ fn make_team(args: NewArgs) -> CommandResult {
             .into_iter()
             .map(Note::ToDo),
     );
+    if let Some(ci) = ci {
+        let notes = ci.save(&session.repo, &answer.view.team)?;
+        answer.notes.extend(notes.into_iter().map(Note::ToDo));
+    }
     let steps = steps(
         &answer.view.team,
         &answer.view.elsewhere,
@@ -275,7 +304,7 @@ fn blame_arguments(failure: Failure) -> Failure {
 fn caveats(team: &Team, session: &Session) -> Result<Vec<String>> {
     let mut caveats = Vec::from_iter(advice_on_tests(team, session)?);
     caveats.extend(open_points(session.charter()?.1));
-    if team.checks {
+    if session.charter()?.1.has_local_checks() {
         caveats.push(protect_keys_from_tests(team, session)?);
     }
     if team.founded.pushed_to.is_none() {

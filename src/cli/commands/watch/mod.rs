@@ -14,6 +14,7 @@ use git_quorum_repository::interrupt;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::WatchCommand;
 use git_quorum_team::client::changes::state::proposal_step::LANDING_ACCOUNT_KEY;
+use git_quorum_team::client::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY, token_file};
 use git_quorum_team::client::runtime::shared_polls::SharedPolls;
 use git_quorum_team::client::runtime::watch::WatchedEvent;
 use git_quorum_team::client::session::test_settings::{UNCONFINED_TESTS, waits_for_quorum};
@@ -175,6 +176,15 @@ fn exposure_of_tests(options: &WatchOptions, host: &Host, repo: &Repo) -> Result
     let (_, charter) = session.charter()?;
     if charter.rules().checks.is_empty() {
         return Ok(None);
+    }
+    if !charter.has_local_checks() {
+        return Ok(Some(match token_file(repo) {
+            Ok(_) => CI_EXPOSURE.to_owned(),
+            Err(error) => format!(
+                "{} To name one: git config {TOKEN_FILE_KEY} FILE",
+                error.message
+            ),
+        }));
     }
     let checker = options.checker(host, repo)?;
     if !charter.approval_of_changes().is_quorum() && waits_for_quorum(repo)? {

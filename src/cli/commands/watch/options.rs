@@ -14,7 +14,7 @@ use git_quorum_team::client::{Code, Result, WriteOptions};
 use git_quorum_team::host::{Host, Notifier, Words};
 
 use crate::cli::run_options::{TIMEOUT, check_options, host};
-use crate::cli::{Failure, confining};
+use crate::cli::{Failure, confining, panel};
 
 /// The longest pause between two syncs unless an option sets it, in seconds.
 const INTERVAL: u64 = 10;
@@ -106,7 +106,9 @@ impl WatchOptions {
         let options = check_options(shell, repo, &self.environment, self.check_timeout)?;
         let confines = self.confine || confines_tests(repo)?;
         let confinement = confining::if_asked(confines, shell, repo, self.key.as_deref())?;
-        let checker = Checker::new(options).confined(confinement);
+        let checker = Checker::new(options)
+            .confined(confinement)
+            .reading_ci(panel::connect_ci);
         if self.environment.is_empty() {
             Ok(checker)
         } else {

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_forge::{self as api, Address, Forge, GitAddress};
+use git_quorum_forge::{Address, Forge, GitAddress};
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::{Expect, Login, RefPush, Repo};
 use git_quorum_team::client::charter::file::parse_pattern;
@@ -16,6 +16,7 @@ use git_quorum_team::client::{Code, Error, Note, Result};
 use tempfile::TempDir;
 
 use super::access::{Access, forge_error};
+use super::address::detect_forge;
 use super::address::forge_address;
 use super::ci::CiSurvey;
 use super::status_source::StatusSource;
@@ -324,11 +325,7 @@ pub(super) fn parse_branch(typed: &str) -> Result<RefName> {
 }
 
 fn find_api(site: &Site<'_>, url: &str) -> Result<Address> {
-    let found = match site.repo.resolve_ssh_alias(url) {
-        // Only the written name has the API if SSH goes through a tunnel, or to a bare IP address.
-        Some(real) => api::detect(&real).or_else(|error| api::detect(url).or(Err(error))),
-        None => api::detect(url),
-    };
+    let found = detect_forge(site.repo, url);
     found.map_err(|error| forge_error("find the API of the remote's forge", &error))
 }
 

@@ -10,6 +10,7 @@ use git_quorum_repository::wording::with_commas;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::ci_checks::refuse_unusable_ci;
 use super::file::CharterFile;
 use super::show::show_charter;
 use super::warnings::all_charter_warnings;
@@ -119,6 +120,7 @@ fn dead_step(findings: &[Finding]) -> Option<&Finding> {
 ///
 /// Such a charter is valid, and ends its ledger: even the change that would fix it needs that step.
 pub(crate) fn refuse_dead_steps(charter: &Charter) -> Result<()> {
+    refuse_unusable_ci(charter)?;
     let findings = Flow::of(charter).findings();
     let Some(dead) = dead_step(&findings) else {
         return Ok(());

@@ -155,7 +155,7 @@ fn notes_on_approval_rules(in_force: &Charter, next: &Charter) -> Vec<Note> {
     }
     let begins =
         in_force.approval_of_changes().is_quorum() && !next.approval_of_changes().is_quorum();
-    if begins && !next.rules().checks.is_empty() {
+    if begins && next.has_local_checks() {
         notes.push(
             "With fewer approvals than a quorum's, a watcher runs tests only if they cannot reach its \
              key. So each tester needs quorum.runner, or: git quorum team watch --confine --background"

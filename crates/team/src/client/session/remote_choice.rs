@@ -47,6 +47,15 @@ pub fn usual_remote(repo: &Repo) -> Result<Option<String>> {
     }
 }
 
+/// Returns the remote whose forge runs the CI for checks. Fails if the clone has none.
+#[doc(hidden)]
+pub fn remote_for_ci(repo: &Repo) -> Result<String> {
+    choose_remote(repo, None)?.ok_or_else(|| {
+        let message = "This clone has no remote, so no forge can test its changes.";
+        Error::new(Code::Usage, message).hint("add the forge: git remote add origin URL")
+    })
+}
+
 /// Whether a text can only be the address of a remote, not its name.
 pub(crate) fn is_address(text: &str) -> bool {
     let is_path = ["/", "./", "../"]

@@ -2,6 +2,7 @@
 
 pub mod by_hand;
 pub mod check;
+pub(crate) mod ci_cause;
 pub(crate) mod disputes;
 pub(crate) mod earlier_failures;
 pub mod giving_way;

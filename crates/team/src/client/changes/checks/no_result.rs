@@ -12,6 +12,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Lacking, NotFetched, Obstacle};
 use serde_json::json;
 
+use super::ci_cause::ci_cause;
 use crate::client::Code;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::error::{Error, Result};
@@ -110,6 +111,9 @@ pub fn no_result_notices(
     let Some(change) = tally.ref_change(tested) else {
         return Vec::new();
     };
+    if let Some(cause) = ci_cause(error) {
+        return notices_with_cause(tally, member, tested, check, cause);
+    }
     // The message of the error may name paths of this machine, and the ledger keeps a text for ever.
     let branch = change.name.short();
     if let Some(cause) = FilesNotFetched::behind(error) {

@@ -32,6 +32,7 @@ mod refusals;
 mod replaced;
 mod rewrites;
 mod same_work;
+mod skipped_ci;
 pub(super) mod squash;
 pub(crate) mod squash_text;
 pub(super) mod stack;

@@ -20,6 +20,7 @@ use super::old_base::old_bases;
 use super::own_hooks;
 use super::own_merge::Merger;
 use super::propose_request::Target;
+use super::skipped_ci::refuse_skipped_ci;
 use super::squash::Squash;
 use super::stack::Below;
 use super::stack_files::{Intent, Lower, StackFiles, Stage, stacked_id};
@@ -187,6 +188,7 @@ impl Order<'_> {
             return Err(has_value(session, name, from)?);
         }
         check_file_sizes(session, ready.wanted.from, ready.wanted.to)?;
+        refuse_skipped_ci(session, &ready.wanted)?;
         Ok(Prepared::Ready(Box::new(ready)))
     }
 

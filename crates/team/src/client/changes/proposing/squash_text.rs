@@ -5,7 +5,7 @@ use git_quorum_core::ledger::limits::{TEXT_BYTES, TITLE_BYTES};
 use crate::client::excerpt::clipped;
 
 /// The words with which a message keeps forges from running their CI.
-const SKIP_CI: [&str; 5] = [
+pub(super) const SKIP_CI: [&str; 5] = [
     "[skip ci]",
     "[ci skip]",
     "[no ci]",

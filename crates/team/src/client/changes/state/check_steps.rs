@@ -28,7 +28,7 @@ impl Session {
             && view.to.is_some()
             && !self.blocks_reviews(view)
             && !given_up(&self.repo, member).contains(&(view.id, name.clone()));
-        if is_left_to_watcher || self.is_unsafe_to_run(view, member) {
+        if is_left_to_watcher || self.may_not_run(view, member, &name) {
             return None;
         }
         // The command runs on the latest version.
@@ -46,6 +46,14 @@ impl Session {
         NextStep::words(format!(
             "git quorum check {id} --name {name} --confine -- COMMAND"
         ))
+    }
+
+    /// Returns whether the member's tools would refuse to start a check of a proposal.
+    fn may_not_run(&self, view: &ProposalView, member: &MemberName, check: &MemberName) -> bool {
+        match self.loaded.charter().and_then(|it| it.ci_of(check)) {
+            Some(_) => !is_approved(&self.loaded.tally, view.id),
+            None => self.is_unsafe_to_run(view, member),
+        }
     }
 
     /// Returns whether the member's watcher would refuse to run the code of a proposal.
@@ -69,9 +77,10 @@ impl Session {
         member: &MemberName,
         open: &[ProposalView],
     ) -> Option<Note> {
+        let charter = self.loaded.charter()?;
         let stuck = open.iter().find(|view| {
             let mut checks = view.open_steps.checks_of(member);
-            checks.any(|it| it.has_command)
+            checks.any(|it| it.has_command && charter.ci_of(&it.name).is_none())
                 && (self.blocks_reviews(view) || self.loaded.tally.is_reviewed(view.id))
                 && self.is_unsafe_to_run(view, member)
         })?;

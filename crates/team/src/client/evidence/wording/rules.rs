@@ -8,7 +8,9 @@ use git_quorum_audit::second_person::{MissingConsent, Safeguard};
 use git_quorum_audit::weakening::RuleChange;
 use git_quorum_core::charter::{Charter, Condition, RefName};
 use git_quorum_repository::quote::{Untrusted, first_few};
-use git_quorum_repository::wording::{charter_changes, describe_approvals, with_and, with_or};
+use git_quorum_repository::wording::{
+    charter_changes, describe_approvals, describe_ci, with_and, with_or,
+};
 
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::evidence::findings::model::CharterOverride;
@@ -56,7 +58,9 @@ pub fn summary(charter: &Charter) -> String {
 
 fn check(charter: &Charter, rule: &Condition) -> String {
     let mut text = format!("the check \"{}\"", rule.name);
-    if let Some(command) = command_of(charter, &rule.name) {
+    if let Some(names) = charter.ci_of(&rule.name) {
+        text += &format!(", which waits for {},", describe_ci(&names));
+    } else if let Some(command) = command_of(charter, &rule.name) {
         text += &format!(", which runs the command {},", Untrusted(command).quoted());
     }
     format!("{text} must pass for {}", scope(rule))

@@ -18,6 +18,7 @@ use git_quorum_repository::repo::{Obstacle, Repo};
 use super::check_run::{
     CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
 };
+use super::ci::{CiTester, ConnectCi, RunResult};
 use super::command::{CheckCommand, RunOptions, runner};
 use super::confined::describe_exposure;
 use super::job::Job;
@@ -25,7 +26,7 @@ use super::log::Logs;
 use super::neighbours::Neighbours;
 use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
-use crate::client::changes::checks::check::{CheckOutcome, check};
+use crate::client::changes::checks::check::check;
 use crate::client::changes::checks::no_result::{FilesNotFetched, announce_no_result, output_of};
 use crate::client::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::client::changes::state::stacks::is_tested_in_stack;
@@ -68,6 +69,7 @@ pub struct Checker {
     runs_unapproved: bool,
     confinement: Option<Confinement>,
     neighbours: Option<Neighbours>,
+    ci: CiTester,
     run: Option<Run>,
     /// Whether a check is due that this member may run later.
     is_waiting: bool,
@@ -85,10 +87,18 @@ enum Unfetched {
     After(Backoff),
 }
 
+/// The job of a check that has just begun.
+struct Started {
+    job: Job<RunResult>,
+    has_failed: Arc<AtomicBool>,
+    /// What the check does, for people.
+    text: String,
+}
+
 /// A check that was started, and is not reported yet.
 struct Run {
     attempt: Attempt,
-    job: Job<CheckOutcome>,
+    job: Job<RunResult>,
     /// Set by the job when its first run has failed.
     has_failed: Arc<AtomicBool>,
     shown: RunningCheck,
@@ -104,6 +114,7 @@ impl Checker {
             runs_unapproved: true,
             confinement: None,
             neighbours: None,
+            ci: CiTester::default(),
             run: None,
             is_waiting: false,
             given_up: BTreeMap::new(),
@@ -122,6 +133,13 @@ impl Checker {
     /// Runs all commands in this confinement, if there is one.
     pub fn confined(mut self, confinement: Option<Confinement>) -> Self {
         self.confinement = confinement;
+        self
+    }
+
+    /// Lets the member perform the checks that name the forge's CI. Otherwise they have no result.
+    #[doc(hidden)]
+    pub fn reading_ci(mut self, connect: ConnectCi) -> Self {
+        self.ci.connect = connect;
         self
     }
 
@@ -199,7 +217,7 @@ impl Checker {
         };
         let took = run.job.started.elapsed();
         let signed = match run.job.wait(Duration::ZERO) {
-            Some(Ok(outcome)) => sign(writer, &run.attempt, outcome, took).map(Some),
+            Some(Ok(result)) => sign(writer, &run.attempt, result, took).map(Some),
             Some(Err(error)) => {
                 return self
                     .give_up(writer, &run.attempt.check(), error, now)
@@ -235,6 +253,8 @@ impl Checker {
                 Err(error) => self.give_up(writer, &check, &error, now)?,
             });
         }
+        let running = self.run.as_ref().map(|run| run.attempt.id.proposal);
+        self.ci.clean_up(writer, running, now);
         mark_given_up(
             &writer.session().repo,
             writer.member(),
@@ -243,23 +263,20 @@ impl Checker {
         Ok(news)
     }
 
-    /// Starts the command of the charter.
+    /// Starts the command of the charter, or the wait for the CI that it names.
     fn launch(&mut self, writer: &Writer, check: &CheckOf, now: i64) -> Result<CheckNews> {
         let session = writer.session();
         let proposal = check.0;
         let name = &check.1;
-        let command = CheckCommand::of_charter(session, proposal, name, &self.options)?
-            .confined(&self.options, self.confinement.as_ref())?;
-        let logs = Logs::of(&session.repo);
-        let run = CheckRun::fetching(
-            session,
-            proposal,
-            name,
-            command,
-            &logs,
-            writer.remote_in_use(),
-        )?;
-        let text = describe_run(name, run.log.path());
+        let time_limit = self.options.time_limit;
+        let started = match self.ci.prepare(writer, check, time_limit)? {
+            Some(mut run) => Started {
+                text: format!("{name}, {}", run.describe()),
+                has_failed: Arc::default(),
+                job: Job::start(move |stop| run.run(stop)),
+            },
+            None => self.start_command(writer, check)?,
+        };
         // Any member can propose a command that never ends, and that must hold nobody back.
         let mark = match &self.neighbours {
             Some(it) if is_approved(&session.loaded.tally, proposal) => {
@@ -275,13 +292,29 @@ impl Checker {
             },
             _mark: mark,
             attempt: Attempt::new(&session.loaded.tally, writer.member(), check, now),
-            has_failed: run.has_failed.clone(),
-            job: Job::start(move |stop| run.run(stop)),
+            has_failed: started.has_failed,
+            job: started.job,
         });
         Ok(CheckNews {
             proposal,
             stage: CheckStage::Started,
-            text,
+            text: started.text,
+        })
+    }
+
+    fn start_command(&self, writer: &Writer, check: &CheckOf) -> Result<Started> {
+        let session = writer.session();
+        let proposal = check.0;
+        let name = &check.1;
+        let command = CheckCommand::of_charter(session, proposal, name, &self.options)?
+            .confined(&self.options, self.confinement.as_ref())?;
+        let logs = Logs::of(&session.repo);
+        let remote = writer.remote_in_use();
+        let run = CheckRun::fetching(session, proposal, name, command, &logs, remote)?;
+        Ok(Started {
+            text: describe_run(name, run.log.path()),
+            has_failed: run.has_failed.clone(),
+            job: Job::start(move |stop| run.run(stop).map(RunResult::from)),
         })
     }
 
@@ -397,16 +430,33 @@ struct Machine<'a> {
     now: i64,
 }
 
+impl Machine<'_> {
+    fn may_run_code(&self, proposal: EntryId) -> Result<bool> {
+        let Session { repo, loaded, .. } = self.session;
+        Ok(self.is_isolated
+            || self.checker.confinement.is_some()
+            || may_reach_keys(repo, &loaded.tally, proposal)?)
+    }
+
+    /// The forge's CI needs approvals whatever protects this machine, and a command needs protection.
+    fn may_start(&self, check: &CheckOf) -> bool {
+        let loaded = &self.session.loaded;
+        match loaded.charter().and_then(|it| it.ci_of(&check.1)) {
+            Some(_) => is_approved(&loaded.tally, check.0),
+            // `may_run` has reported a setting that cannot be read.
+            None => self.may_run_code(check.0).unwrap_or(false),
+        }
+    }
+}
+
 impl Tester for Machine<'_> {
     fn runs_unapproved(&self) -> bool {
         self.checker.runs_unapproved && self.is_isolated
     }
 
     fn may_run(&self, proposal: EntryId) -> Result<bool> {
-        let Session { repo, loaded, .. } = self.session;
-        Ok(self.is_isolated
-            || self.checker.confinement.is_some()
-            || may_reach_keys(repo, &loaded.tally, proposal)?)
+        let (_, charter) = self.session.charter()?;
+        Ok(self.may_run_code(proposal)? || charter.ci_checks().next().is_some())
     }
 
     fn is_machine_busy(&self) -> bool {
@@ -415,6 +465,9 @@ impl Tester for Machine<'_> {
     }
 
     fn is_paused(&self, check: &CheckOf) -> bool {
+        if !self.may_start(check) {
+            return true;
+        }
         let tally = &self.session.loaded.tally;
         let backoff = match self.checker.unfetched.get(&tally.first_version(check.0)) {
             Some(Unfetched::OnceApproved) => return !is_approved(tally, check.0),
@@ -463,12 +516,14 @@ fn give_way(writer: &mut Writer, attempt: &Attempt, now: i64) -> Result<Option<C
 fn sign(
     writer: &mut Writer,
     attempt: &Attempt,
-    outcome: &CheckOutcome,
+    result: &RunResult,
     took: Duration,
 ) -> Result<CheckNews> {
     let proposal = attempt.id.proposal;
     let name = &attempt.id.check;
+    let outcome = &result.outcome;
     let mut report = check_report(proposal, name, outcome);
+    report.evidence.extend_from_slice(&result.evidence);
     report
         .evidence
         .extend(evidence_of_retry(&writer.session().loaded.tally, proposal));

@@ -2,6 +2,7 @@
 
 mod check_run;
 mod checker;
+pub mod ci;
 mod command;
 mod confined;
 mod due;

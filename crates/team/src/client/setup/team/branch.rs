@@ -7,7 +7,26 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 
 use crate::client::charter::file::parse_pattern;
+use crate::client::session::remote_choice::remote_for_ci;
 use crate::client::{Code, Error, Result};
+
+/// Returns the remote of a new team with these protected refs, and the commit of its first branch.
+#[doc(hidden)]
+pub fn starting_point(repo: &Repo, protect: &[RefPattern]) -> Result<(String, Oid)> {
+    let remote = remote_for_ci(repo)?;
+    let branch = match first_branch(protect) {
+        Some(branch) => branch.clone(),
+        None => default_branch(repo, &remote)?,
+    };
+    let commit = pushed_value(repo, &remote, &branch)?;
+    Ok((remote, commit))
+}
+
+/// Returns the first pattern that names exactly one branch.
+pub(super) fn first_branch(protect: &[RefPattern]) -> Option<&RefPattern> {
+    let mut patterns = protect.iter();
+    patterns.find(|it| it.exact().is_some() && it.as_str().starts_with("refs/heads/"))
+}
 
 /// Returns the remote's default branch. The branch that is checked out may be a topic, so it counts
 /// only while the remote has no branch.

@@ -9,6 +9,7 @@ mod own_team;
 mod recorded_paths;
 mod remove;
 
+pub use branch::starting_point;
 pub use directories::{MemberDirectory, member_directories};
 pub use enrol::enrol;
 pub use leave::leave;

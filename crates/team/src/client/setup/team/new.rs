@@ -18,7 +18,9 @@ use git_quorum_repository::store::{Trust, load};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::branch::{default_branch, local_branch, local_value, no_remote, pushed_value};
+use super::branch::{
+    default_branch, first_branch, local_branch, local_value, no_remote, pushed_value,
+};
 use super::own_team::find_own_team;
 use super::recorded_paths;
 use crate::client::charter::approvals::Approvals;
@@ -394,9 +396,7 @@ impl<'a> TeamPlan<'a> {
             Some(session) => session.charter()?.1.protected(),
             None => &options.protect,
         });
-        let is_branch =
-            |it: &&RefPattern| it.exact().is_some() && it.as_str().starts_with("refs/heads/");
-        let branch = match (protect.iter().find(is_branch), &remote) {
+        let branch = match (first_branch(&protect), &remote) {
             (Some(branch), _) => branch.clone(),
             (None, Some(remote)) => default_branch(repo, remote)?,
             (None, None) => local_branch(repo)?,

@@ -1,0 +1,9 @@
+//! The forge's CI as a check of a team (`ledger-spec/steps.md`, "Checks by a forge's CI"). Reads
+//! results and workflow files. The crate `team` pushes, waits and signs.
+
+mod connection;
+mod examination;
+mod results;
+
+pub use connection::connect;
+pub use examination::{examine_workflows, try_token};

@@ -1,0 +1,61 @@
+//! What `team new` does for a team whose tests are the forge's CI.
+
+use std::path::PathBuf;
+
+use git_quorum_core::charter::{CiNames, RefPattern};
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::client::Result;
+use git_quorum_team::client::error::path_setting;
+use git_quorum_team::client::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY};
+use git_quorum_team::client::setup::team::{Team, starting_point};
+
+use crate::cli::panel;
+
+/// A set-up that was tried, and is not saved yet.
+pub(super) struct CiSetup {
+    token_file: Option<PathBuf>,
+    warnings: Vec<String>,
+}
+
+impl CiSetup {
+    /// Fails if the workflows would not run, or if the token cannot read them. Changes nothing.
+    pub fn examine(
+        repo: &Repo,
+        names: &CiNames,
+        protect: &[RefPattern],
+        token_file: Option<PathBuf>,
+    ) -> Result<Self> {
+        let (remote, commit) = starting_point(repo, protect)?;
+        let warnings = panel::examine_workflows(repo, &remote, names, commit)?;
+        let token_file = match token_file {
+            Some(file) => Some(file),
+            None => repo.config_path(TOKEN_FILE_KEY)?,
+        };
+        if let Some(file) = &token_file {
+            panel::try_ci_token(repo, &remote, names, commit, file)?;
+        }
+        Ok(Self {
+            token_file,
+            warnings,
+        })
+    }
+
+    /// Gives the token to the members on this machine. Returns what the team should know.
+    pub fn save(self, repo: &Repo, team: &Team) -> Result<Vec<String>> {
+        let mut notes = self.warnings;
+        notes.push(CI_EXPOSURE.to_owned());
+        let Some(file) = &self.token_file else {
+            notes.push(format!(
+                "Each voter needs a token that reads the forge's CI. Put it into a file, and run \
+                 in the voter's clone: git config {TOKEN_FILE_KEY} FILE"
+            ));
+            return Ok(notes);
+        };
+        for member in &team.members {
+            if let Some(tree) = repo.working_tree_at(&member.folder)? {
+                tree.set_config(TOKEN_FILE_KEY, &path_setting(file)?)?;
+            }
+        }
+        Ok(notes)
+    }
+}
