@@ -16,7 +16,7 @@ const RESOLVE: &str = r#"export GIT_EDITOR=true
         elif test $side = --ours; then go='commit --no-edit'
         else exit 0; fi
         for file in $(git diff --name-only --diff-filter=U); do git checkout $side $file || git rm -q $file; done
-        git add -A; git $go
+        git add -A; git $go || test "$go" != 'commit --no-edit' || git merge --quit
     done; exit 1"#;
 
 /// Where `propose` is killed.

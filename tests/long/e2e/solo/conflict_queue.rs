@@ -220,9 +220,10 @@ fn a_change_without_a_worktree_is_taken_over_without_the_draft_of_the_reader() {
     solo.works("git worktree prune");
     assert_has(&run(&solo, "other", "next"), "git switch gone");
     solo.works("git branch -D gone");
-    assert_has(&run(&solo, "other", "status"), "git quorum withdraw");
+    assert_has(&run(&solo, "other", "status"), "git switch -c change-");
 
     let told = run(&solo, "other", "next");
+    assert_has(&told, "git quorum withdraw");
     let taken = solo.sh(&format!(
         "cd ../other && {} --timeout 0",
         command_in(&told, "git switch")

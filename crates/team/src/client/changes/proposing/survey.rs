@@ -304,9 +304,12 @@ impl<'a> Survey<'a> {
         let id = commits.id;
         let mut traces = branch.traces_of(commits, weakest_likeness(*role))?;
         if role.is_own() && traces.end.is_none() {
-            if self.is_beneath(commits) {
+            // A protected branch can have its commits without their edits.
+            let is_swallowed = role.is_in_stack() && self.has_in_history(commits)?;
+            if self.is_beneath(commits) || (is_swallowed && *role != Role::Current) {
                 return Ok(None);
             }
+            traces.has_common_file = is_swallowed;
             branch.add_holders(&mut traces, &spans_of(candidate, all), role.is_in_stack())?;
         }
         if *role == Role::Foreign {
@@ -362,11 +365,7 @@ impl<'a> Survey<'a> {
         if change.health.cannot_land
             && let Some(span) = commits.span
         {
-            change.traces.has_common_file = branch.has_common_file(span)?;
-            // Another change may have brought its commits without their edits.
-            for &end in &commits.ends {
-                change.traces.has_common_file |= self.session.has_ancestor(self.head.tip, end)?;
-            }
+            change.traces.has_common_file |= branch.has_common_file(span)?;
         }
         Ok(Some(change))
     }
@@ -374,6 +373,15 @@ impl<'a> Survey<'a> {
     /// Returns whether the branch has a change below the commits that are planned.
     fn is_beneath(&self, commits: &ChangeCommits) -> bool {
         commits.ends.iter().any(|it| self.commits.contains(it))
+    }
+
+    fn has_in_history(&self, commits: &ChangeCommits) -> Result<bool> {
+        for &end in &commits.ends {
+            if self.session.has_ancestor(self.head.tip, end)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     fn health_of(&self, view: &ProposalView) -> Result<Health> {

@@ -366,10 +366,14 @@ impl Way<'_> {
     /// A fix on top of the branch would belong to the highest change, so Git must move it down.
     fn fix_below_top(&self) -> Result<NextStep> {
         let OnBranch { commit, tip, .. } = *self.branch;
-        let merges = merges_option(self.session, commit, tip)?;
+        let mut range = format!("{commit}~");
+        if has_merge(self.session.loaded.objects(), commit, tip)? {
+            // Otherwise the rebase would copy what she has merged from the protected branch.
+            range = self.rebase_onto_ref()?.arguments(self.session, tip)?;
+        }
         let command = format!(
             "{} && git commit --fixup {commit} && GIT_SEQUENCE_EDITOR=: git rebase -i --autosquash \
-             {merges}{commit}~ && {}",
+             {range} && {}",
             self.switch()?,
             self.propose_command(false, self.branch.unproposed)
         );
@@ -439,8 +443,8 @@ impl Way<'_> {
             }
         }
         let command = format!(
-            "{} {} && {}",
-            rebase.of_head(session, *tip)?,
+            "git rebase {} {} && {}",
+            rebase.arguments(session, *tip)?,
             shell_word(name),
             self.propose_command(false, self.branch.unproposed)
         );
@@ -491,27 +495,24 @@ impl Rebase {
 
     /// Returns the command for the branch that ends at `tip`.
     pub fn command(self, session: &Session, tip: Oid) -> Result<String> {
-        let rebase = self.of_head(session, tip)?;
+        let rebase = format!("git rebase {}", self.arguments(session, tip)?);
         Ok(match Workplace::of(Some(&session.repo), tip) {
             Workplace::Branch(name) => format!("{rebase} {name}"),
             other => format!("{} && {rebase}", other.switch()),
         })
     }
 
-    fn of_head(self, session: &Session, tip: Oid) -> Result<String> {
-        let Self { mut after, onto } = self;
-        let mut merges = merges_option(session, after, tip)?;
-        if !merges.is_empty() && session.has_ancestor(onto, after)? {
+    /// Returns the arguments of `git rebase` for the branch that ends at `tip`, without its name.
+    fn arguments(self, session: &Session, tip: Oid) -> Result<String> {
+        let Self { after, onto } = self;
+        Ok(if !has_merge(session.loaded.objects(), after, tip)? {
+            format!("--onto {onto} {after}")
+        } else if session.has_ancestor(onto, after)? {
             // What she has merged from there is in the new base anyway.
-            after = onto;
-            merges = "";
-        }
-        Ok(format!("git rebase {merges}--onto {onto} {after}"))
+            format!("--onto {onto} {onto}")
+        } else {
+            // Without this option, a rebase would copy the commits that she has merged.
+            format!("--rebase-merges --onto {onto} {after}")
+        })
     }
-}
-
-/// Without this option, a rebase would copy the commits that she has merged.
-fn merges_option(session: &Session, after: Oid, tip: Oid) -> Result<&'static str> {
-    let has_merges = has_merge(session.loaded.objects(), after, tip)?;
-    Ok(if has_merges { "--rebase-merges " } else { "" })
 }
