@@ -9,7 +9,12 @@ use super::parts::{line, notice};
 use super::route::Links;
 
 /// The name, type and content of each file that pages load.
-pub const ASSETS: [(&str, &str, &str); 7] = [
+pub const ASSETS: [(&str, &str, &str); 8] = [
+    (
+        "syntax.js",
+        "text/javascript",
+        include_str!("assets/syntax.js"),
+    ),
     ("review.css", "text/css", include_str!("assets/review.css")),
     (
         "review.js",
@@ -91,6 +96,7 @@ impl Frame<'_> {
                     link rel="stylesheet" href={ (base) "/assets/style.css" };
                     script defer src={ (base) "/assets/live.js" } {}
                     script defer src={ (base) "/assets/patch.js" } {}
+                    script defer src={ (base) "/assets/syntax.js" } {}
                     @if !document.controls.0.is_empty() {
                         link rel="stylesheet" href={ (base) "/assets/review.css" };
                         script defer src={ (base) "/assets/review.js" } {}

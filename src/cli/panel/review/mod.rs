@@ -118,7 +118,7 @@ fn sign_until_done(
         signed.extend(&outcome.signed);
         let is_last = !desk.stays_open
             && !outcome.signed.is_empty()
-            && still_due(repo, desk, asked)?.is_subset(&signed);
+            && still_due(repo, reviewer, asked)?.is_subset(&signed);
         outcome.is_last = is_last;
         // She may have closed the page, and the terminal has said everything too.
         let _ = reply.send(outcome);
@@ -133,14 +133,14 @@ fn sign_until_done(
 /// Returns what she has come for: one change with the rest of its stack, or all that waits.
 fn still_due(
     repo: &Repo,
-    desk: &Desk,
+    reviewer: &Reviewer,
     asked: Option<EntryId>,
 ) -> Result<BTreeSet<EntryId>, Failure> {
-    let context = shell::context();
-    let waiting = Reader::open(repo.clone(), None, &context)?.waiting(&desk.member)?;
+    let context = &reviewer.context;
+    let waiting = Reader::open(repo.clone(), None, context)?.waiting(&reviewer.member)?;
     let mut due = BTreeSet::from_iter(waiting.changes.iter().map(|it| it.view.change_id));
     if let Some(change) = asked {
-        let session = Session::open(repo.clone(), &context)?;
+        let session = Session::open(repo.clone(), context)?;
         let latest = session.change_id(successor(&session.loaded.tally, change).unwrap_or(change));
         let levels = levels_of_stack(&session, latest)?;
         due.retain(|id| *id == latest || levels.iter().any(|it| it.change_id == *id));

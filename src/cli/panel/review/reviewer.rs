@@ -27,6 +27,8 @@ impl Reviewer {
     pub fn choose(session: &Session, mut options: WriteOptions) -> Result<Self> {
         let (_, charter) = session.charter()?;
         let mut context = shell::context();
+        // A progress bar would stand between the lines that she confirms.
+        context.progress = Default::default();
         let own = session.member()?;
         let named = options.member.as_deref().map(parse_name).transpose()?;
         let has_say = own.as_ref().is_some_and(|it| {

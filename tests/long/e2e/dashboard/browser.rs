@@ -46,7 +46,7 @@ fn an_update_keeps_the_focus_and_what_is_open_and_the_keyboard_copies_a_command(
     // This comment claims an earlier time, so it appears above the review.
     ann.with("GIT_QUORUM_TIME", "1")
         .ok(&["comment", &change, "-m", "Why not?"]);
-    tab.until("document.querySelector('.remark').textContent.includes('Why not?')");
+    tab.until("document.querySelector('.remark + .remark').textContent.includes('Why not?')");
     // This puts a notice above everything.
     std::fs::rename(&team.server, team.world.path("away.git")).unwrap();
     tab.until("document.querySelector('.notice') != null");

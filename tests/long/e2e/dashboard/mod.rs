@@ -84,8 +84,9 @@ fn findings_stand_at_their_lines_and_what_members_write_stays_text() {
     assert_quoted(&board, 4);
 
     let page = site.until(&format!("{}/change/{change}", site.ledger()), "commented");
-    // The list of findings has the file twice and the words once more.
-    assert_quoted(&page, 14);
+    // The list of findings has the file twice and the words once more. The commit, the list of
+    // files and the path for scripts add one each.
+    assert_quoted(&page, 17);
     assert!(text(&page).contains("open, and blocking finding"), "{page}");
     let (_, patch) = page.split_once("id=\"patch\"").unwrap();
     let patch = text(patch);

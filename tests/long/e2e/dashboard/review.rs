@@ -184,11 +184,12 @@ fn until_saved(tab: &mut Tab) {
 fn she_rejects_with_remarks_reads_the_revision_and_approves_the_stack() {
     let (team, alice, bob) = pair();
     let lower = go_on(&alice, "base", "a\n");
-    let upper = go_on(&alice, "sum", "one\nlet x = 1 / 0;\nthree\nfour\n");
+    let upper = go_on(&alice, "sum.rs", "one\nlet x = 1 / 0;\nthree\nfour\n");
     let mut terminal = Terminal::start(&bob, &format!("git quorum review {upper}"));
     let site = terminal.page();
     let mut tab = Tab::new();
     tab.open(&site.url(&site.home));
+    tab.until("CSS.highlights.get('keyword').size == 1");
     tab.drag("tr.added:nth-child(3) td", "tr.added:nth-child(3) td");
     tab.until("document.activeElement.matches('.draft textarea')");
     tab.type_text("It divides by zero.");
@@ -219,7 +220,7 @@ fn she_rejects_with_remarks_reads_the_revision_and_approves_the_stack() {
     for words in [
         "Reject ",
         "2 | let x = 1 / 0;\n    | It divides",
-        "at sum:3-4",
+        "at sum.rs:3-4",
     ] {
         assert!(listed.contains(words), "{listed}");
     }
@@ -231,7 +232,7 @@ fn she_rejects_with_remarks_reads_the_revision_and_approves_the_stack() {
     }
 
     tab.keys("a");
-    alice.commit("sum", "one\nlet x = 1 / 2;\n");
+    alice.commit("sum.rs", "one\nlet x = 1 / 2;\n");
     let revision = id(&alice.ok(&["propose", "--replaces", &upper]));
     tab.until("outcome.textContent.includes('has replaced this version')");
     assert_eq!(tab.eval("draft.choice"), Value::Null);

@@ -106,14 +106,18 @@ impl Reader {
         })
     }
 
-    /// Returns a step for each voter beside the author, and for each other member that has reviewed.
+    /// Returns a step for each member beside the author who may approve, and for each other member that has reviewed.
     fn reviews(&self, view: &ProposalView) -> Result<Vec<Step>> {
         let (_, charter) = self.session.charter()?;
         let mut states = BTreeMap::new();
         let is_undecided = view.status.blocker.is_some() && !view.state.is_decided();
         if is_undecided && view.parts.is_empty() {
-            for voter in charter.voters().filter(|it| it.name != view.proposer) {
-                states.insert(voter.name.clone(), self.unreviewed_state(view, &voter.name));
+            let holders = charter.approval_of_changes().holders();
+            for holder in holders.filter(|it| it.name != view.proposer) {
+                states.insert(
+                    holder.name.clone(),
+                    self.unreviewed_state(view, &holder.name),
+                );
             }
         }
         for opinion in self.session.loaded.tally.opinions(view.id) {

@@ -37,6 +37,7 @@ async function expand(button) {
   body.append(rowsUpTo(Infinity));
   file.open = true;
   button.remove();
+  file.dispatchEvent(new Event("expanded", { bubbles: true }));
 }
 
 // Highlights the file at the top of the screen in the list of files.
@@ -53,11 +54,15 @@ const onScreen = new IntersectionObserver(
 );
 
 // The browser lays out only the files on the screen, and needs a guess for the height of the others.
+const heights = new CSSStyleSheet();
+document.adoptedStyleSheets = [heights];
+let heightRules = "";
+
 function prepareFiles() {
-  for (const file of document.querySelectorAll(".files .file")) {
-    file.style.setProperty("--lines", file.dataset.lines);
-    onScreen.observe(file);
-  }
+  const all = [...document.querySelectorAll(".files .file")];
+  all.forEach((file) => onScreen.observe(file));
+  const rules = all.map((file) => `#${file.id} { --lines: ${Number(file.dataset.lines)} }`).join("\n");
+  if (rules !== heightRules) heights.replaceSync((heightRules = rules));
 }
 
 document.addEventListener("click", ({ target }) => {

@@ -412,7 +412,7 @@ addEventListener("pointerup", ({ target, button }) => {
 
 document.addEventListener("click", ({ target }) => {
   const file = target.closest(".file");
-  if (target.matches(".on-file")) write({ file: pathOf(file), words: "" }, null);
+  if (target.matches(".on-file") && !isAsking && !isOver) write({ file: pathOf(file), words: "" }, null);
   if (target.matches(".read input")) mark(file, target.checked);
   if (target.matches("[data-verdict]")) choose(target.dataset.verdict);
   if (target.matches("#sign")) sign();

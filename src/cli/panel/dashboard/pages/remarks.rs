@@ -41,8 +41,9 @@ pub fn remarks(change: &Change, place: &Place<'_>) -> Markup {
                 p.card.empty { "Nobody has said anything yet." }
             } @else {
                 ol.card.rows {
-                    @for repeated in Repeated::all_in(&about.judgements.shown) {
-                        (judgement(&repeated, change, place))
+                    @let all = Repeated::all_in(&about.judgements.shown);
+                    @for group in all.chunk_by(|a, b| are_remarks_of_one_review(a.first, b.first)) {
+                        (judgement(group, change, place))
                     }
                 }
             }
@@ -72,7 +73,17 @@ fn earlier_change(other: &EarlierChange, change: &Change, place: &Place<'_>) -> 
     }
 }
 
-fn judgement(repeated: &Repeated<'_, JudgementView>, change: &Change, place: &Place<'_>) -> Markup {
+fn are_remarks_of_one_review(a: &JudgementView, b: &JudgementView) -> bool {
+    let is_comment = |it: &JudgementView| matches!(it.statement, Statement::Comment(_));
+    a.entry == b.entry && is_comment(a) && is_comment(b)
+}
+
+/// Shows one statement, or the remarks of one review.
+fn judgement(group: &[Repeated<'_, JudgementView>], change: &Change, place: &Place<'_>) -> Markup {
+    let [repeated, further @ ..] = group else {
+        return html! {};
+    };
+    let further_rows = further.iter().filter_map(|it| row(it.first, change));
     let judgement = repeated.first;
     let Some(row) = row(judgement, change) else {
         return html! {};
@@ -91,6 +102,7 @@ fn judgement(repeated: &Repeated<'_, JudgementView>, change: &Change, place: &Pl
                 " " (ago(seconds(&judgement.time), place.now))
             }
             (row.body)
+            @for other in further_rows { (other.body) }
             @if !row.evidence.is_empty() {
                 details.evidence {
                     summary { "Evidence" }

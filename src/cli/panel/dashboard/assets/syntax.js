@@ -1,0 +1,73 @@
+// Colours the keywords, strings and comments of the patches near the screen.
+//
+// A patch has only parts of a file, so each line is read by itself. The colours are highlights, which
+// change no element of the page, and every one of them is as legible as plain text.
+"use strict";
+
+const KEYWORDS = `as async await break case catch class const continue def default defer del do done elif else
+  end enum esac except export extends false False fi finally fn for from func function go if impl implements
+  import in interface lambda let loop match mod module mut new nil None null package private protected pub
+  public raise return self static struct super switch then this throw trait true True try type typedef
+  unsafe use val var void when where while with yield`.split(/\s+/);
+
+const DOUBLE_QUOTED = String.raw`"(?:[^"\\]|\\.)*"`;
+const ANY_QUOTED = String.raw`${DOUBLE_QUOTED}|'(?:[^'\\]|\\.)*'|\x60[^\x60]*\x60`;
+const SLASHES = String.raw`//.*|/\*.*?(?:\*/|$)`;
+
+// The ends of names, what a comment looks like, and what a string looks like.
+const LANGUAGES = [
+  [/\.(rs|c|h|cc|cpp|hpp|cs|java|kt|scala|swift|zig)$/, SLASHES, String.raw`${DOUBLE_QUOTED}|'(?:[^'\\]|\\.)'`],
+  [/\.([cm]?[jt]sx?|go|php|dart)$/, SLASHES, ANY_QUOTED],
+  [/\.(py|rb|sh|bash|zsh|toml|ya?ml|json)$/, String.raw`(?<!\S)#.*`, ANY_QUOTED],
+].map(([names, comment, string]) => ({
+  names,
+  token: new RegExp(
+    String.raw`(?<comment>${comment})|(?<string>${string})|(?<![.\w])(?:(?<keyword>${KEYWORDS.join("|")})\b|(?<number>\d\w*))`,
+    "g",
+  ),
+}));
+
+// Longer files and lines stay plain, so that scrolling and typing stay fast.
+const MOST_LINES = 2000;
+const LONGEST_LINE = 400;
+
+// Returns the ranges of a line's tokens. Marks of changed words divide its text among several nodes.
+function tokensOf(cell, token) {
+  const nodes = [...cell.childNodes].slice(1).map((node) => node.firstChild ?? node);
+  const text = nodes.map((node) => node.textContent).join("");
+  if (text.length > LONGEST_LINE) return [];
+  const locate = (offset) => {
+    let index = 0;
+    while (offset > nodes[index].length) offset -= nodes[index++].length;
+    return [nodes[index], offset];
+  };
+  return [...text.matchAll(token)].map((found) => {
+    const [startContainer, startOffset] = locate(found.index);
+    const [endContainer, endOffset] = locate(found.index + found[0].length);
+    const kind = Object.keys(found.groups).find((name) => found.groups[name] !== undefined);
+    return { kind, range: new StaticRange({ startContainer, startOffset, endContainer, endOffset }) };
+  });
+}
+
+const coloured = new Map();
+
+function colour(file, isNear) {
+  for (const { kind, range } of coloured.get(file) ?? []) CSS.highlights.get(kind).delete(range);
+  coloured.delete(file);
+  const language = LANGUAGES.find(({ names }) => names.test(JSON.parse(file.dataset.path)));
+  const cells = isNear && language ? [...file.querySelectorAll(":is(.kept, .added, .removed) > td")] : [];
+  if (cells.length === 0 || cells.length > MOST_LINES) return;
+  coloured.set(file, cells.flatMap((cell) => tokensOf(cell, language.token)));
+  for (const { kind, range } of coloured.get(file)) CSS.highlights.get(kind).add(range);
+}
+
+if (CSS.highlights) {
+  for (const kind of ["comment", "string", "keyword", "number"]) CSS.highlights.set(kind, new Highlight());
+  const near = new IntersectionObserver((entries) => entries.forEach((it) => colour(it.target, it.isIntersecting)), {
+    rootMargin: "50% 0px",
+  });
+  const watch = () => document.querySelectorAll(".files .file").forEach((file) => near.observe(file));
+  document.addEventListener("refreshed", watch);
+  document.addEventListener("expanded", ({ target }) => colour(target, true));
+  watch();
+}
