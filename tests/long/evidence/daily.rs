@@ -21,6 +21,7 @@ fn next_leads_the_other_approver_to_consent_to_a_new_test_command() {
     let task = &team.ben.ok(&["next"])["tasks"]["shown"][0];
     let approval = task["charter"]["approval"].as_str().unwrap();
     let shown = team.ben.works(task["command"].as_str().unwrap());
+    assert!(shown.contains("still needs the consent"), "{shown}");
     assert!(shown.contains(approval), "{shown}");
     team.ben.works(approval);
     assert!(team.ben.ok(&["next"])["tasks"]["shown"][0].is_null());

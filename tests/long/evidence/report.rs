@@ -8,13 +8,13 @@ use testutils::world::{Seat, Team};
 const FORMATS: [&str; 3] = ["text", "md", "html"];
 
 #[test]
-fn thirteen_ordinary_changes_take_three_lines_of_verify_and_thirty_six_of_audit() {
+fn thirteen_ordinary_changes_take_three_lines_of_verify_and_thirty_seven_of_audit() {
     let mut scene = Scene::new();
     for number in 0..13 {
         scene.merge(&format!("file{number}"));
     }
     let auditor = scene.auditor();
-    for (command, most) in [("verify", 3), ("audit", 36)] {
+    for (command, most) in [("verify", 3), ("audit", 37)] {
         let run = auditor.run(&[command]);
         assert!(
             run.out

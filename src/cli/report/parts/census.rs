@@ -230,6 +230,8 @@ impl<'a> Census<'a> {
         names.extend(records);
         let start = match names.len() {
             0 => return None,
+            1 if self.total() == 1 => "That change is".to_owned(),
+            count if count == self.total() => "They are".to_owned(),
             1 => "The other one is".to_owned(),
             count => format!("The other {count} are"),
         };

@@ -59,7 +59,11 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
     let mut sections = Vec::from_iter(attention);
     sections.extend(match examined.commits {
         Some(_) => commits::tables(examined),
-        None => changes::on_each_ref(examined, &register.exceptions, limit),
+        None => {
+            let mut answers = register.exceptions.clone();
+            answers.retain(|it| register.tells_something(it.question));
+            changes::on_each_ref(examined, &answers, limit)
+        }
     });
     sections.extend(changes::outside(
         "Approved, and waiting to land",

@@ -1,5 +1,6 @@
 //! Whether a change still needs the review that a member is about to give.
 
+use git_quorum_audit::second_person::MissingConsent;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::wording::with_and;
 
@@ -19,6 +20,13 @@ pub fn why_no_review(
         return None;
     }
     let id = change.change_id.short();
+    if change.state.is_decided()
+        && MissingConsent::of(tally, change.id).is_some_and(|it| it.asks(tally, reader))
+    {
+        return Some(format!(
+            "{id} is decided, and still needs the consent of a second person."
+        ));
+    }
     if matches!(
         change.state,
         ProposalState::Landed | ProposalState::Contained

@@ -163,7 +163,9 @@ pub(super) fn show_to(
         notes.extend(session.note_on_choice(&about.proposal, member));
         if let Some(member) = member {
             record_shown(session, member, about.proposal.id)?;
-            notes.extend(session.note_on_authorship(about.proposal.id, member)?);
+            if !about.proposal.state.is_decided() {
+                notes.extend(session.note_on_authorship(about.proposal.id, member)?);
+            }
             if MissingConsent::of(tally, id).is_some_and(|it| it.asks(tally, member)) {
                 next = Some(next_to_judge(tally, id));
             }
