@@ -197,6 +197,14 @@ pub fn check(check: &CheckRecord) -> String {
     if check.command_without_consent.is_some() {
         words += " (ONE PERSON chose the command)";
     }
+    if let Some(names) = &check.ci {
+        if names.statuses().next().is_some() {
+            words += " (with a status that any writer could have posted)";
+        }
+        if let Some(jobs) = &check.skipped_runs {
+            words += &format!(" (skipped: {jobs})");
+        }
+    }
     words
 }
 

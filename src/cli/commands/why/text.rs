@@ -291,12 +291,10 @@ impl<'a> Story<'a> {
                     .iter()
                     .map(|runs| format!("runs that passed: {runs}")),
             );
-            lines.extend(
-                check
-                    .skipped_runs
-                    .iter()
-                    .map(|runs| format!("runs that were skipped: {runs}")),
-            );
+            // The words about a team's check name its skipped jobs already.
+            if let (Some(runs), None) = (&check.skipped_runs, &check.ci) {
+                lines.push(format!("runs that were skipped: {runs}"));
+            }
         }
         lines.extend(records::irregularities(
             record,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use git_quorum_audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
 use git_quorum_audit::second_person::command_without_consent;
-use git_quorum_core::charter::{MemberName, Threshold};
+use git_quorum_core::charter::{CiNames, MemberName, Threshold};
 use git_quorum_core::consensus::{ConditionKind, Tally, head_of_report};
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::Statement;
@@ -29,7 +29,7 @@ pub struct CheckRecord {
     /// edits count too. Absent if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub failures: usize,
-    /// The runs of the forge's CI that passed, as one text. Absent unless witnesses confirm them.
+    /// The runs of the forge's CI that passed, as one text. For a pull request, witnesses must confirm them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub passed_runs: Option<String>,
     /// The same for the runs that the forge skipped.
@@ -43,6 +43,10 @@ pub struct CheckRecord {
     /// one is missing. Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command_without_consent: Option<String>,
+    /// What it waited for. `None` unless it has passed, and the charter named the forge's CI for it.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub ci: Option<CiNames>,
     /// Who waived it, with their sources apart.
     #[serde(skip)]
     pub(crate) waived_by: Vec<Claim>,
@@ -150,6 +154,7 @@ pub(super) fn checks_of(testimony: &Testimony<'_>, head: Option<Oid>) -> Vec<Che
                 failures: 0,
                 passed_runs: None,
                 skipped_runs: None,
+                ci: None,
                 former_command: None,
                 command_without_consent: None,
                 waived_by,
@@ -166,6 +171,7 @@ pub(super) fn checks_of(testimony: &Testimony<'_>, head: Option<Oid>) -> Vec<Che
                     let tested = tally.deciding_batch(id).unwrap_or(id);
                     record.failures += failures_elsewhere(tally, id, tested, &record.name);
                 }
+                record.ci = testimony.charter.ci_of(&record.name);
                 add_runs(&mut record, &witnesses, &reports);
             }
             records.push(record);
@@ -189,7 +195,12 @@ fn add_runs(record: &mut CheckRecord, witnesses: &Witnesses<'_>, reports: &[&Che
     let claims = last.into_iter().flat_map(|(member, evidence)| {
         EvidenceLine::all_in(evidence).map(move |line| (member, line))
     });
-    for line in witnesses.confirmed(claims) {
+    let lines = match record.ci {
+        // The charter trusts each holder of such a check with the pass itself.
+        Some(_) => claims.map(|(_, line)| line).collect(),
+        None => witnesses.confirmed(claims),
+    };
+    for line in lines {
         match line {
             EvidenceLine::CiPassed(runs) => record.passed_runs = Some(runs.to_owned()),
             EvidenceLine::CiSkipped(runs) => record.skipped_runs = Some(runs.to_owned()),
