@@ -20,6 +20,8 @@ pub(super) const BRANCHES: &str = "refs/heads/";
 
 /// What a run of `propose` leaves in the record of its branch.
 pub(super) struct Remembered {
+    /// The record that the run has found.
+    pub before: Option<BranchRecord>,
     pub change: EntryId,
     /// The value of `-m`.
     pub title: Option<String>,
@@ -81,7 +83,7 @@ impl Head {
         let files = StackFiles::of(session);
         let mut ids = proposed.lower_revisions;
         let mut dropped = BTreeSet::from_iter(proposed.dropped);
-        if let Some(record) = self.record(session)? {
+        if let Some(record) = proposed.before {
             ids.extend(record.earlier);
             ids.push(record.change);
             dropped.extend(record.dropped);
@@ -123,15 +125,6 @@ impl Head {
         };
         let view = session.change_view(record.change)?;
         Ok((view.is_under_way() || view.state.is_lost()).then_some(view.change_id))
-    }
-
-    /// Returns the change that was last proposed from here, if it is withdrawn or has lost.
-    pub(super) fn change_to_revise(&self, session: &Session) -> Result<Option<EntryId>> {
-        let record = self.record(session)?;
-        // A restored clone may lack the change of a record.
-        let view = record.and_then(|it| session.change_view(it.change).ok());
-        let ended = view.filter(|it| !it.is_under_way() && !it.is_done());
-        Ok(ended.map(|it| it.change_id))
     }
 
     /// Returns `false` for any other revision, such as the id of a commit.

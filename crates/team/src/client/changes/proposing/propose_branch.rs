@@ -10,6 +10,7 @@ use super::plan::{Action, Level, Plan, Top};
 use super::plan_view::{LeftBehind, LevelAction, LevelView, PlanView};
 use super::propose::{Propose, ProposeOptions, Submitted};
 use super::proposed_value::override_own;
+use super::stack_files::BranchRecord;
 use super::stacking::find_own;
 use super::submission::{Run, Step, Submission};
 use super::survey::Survey;
@@ -58,6 +59,7 @@ pub fn propose_branch(
     if new_commits != NewCommits::AsAsked || head.is_branch_or_head() {
         let remembered = Remembered {
             kept: planned.kept_changes().collect(),
+            before: planned.record,
             change: session.change_id(submitted.id),
             title: planned.given_title,
             lower_revisions: submitted.lower_revisions.iter().map(|it| it.1).collect(),
@@ -92,6 +94,7 @@ pub fn plan_branch(
 /// A plan, with the request for each level that needs a proposal.
 struct Planned {
     tip: Oid,
+    record: Option<BranchRecord>,
     plan: Plan,
     /// The commits that the positions of the plan stand for.
     commits: Vec<Oid>,
@@ -154,6 +157,7 @@ impl Planned {
         };
         let mut planned = Self {
             tip: head.tip,
+            record: survey.record.clone(),
             plan,
             commits,
             lower: Vec::new(),
@@ -167,7 +171,10 @@ impl Planned {
             is_caught_up: false,
             given_title: request.title.clone(),
         };
-        planned.top.options.revises = head.change_to_revise(session)?;
+        // She may take up the last change of the branch again, even if she has withdrawn it.
+        let recorded = survey.recorded_change();
+        let ended = recorded.filter(|it| !it.is_under_way() && !it.is_done());
+        planned.top.options.revises = ended.map(|it| it.change_id);
         planned.add_lower_steps(&survey, asked)?;
         let is_new = planned
             .plan
