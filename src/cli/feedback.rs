@@ -57,13 +57,16 @@ fn message_text(message: &Message) -> Text {
         heading += " (shown before)";
     }
     if let Some(place) = &message.place {
-        heading += &format!(" at {place}");
+        heading += &format!(" at {place:#}");
     }
     let mut text = Text::of(role, heading).with(Role::Plain, Untrusted(&message.text).barred());
     if let Some(line) = message.place.as_ref().and_then(|it| it.new_line())
         && let Some(source) = &message.source
     {
         text.push_str(&cited_line(line.get(), source));
+        for (number, further) in (line.get()..).skip(1).zip(&message.further_lines) {
+            text.push_str(&cited_line(number, further));
+        }
     }
     text
 }

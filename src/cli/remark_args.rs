@@ -80,9 +80,13 @@ pub fn echo(remarks: &[CheckedRemark]) -> Text {
 
 /// The place of a remark with its first and last line. Each line begins with a line break.
 pub fn place_lines(checked: &CheckedRemark) -> Text {
-    let place = format!("at {}", checked.remark.place);
+    let place = format!("at {:#}", checked.remark.place);
     let mut text = Text::from("\n    ").with(Role::Heading, place);
+    let first = checked.source.first().map_or(0, |it| it.line);
     for source in &checked.source {
+        if source.line - first > 1 {
+            text.push_str("\n        …");
+        }
         text.push_str(&format!(
             "\n    {:>5} | {}",
             source.line,

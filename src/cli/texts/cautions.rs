@@ -53,7 +53,8 @@ pub fn all_cautions(view: &ChangeView, patch: Option<&PatchView>) -> Vec<Caution
     if let Some(material) = &view.material {
         all.extend(of_material(material));
         all.extend(of_history(material));
-        all.extend(of_comparison(material));
+        all.extend(of_changes_below(material));
+        all.extend(not_repeated_in_short(material));
     }
     let binary = patch.map_or(Vec::new(), |it| patch::warnings(&it.stat));
     all.extend(binary.into_iter().map(|it| Caution::new(Role::Pending, it)));
@@ -131,16 +132,31 @@ pub fn of_history(material: &ReviewMaterial) -> Vec<Caution> {
 
 /// What a shortened patch leaves out.
 pub fn of_comparison(material: &ReviewMaterial) -> Vec<Caution> {
-    let mut all = Vec::new();
-    for change in &material.changed_below {
-        all.push(Caution::new(Role::Pending, change_below(change)));
-    }
+    let mut all = of_changes_below(material);
     for file in &material.not_repeated {
         let file = patch::file_line(file);
         let sentence = format!("does not show again the earlier edits of {file}");
         all.push(Caution::new(Role::Pending, sentence));
     }
     all
+}
+
+/// Names the same files in one sentence, because a page gives each caution a box.
+fn not_repeated_in_short(material: &ReviewMaterial) -> Option<Caution> {
+    if material.not_repeated.is_empty() {
+        return None;
+    }
+    let sentence = format!(
+        "this is only what is new; \"Whole change\" also has the earlier edits of {}",
+        counted(material.not_repeated.len(), "file")
+    );
+    let names = Vec::from_iter(material.not_repeated.iter().map(|it| it.label.as_str()));
+    Some(Caution::new(Role::Plain, sentence).quoting(Quotation::Items(names.join(", "))))
+}
+
+fn of_changes_below(material: &ReviewMaterial) -> Vec<Caution> {
+    let sentences = material.changed_below.iter().map(change_below);
+    Vec::from_iter(sentences.map(|it| Caution::new(Role::Pending, it)))
 }
 
 fn change_below(change: &ChangeBelow) -> String {

@@ -189,10 +189,10 @@ fn she_rejects_with_remarks_reads_the_revision_and_approves_the_stack() {
     let site = terminal.page();
     let mut tab = Tab::new();
     tab.open(&site.url(&site.home));
-    tab.until("CSS.highlights.get('keyword').size == 1");
     tab.drag("tr.added:nth-child(3) td", "tr.added:nth-child(3) td");
     tab.until("document.activeElement.matches('.draft textarea')");
     tab.type_text("It divides by zero.");
+    tab.until("CSS.highlights.get('keyword').size == 1");
     tab.drag("tr.added:nth-last-child(2) th", "tr.added:last-child th");
     tab.until("document.activeElement.ariaLabel == 'Remark on lines 3–4'");
     tab.type_text("Drop these.");
@@ -227,7 +227,12 @@ fn she_rejects_with_remarks_reads_the_revision_and_approves_the_stack() {
     terminal.type_line("y");
     tab.until("outcome.textContent.includes('git quorum propose --wait')");
     let waited = alice.run(&["propose", "--wait", "--timeout", "0"]);
-    for words in ["See my remarks.", "It divides by zero.", "Drop these."] {
+    for words in [
+        "See my remarks.",
+        "It divides by zero.",
+        "Drop these.",
+        "line 4 reads\n    | four",
+    ] {
         assert!(waited.out.contains(words), "{waited:?}");
     }
 

@@ -21,7 +21,7 @@ pub struct Annotation {
     /// The replaced version that it is about. `None` if it is about this one.
     pub earlier_version: Option<EntryId>,
     /// Its first line in the version that it is about, if that can be read.
-    source: Option<String>,
+    pub source: Option<String>,
     /// Whether its numbers are those of the view.
     is_about_shown_commit: bool,
 }

@@ -22,6 +22,8 @@ async function expand(button) {
   const lines = await response.json();
   const table = file.querySelector("table");
   const body = table.tBodies[0] ?? table.createTBody();
+  const firstChange = file.querySelector(".added, .removed");
+  const top = firstChange?.getBoundingClientRect().top;
   let [old, next] = [1, 1];
   const rowsUpTo = (end) => {
     const rows = document.createDocumentFragment();
@@ -37,6 +39,8 @@ async function expand(button) {
   body.append(rowsUpTo(Infinity));
   file.open = true;
   button.remove();
+  // The change stays where she was reading it.
+  if (top > 0) scrollBy(0, firstChange.getBoundingClientRect().top - top);
   file.dispatchEvent(new Event("expanded", { bubbles: true }));
 }
 

@@ -196,10 +196,12 @@ function restoreDraft() {
 
 // Files
 
+const links = [...document.querySelectorAll(".tree a")];
+const linkOf = (file) => links[Number(file.id.slice("file-".length))];
 const markOf = (file) => file.querySelector(".read input");
 
 function showMark(file) {
-  document.querySelector(`.tree a[href="#${file.id}"]`).classList.toggle("is-read", markOf(file).checked);
+  linkOf(file).classList.toggle("is-read", markOf(file).checked);
 }
 
 // Only this action folds a file. A saved mark does not, because any program can save one.
@@ -274,7 +276,7 @@ function showBar() {
   const count = finishedChanges().length;
   const sign = document.getElementById("sign");
   sign.disabled = count === 0 || isAsking || isOver;
-  sign.textContent = count > 1 ? `Sign ${count} in terminal` : "Sign in terminal";
+  sign.textContent = count > 1 ? `Confirm ${count} in terminal` : "Confirm in terminal";
   sign.title = count ? "" : "Choose a verdict first";
   const next = document.getElementById("next");
   next.hidden = !nextChange() || isOver;
@@ -289,6 +291,11 @@ function showBar() {
   const remarks = draft.remarks.filter((it) => it.words.trim()).length;
   const progress = `${read} of ${files.length} read · ${remarks} remark${remarks === 1 ? "" : "s"}`;
   document.getElementById("progress").textContent = progress;
+  for (const file of files) {
+    const path = pathOf(file);
+    const hasDraft = draft.remarks.some((it) => it.file === path && it.words.trim());
+    linkOf(file).classList.toggle("has-draft", hasDraft);
+  }
 }
 
 function choose(choice) {
@@ -336,6 +343,7 @@ function showOutcome({ signed, message, handovers, is_last }) {
     lines.push(element("p", "fact", whom), command);
   }
   say(signed.length ? "good" : "bad", ...lines);
+  document.body.classList.toggle("is-over", is_last);
   if (is_last) stopListening();
   else refresh();
 }

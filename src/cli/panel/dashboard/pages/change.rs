@@ -168,7 +168,10 @@ fn relatives(change: &Change, place: &Place<'_>) -> Markup {
     let earlier = objections.filter(|it| !it.is_about_this_change);
     let mut groups: Vec<(&str, Vec<EntryId>)> = vec![
         ("Replaced by", Vec::from_iter(view.status.replaced_by)),
-        ("Objection to", earlier.map(|it| it.rejected).collect()),
+        (
+            "Rejected before as",
+            earlier.map(|it| it.rejected).collect(),
+        ),
         (
             "Batch",
             Vec::from_iter(view.batch.or(view.status.open_batch)),

@@ -39,7 +39,7 @@ pub fn changed_words(lines: &[NumberedLine]) -> BTreeMap<usize, Vec<Range<usize>
     marks
 }
 
-/// Returns the changed bytes of both lines. `None` unless most of the shorter one stays.
+/// Returns the changed bytes of both lines. `None` unless much of both stays.
 fn difference(old: &str, new: &str) -> Option<[Vec<Range<usize>>; 2]> {
     if old.len().max(new.len()) > LINE_BYTES {
         return None;
@@ -60,7 +60,9 @@ fn difference(old: &str, new: &str) -> Option<[Vec<Range<usize>>; 2]> {
     }
     let letters = |words: &[&str]| words.iter().map(|it| it.trim().len()).sum::<usize>();
     let shorter = letters(&old_words).min(letters(&new_words));
-    (kept > 0 && kept * 2 >= shorter).then_some([in_old, in_new])
+    let longer = letters(&old_words).max(letters(&new_words));
+    let is_similar = kept > 0 && kept * 2 >= shorter && kept * 5 >= longer * 2;
+    is_similar.then_some([in_old, in_new])
 }
 
 /// Adds the bytes of some words. A single space between two changes becomes part of them.

@@ -20,7 +20,7 @@ const KEYS: [(&str, &str); 11] = [
     ("m", "Write the summary"),
     ("a  r  o", "Approve, reject, or only comment"),
     ("]", "Next change"),
-    ("s", "Sign in the terminal"),
+    ("s", "Confirm in the terminal"),
     ("?", "These keys"),
 ];
 
@@ -36,7 +36,7 @@ pub fn change_bar(change: &ProposalView, desk: &Desk, place: &Place<'_>) -> Mark
         textarea #summary rows="1" placeholder="Summary for the author" aria-label="Summary" {}
         div.verdicts role="group" aria-label="Verdict" {
             button.good type="button" data-verdict="approve" aria-pressed="false" { "Approve" }
-            button.bad type="button" data-verdict="reject" aria-pressed="false" { "Reject" }
+            button.bad type="button" data-verdict="reject" aria-pressed="false" title="Ask the author for a revision" { "Reject" }
             button.busy type="button" data-verdict="comment" aria-pressed="false" { "Comment" }
         }
     };
@@ -57,7 +57,7 @@ fn bar(start: &serde_json::Value, fields: &Markup, desk: &Desk, place: &Place<'_
                 (fields)
                 @if desk.stays_open { button #notify type="button" hidden { "Notify me" } }
                 a #next hidden { "Next change" }
-                button #sign type="button" disabled { "Sign in terminal" }
+                button #sign type="button" disabled { "Confirm in terminal" }
                 button #help type="button" aria-label="Keys" title="Keys" { "?" }
             }
         }

@@ -3,6 +3,7 @@
 use git_quorum_audit::provenance::Provenance;
 use git_quorum_core::ledger::{Review, Statement, Verdict};
 use git_quorum_panel::service::dashboard::change::Change;
+use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::client::changes::forge::relayed::Relayed;
 use git_quorum_team::client::changes::forge::repeated::Repeated;
@@ -188,13 +189,19 @@ fn words(text: &str, change: &Change) -> Markup {
 }
 
 fn at_place(remark: &Remark, is_blocking: bool, change: &Change) -> Markup {
-    let name = html! { code { (line(&remark.place.to_string())) } };
+    let name = html! { code { (line(&format!("{:#}", remark.place))) } };
+    let annotation = change.annotations.iter().find(|it| it.remark == *remark);
+    // The patch may no longer have the line of an earlier version.
+    let source = annotation
+        .filter(|it| it.earlier_version.is_some())
+        .and_then(|it| it.source.as_deref());
     html! {
         div.finding.blocking[is_blocking] {
             @match anchor(change, remark) {
                 Some(id) => a href={ "#" (id) } { (name) },
                 None => (name),
             }
+            @if let Some(source) = source { pre.output.source { (visible(source)) } }
             (paragraphs(&remark.words))
         }
     }

@@ -16,6 +16,9 @@ use crate::client::session::Session;
 /// How many characters of a line are quoted.
 pub const SOURCE_CHARS: usize = 200;
 
+/// How many lines of a range are quoted.
+pub(super) const QUOTED_LINES: usize = 10;
+
 /// How many bytes of a member's words a task repeats.
 const WORDS_BYTES: usize = 800;
 
@@ -64,6 +67,20 @@ impl Session {
         // Servers drop the commits of replaced changes, and the words are still of use.
         self.source_line(commit, &place.file, place.new_line()?)
             .unwrap_or(None)
+    }
+
+    /// Returns the lines of a range after its first one, as far as they can be read.
+    pub(super) fn further_lines_at(&self, proposal: EntryId, place: &Place) -> Vec<String> {
+        let Some(lines) = place.lines.filter(|it| !it.are_removed) else {
+            return Vec::new();
+        };
+        let commit = self.loaded.tally.ref_change(proposal).and_then(|it| it.to);
+        let numbers = (lines.first.get()..=lines.last.get()).filter_map(NonZeroU64::new);
+        numbers
+            .take(QUOTED_LINES)
+            .skip(1)
+            .map_while(|it| self.source_line(commit, &place.file, it).unwrap_or(None))
+            .collect()
     }
 
     /// Returns the lines at which the reviews and comments of an entry point, if they can be read.

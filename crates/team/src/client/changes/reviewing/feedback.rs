@@ -72,6 +72,9 @@ pub struct Message {
     /// The start of the first line of that place. Absent if it cannot be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
+    /// The starts of the next lines of a range, up to nine. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further_lines: Vec<String>,
     /// The words, uncut.
     pub text: String,
     /// Whether this clone shows it to the author for the first time.
@@ -246,6 +249,10 @@ fn due_messages(
             source: place
                 .as_ref()
                 .and_then(|it| session.source_at(proposal, it)),
+            further_lines: match &place {
+                Some(place) => session.further_lines_at(proposal, place),
+                None => Vec::new(),
+            },
             place,
             text: words,
             is_new,

@@ -52,13 +52,16 @@ impl Place {
     }
 }
 
-/// Writes a place as `--remarks` reads it.
+/// Writes a place as `--remarks` reads it. The alternate form has removed lines in words.
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&quote::path_in_sentence(&self.file))?;
         let Some(lines) = self.lines else {
             return Ok(());
         };
+        if lines.are_removed && f.alternate() {
+            return write!(f, ", {lines}");
+        }
         let sign = if lines.are_removed { "-" } else { "" };
         write!(f, ":{sign}{}", lines.first)?;
         if lines.last != lines.first {

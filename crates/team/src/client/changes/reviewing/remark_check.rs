@@ -9,16 +9,13 @@ use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, Pathsp
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::cited_lines::SOURCE_CHARS;
+use super::cited_lines::{QUOTED_LINES, SOURCE_CHARS};
 use super::diff::patch_of;
 use super::remark::{Lines, Place, Remark};
 use super::remark_list::TypedRemark;
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
 use crate::client::{Code, Error, Result};
-
-/// How many removed lines a remark quotes.
-const QUOTED_LINES: usize = 10;
 
 /// How many files an error names that a path could mean.
 const CANDIDATES_NAMED: usize = 4;
