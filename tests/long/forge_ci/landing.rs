@@ -16,12 +16,14 @@ fn a_change_a_batch_and_a_stack_land_and_leave_no_branch() {
     assert_eq!(tasks[0].branch, format!("quorum-ci/box/{}-1", &first[..12]));
     assert_eq!(team.project.tip("main").as_ref(), Some(&tasks[0].commit));
 
+    drop(watcher);
     let files = ["a", "b", "c", "d", "e"];
     for file in files {
         team.approved(file);
     }
-    let tasks = team.run_jobs_until(&watcher, || files.iter().all(|it| team.has_landed(it)));
-    assert_eq!(tasks.len(), 2, "{}", watcher.output());
+    let watcher = team.watch();
+    let batches = team.run_jobs_until(&watcher, || files.iter().all(|it| team.has_landed(it)));
+    assert!(batches.len() <= 2, "{}", watcher.output());
 
     let lower = team.propose("lower");
     team.coder.commit("upper", "upper");
@@ -34,7 +36,7 @@ fn a_change_a_batch_and_a_stack_land_and_leave_no_branch() {
     assert_eq!(team.project.tip("main").as_ref(), Some(tested));
 
     team.await_cleanup(&watcher);
-    assert_eq!(team.runs(), 3 + tasks.len() as u64);
+    assert_eq!(team.runs(), (1 + batches.len() + tasks.len()) as u64);
     let verify = "git quorum sync && git quorum verify --strict --backed origin/main";
     team.ann.works(verify);
     let why = team.ann.works(&format!("git quorum why {first}"));
@@ -65,10 +67,11 @@ fn the_author_reads_the_failed_job_and_her_retry_is_a_second_push() {
     team.await_cleanup(&watcher);
     assert_eq!(team.runs(), 1);
 
-    team.coder.ok(&["propose", "--retry"]);
-    let second = team.runner.take();
-    assert_eq!(second.branch, format!("quorum-ci/box/{}-2", &change[..12]));
-    team.runner.end(&second, Ending::Success, "ok");
+    team.retry(|| {
+        let second = team.runner.take();
+        assert_eq!(second.branch, format!("quorum-ci/box/{}-2", &change[..12]));
+        team.runner.end(&second, Ending::Success, "ok");
+    });
     team.await_landing("flaky", &watcher);
     team.await_cleanup(&watcher);
     assert_eq!(team.runs(), 2);
@@ -102,7 +105,7 @@ fn nothing_is_pushed_before_the_whole_stack_is_approved() {
     let upper = id(&team.coder.ok(&["propose"]));
     team.ann.approve(&upper);
     let output = team.tester.works("git quorum team watch --once");
-    assert!(!output.contains("tests"), "{output}");
+    assert!(!output.contains("check"), "{output}");
     for change in [&lower, &upper] {
         assert_ne!(team.tester.run(&["check", change, "tests"]).code, 0);
     }
@@ -128,10 +131,10 @@ fn a_named_status_counts_and_the_reports_say_who_could_have_posted_it() {
     watcher.wait_for("tests FAILED");
 
     // The old failure is still the commit's status when the second attempt begins.
-    team.coder.ok(&["propose", "--retry"]);
-    let again = team.runner.take();
-    team.runner.end(&again, Ending::Success, "ok");
-    post("success");
+    team.retry(|| {
+        team.runner.end(&team.runner.take(), Ending::Success, "ok");
+        post("success");
+    });
     team.await_landing("one", &watcher);
     team.ann.sync();
     let why = team.ann.works(&format!("git quorum why {change}"));

@@ -138,6 +138,15 @@ impl CiTeam {
         tasks
     }
 
+    /// Asks for one more run, which `forge` must end, and waits until the change has landed.
+    pub fn retry(&self, forge: impl FnOnce() + Send) {
+        std::thread::scope(|scope| {
+            scope.spawn(forge);
+            self.coder
+                .ok(&["propose", "--wait", "--retry", "--timeout", "120"]);
+        });
+    }
+
     pub fn scratch_branches(&self) -> String {
         let pattern = "refs/heads/quorum-ci/*";
         self.ann.git(&["ls-remote", "origin", pattern])
