@@ -9,7 +9,8 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_team::client::runtime::jobs::ci::CiReader as _;
 use git_quorum_team::client::{Code, Error, Result};
 
-use super::connection::{address_of, failed_read, log_in};
+use super::connection::{address_of, log_in};
+use super::failed_read::failed_read;
 use super::results::ForgeCi;
 use crate::workflows::{Obstacle, read_workflows};
 

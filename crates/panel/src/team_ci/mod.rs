@@ -3,6 +3,7 @@
 
 mod connection;
 mod examination;
+mod failed_read;
 mod results;
 
 pub use connection::connect;

@@ -7,7 +7,7 @@ use git_quorum_forge::{self as api, CheckState, Forge, Run};
 use git_quorum_team::client::Result;
 use git_quorum_team::client::runtime::jobs::ci::{CiFailure, CiPass, CiReader, CiReading, CiState};
 
-use super::connection::failed_read;
+use super::failed_read::failed_read;
 
 /// How much of the end of a job's log is read, in bytes. The clean-up follows the error.
 const TAIL_BYTES: usize = 1 << 18;
