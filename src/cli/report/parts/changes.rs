@@ -219,7 +219,10 @@ fn row(examined: &Examination, record: &ChangeRecord, nobody: &str) -> Row {
         Some(kind) => change_label(kind, record),
         None => {
             notes = records::rejections(record, &[]);
-            ""
+            match record.tested() {
+                Tested::WithoutConsent => "Test command not agreed",
+                _ => "",
+            }
         }
     };
     notes.extend(records::earlier_rejections(record));

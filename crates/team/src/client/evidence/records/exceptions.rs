@@ -290,11 +290,15 @@ fn only_authors(testimony: &Testimony<'_>, record: &ChangeRecord) -> Option<Chan
         };
         let approvers = Vec::from_iter(condition.by.iter().filter(is_timely));
         if leaves_out_author && !approvers.is_empty() && approvers.iter().copied().all(is_author) {
-            let text = format!(
+            let mut text = format!(
                 "only {} approved it, and it has work that {} had proposed before",
                 with_and(&approvers),
                 with_and(&record.further_authors)
             );
+            if !record.sources.is_empty() {
+                let ids = record.sources.iter().map(|it| it.short());
+                text += &format!(", as {}", with_and(ids));
+            }
             return Some(ChangeException::new(Kind::SelfApproval, text).by(approvers));
         }
     }

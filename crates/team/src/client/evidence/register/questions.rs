@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::{MemberKind, MemberName};
-use git_quorum_core::consensus::Tally;
+use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::ledger::Verdict;
 
 use super::model::{Delays, Exception, ListedDecision, Question, changes};
@@ -48,8 +48,16 @@ pub(super) fn questions_about(
     };
     let is_by_authors_only = has(ExceptionKind::SelfApproval)
         && record.is_some_and(|it| !it.further_authors.is_empty() && it.other_people.is_empty());
+    // A person can consent to a charter after its decision, when no rule counts her approval.
+    let has_consent = facts.subject == Subject::Charter
+        && facts.last_reviews().iter().any(|it| {
+            it.verdict == Verdict::Approve
+                && it.member.kind == Some(MemberKind::Human)
+                && it.member.domain != facts.proposer.domain
+        });
     let mut questions = all_questions(true);
     questions.retain(|question| match question {
+        Question::OwnDomainOnly if has_consent => false,
         Question::OwnDomainOnly => {
             is_by_authors_only
                 || (!approvals.is_empty() && domains.iter().all(|d| **d == facts.proposer.domain))

@@ -69,6 +69,14 @@ const TERMS: &[Term] = &[
                   after the decision does not count.",
     },
     Term {
+        name: "Consent",
+        signs: &["changed by one person", ", and also by "],
+        meaning: "Where changes need a second person, so does a new charter that changes the tests, \
+                  the approvers or who may override. She can give that consent after the charter \
+                  is in force. Until then, a change counts as tested only if it ran the last \
+                  command to which two people had agreed.",
+    },
+    Term {
         name: "Vouched",
         signs: &["vouched"],
         meaning: "Whoever approves the charter that adds a key vouches for it. If only the author \
