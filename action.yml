@@ -1,4 +1,4 @@
-# docs/guides/action.md explains how to use this action, and tests/action/run tests it.
+# docs/panels/action.md explains how to use this action, and tests/action/run tests it.
 name: git-quorum preview
 description: Reviews a pull request with agent programs, and keeps the result in one comment.
 

@@ -20,7 +20,7 @@ from threading import Thread
 from gitea import PROJECT, SECONDS, URL, Gitea, Json, Runner, eventually, serve
 
 STAND_INS = PROJECT / "tests/action/stand-ins"
-WORKFLOW = (PROJECT / "docs/guides/action.md").read_text().split("```yaml\n")[1].split("```")[0]
+WORKFLOW = (PROJECT / "docs/panels/action.md").read_text().split("```yaml\n")[1].split("```")[0]
 KEY = "made-up-key-of-the-model"
 APPROVAL = "found no blocking problem"
 # A shell that interprets one of these leaves a file.

@@ -55,7 +55,7 @@ fn check_list(page: &str, name: &str, items: Vec<String>) {
         }
     }
     let block = format!("```text\n{}\n```\n\n", lines.join("\n"));
-    check(&format!("docs/reference/{page}.md"), name, &block);
+    check(&format!("docs/{page}.md"), name, &block);
 }
 
 /// Checks that a page has each of these names as a whole word.
@@ -72,14 +72,14 @@ fn the_files_that_guards_know_are_listed() {
         "crates/repository/src/repo/objects/lock_files.rs",
         "LOCK_FILES",
     );
-    check_list("guards", "lock files", first_column(&locks));
+    check_list("reference/guards", "lock files", first_column(&locks));
     let formats = constants(
         "crates/team/src/client/changes/hazards/binaries.rs",
         "MEDIA|OTHER_FORMATS",
     );
-    check_list("guards", "binary formats", words(&formats));
+    check_list("reference/guards", "binary formats", words(&formats));
     check_list(
-        "guards",
+        "reference/guards",
         "guarded files",
         words(&constants(GUARDED, r"\w+")),
     );
@@ -92,29 +92,37 @@ fn the_files_that_force_a_cold_build_are_listed() {
         ("build directories", "BUILD_DIRECTORIES"),
     ] {
         let source = constants("crates/repository/src/repo/warm/plan.rs", constant);
-        check_list("warm-checks", name, words(&source));
+        check_list("panels/reference/warm-checks", name, words(&source));
     }
 }
 
 #[test]
 fn the_tools_and_settings_that_reach_a_test_are_listed() {
     let managers = constants("crates/repository/src/confine/readable.rs", "MANAGERS");
-    check_list("confinement", "toolchains", first_column(&managers));
+    check_list(
+        "reference/confinement",
+        "toolchains",
+        first_column(&managers),
+    );
     let files = find_in(
         "crates/team/src/detection/tool_settings.toml",
         r"\npaths = (.*)",
     );
-    check_list("projects", "settings of tools", strings(&files.concat()));
+    check_list(
+        "panels/reference/projects",
+        "settings of tools",
+        strings(&files.concat()),
+    );
     let languages = find_in(
         "crates/team/src/detection/ecosystems.toml",
         r#"\nlanguage = "(.*)""#,
     );
-    check_mentions("docs/reference/projects.md", languages);
+    check_mentions("docs/panels/reference/projects.md", languages);
     let caches = find_in(
         "crates/repository/src/repo/warm/kept/list.toml",
         r#"\n\["?(\w+)"#,
     );
-    check_mentions("docs/reference/warm-checks.md", caches);
+    check_mentions("docs/panels/reference/warm-checks.md", caches);
 }
 
 #[test]
@@ -124,14 +132,26 @@ fn the_names_that_matter_to_a_review_are_listed() {
             "crates/panel/src/reviewer/export.rs",
             "TOOL_SETTINGS|WORD_FILE",
         );
-    check_list("reviewer-contract", "renamed files", words(&renamed));
+    check_list(
+        "panels/reference/reviewer-contract",
+        "renamed files",
+        words(&renamed),
+    );
     let network = constants("crates/team/src/host/network.rs", "NETWORK");
-    check_list("reviewer-environment", "network", words(&network));
+    check_list(
+        "panels/reference/reviewer-environment",
+        "network",
+        words(&network),
+    );
     let directories = find_in(
         "crates/team/src/client/changes/checks/test_files.rs",
         r#"directories: (".*")"#,
     );
-    check_list("prompts", "test directories", words(&directories.concat()));
+    check_list(
+        "panels/reference/prompts",
+        "test directories",
+        words(&directories.concat()),
+    );
 }
 
 #[test]
@@ -141,9 +161,9 @@ fn every_setting_of_a_reviewer_and_every_input_of_the_action_is_mentioned() {
         r"(?s)\nreviewer_settings! \{(.*?)\n\}",
     );
     let fields = captures(&settings.concat(), r"\n +(\w+):");
-    check_mentions("docs/reference/panel-settings.md", fields);
+    check_mentions("docs/panels/reference/panel-settings.md", fields);
     let inputs = find_in("action.yml", r"([\w-]+):\n +description:");
-    check_mentions("docs/guides/action.md", inputs);
+    check_mentions("docs/panels/action.md", inputs);
 }
 
 #[test]
@@ -155,5 +175,5 @@ fn the_command_of_codex_is_that_of_its_preset() {
     .concat();
     let lines = Vec::from_iter(command.lines().filter(|it| !it.trim().starts_with('#')));
     let block = format!("```toml\npreset = \"codex\"\n{}\n```\n\n", lines.join("\n"));
-    check("docs/reference/presets.md", "codex", &block);
+    check("docs/panels/reference/presets.md", "codex", &block);
 }

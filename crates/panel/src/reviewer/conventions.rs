@@ -1,5 +1,5 @@
 //! The conventions that a project has written down for agents and reviewers
-//! (`docs/reference/prompts.md`, "Conventions").
+//! (`docs/panels/reference/prompts.md`, "Conventions").
 //!
 //! They are quoted, so that no line passes for an instruction, a check word or a line of the patch.
 

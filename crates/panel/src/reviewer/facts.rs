@@ -1,5 +1,5 @@
 //! The sections of a prompt with the facts that are computed about a change
-//! (`docs/reference/prompts.md`, "Computed facts").
+//! (`docs/panels/reference/prompts.md`, "Computed facts").
 
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::objects::patch::{HistoryLimits, HistoryOnly, visible};

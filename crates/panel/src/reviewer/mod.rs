@@ -1,5 +1,5 @@
 //! One review by a program: what it gets, how it runs, and what its answer means
-//! (`docs/reference/reviewer-contract.md`).
+//! (`docs/panels/reference/reviewer-contract.md`).
 //!
 //! Our code derives the verdict. Anything but a well-formed answer is no result.
 

@@ -1,5 +1,5 @@
 //! The patch in a prompt: every line that a model can read, and the names of the other files
-//! (`docs/reference/prompts.md`).
+//! (`docs/panels/reference/prompts.md`).
 
 use std::cmp::Reverse;
 

@@ -1,4 +1,4 @@
-//! Recognizes a workflow that only posts our own review (`docs/guides/action.md`).
+//! Recognizes a workflow that only posts our own review (`docs/panels/action.md`).
 
 use serde_json::Value;
 

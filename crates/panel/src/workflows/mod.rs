@@ -1,5 +1,5 @@
 //! Tells from a project's workflow files which of them the forge starts for a pull request
-//! ([Which CI counts](../../../../docs/reference/forge-ci.md)).
+//! ([Which CI counts](../../../../docs/panels/reference/forge-ci.md)).
 
 mod advice;
 mod conditions;

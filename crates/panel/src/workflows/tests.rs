@@ -226,7 +226,7 @@ fn a_branch_that_looks_like_a_number_keeps_its_last_zero() {
 
 #[test]
 fn only_a_workflow_that_does_nothing_but_review_is_advice() {
-    // A link to docs/guides/action.md, so that the packaged crate has a copy.
+    // A link to docs/panels/action.md, so that the packaged crate has a copy.
     let guide = include_str!("action_guide.txt");
     let advice = guide
         .split("```")

@@ -26,10 +26,7 @@ fn the_preview_of_the_manual_runs_as_written() {
         project.seat.git(&["add", "."]);
         project.seat.git(&["commit", "-qm", title]);
     }
-    let session = session_on(
-        "docs/getting-started/preview.md",
-        "$ git quorum preview main",
-    );
+    let session = session_on("docs/panels/preview.md", "$ git quorum preview main");
     let (line, shown) = session.split_once('\n').unwrap();
     let run = project.seat.run(&Vec::from_iter(line.split(' ').skip(3)));
     let shown = Vec::from_iter(shown.lines().map(str::to_owned));

@@ -24,7 +24,7 @@ fn the_session_of_the_manual_runs_as_written() {
     solo.world
         .script("bin/claude.sh", &REVIEWER.replace("+bug", "no such text"));
 
-    let session = session_on("docs/getting-started/one-person.md", "$ git quorum start");
+    let session = session_on("docs/panels/one-person.md", "$ git quorum start");
     let steps = Vec::from_iter(session.trim_start_matches("$ ").split("agent$ "));
     assert_eq!(steps.len(), 3);
     for (number, step) in steps.into_iter().enumerate() {

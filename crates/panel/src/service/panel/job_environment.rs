@@ -1,4 +1,4 @@
-//! The variables and the home of a tester's command (`docs/reference/projects.md`).
+//! The variables and the home of a tester's command (`docs/panels/reference/projects.md`).
 
 use std::ffi::OsString;
 

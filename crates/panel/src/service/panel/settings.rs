@@ -1,4 +1,4 @@
-//! The settings file of a panel (`docs/reference/panel-settings.md`).
+//! The settings file of a panel (`docs/panels/reference/panel-settings.md`).
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;

@@ -3,7 +3,7 @@
 //! A file that holds a JSON object has its version in the field `version`. A file without that
 //! field has version 1. So every later version of a file must be an object.
 //!
-//! `docs/reference/state.md` lists the files for users.
+//! `docs/panels/reference/state.md` lists the files for users.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};

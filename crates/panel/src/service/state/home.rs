@@ -1,4 +1,4 @@
-//! Where the service and its panels keep their files (`docs/guides/service.md`).
+//! Where the service and its panels keep their files (`docs/panels/service.md`).
 
 use std::path::PathBuf;
 

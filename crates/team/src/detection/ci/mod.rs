@@ -1,5 +1,5 @@
 //! Compares the tests of a panel with the CI of its project
-//! ([CI and what the tests leave out](../../../../../docs/reference/ci.md)).
+//! ([CI and what the tests leave out](../../../../../docs/panels/reference/ci.md)).
 //!
 //! `files.rs` turns the files of each CI system into one list of steps. `proposal.rs` chooses the
 //! project's own scripts among them, and `coverage.rs` lists what the tests leave out. Nothing here

@@ -1,5 +1,5 @@
 //! The forge's CI in `start` and `doctor`: what the project has, what the owner chooses to wait
-//! for, and what follows from both (`docs/reference/forge-setup.md`, "The forge's CI").
+//! for, and what follows from both (`docs/panels/reference/forge-setup.md`, "The forge's CI").
 
 mod choice;
 mod overview;

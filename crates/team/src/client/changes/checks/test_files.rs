@@ -1,4 +1,4 @@
-//! How ecosystems name their test files, and how they skip a test (`docs/reference/prompts.md`,
+//! How ecosystems name their test files, and how they skip a test (`docs/panels/reference/prompts.md`,
 //! "Computed facts").
 
 use git_quorum_core::charter::wildcard;

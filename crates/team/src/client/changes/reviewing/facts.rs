@@ -1,5 +1,5 @@
 //! What is computed about a change, because no reviewer can see it in the patch
-//! (`docs/reference/prompts.md`, "Computed facts"). A member's view and a panel's prompt have the same.
+//! (`docs/panels/reference/prompts.md`, "Computed facts"). A member's view and a panel's prompt have the same.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
