@@ -28,7 +28,7 @@ impl Outvotable {
     pub fn choice(&self) -> String {
         let members = with_and(&self.can_approve);
         let otherwise = if self.has_commit {
-            "or revise it, which drops its approvals, with `git quorum propose --replaces ID` on its branch"
+            "or revise it on its branch, which drops its approvals"
         } else {
             "or withdraw it"
         };
