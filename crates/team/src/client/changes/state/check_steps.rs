@@ -43,9 +43,8 @@ impl Session {
         }
         // `check` runs a member's own command as she types it.
         let id = proposal.short();
-        NextStep::words(format!(
-            "git quorum check {id} --name {name} --confine -- COMMAND"
-        ))
+        let command = format!("git quorum check {id} --name {name} --confine -- COMMAND");
+        NextStep::run("", &command)
     }
 
     /// Returns whether the member's tools would refuse to start a check of a proposal.
