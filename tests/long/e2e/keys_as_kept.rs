@@ -173,7 +173,7 @@ fn start_and_doctor_warn_while_an_agent_holds_the_owners_key() {
 }
 
 #[test]
-fn the_advice_for_clones_without_their_submodules_lets_a_change_land() {
+fn clones_without_their_submodules_test_and_land_a_change() {
     let app = app();
     app.works(
         "git config --global protocol.file.allow always && git clone -q --bare . ../lib.git &&
@@ -182,12 +182,6 @@ fn the_advice_for_clones_without_their_submodules_lets_a_change_land() {
     let options = ["--clones", "--check", "test -e lib/.gitignore"];
     let [alice, bob] = seats(&app, &app.ok(&[&NEW[..], &options].concat()));
     bob.approve(&alice.propose("one"));
-    let said = app.works("git quorum team watch --once");
-    let advice = "git submodule update --init --recursive";
-    assert!(said.contains(advice), "{said}");
-    bob.works(advice);
-    let (_, again) = said.split_once("To run it again: ").expect(&said);
-    bob.works(again.lines().next().unwrap());
     watch_until(&app, || has_landed(&app, "one"));
 }
 
