@@ -319,8 +319,8 @@ fn sentences(note: &Note) -> String {
             rejected.short()
         ),
         Note::OneUser => {
-            "Every program that runs as your user can sign with all of these keys. \
-             To keep the members apart, let each make its own key: git quorum team new --help"
+            "Every program that runs as your user can sign with those of these keys that have no \
+             passphrase. To keep the members apart, let each make its own key: git quorum team new --help"
                 .to_owned()
         }
         Note::NeedsGate => {

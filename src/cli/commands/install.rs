@@ -169,7 +169,7 @@ fn server_text(installed: &InstalledServer) -> String {
     let landing = if installed.auto_land {
         "automatically"
     } else {
-        "when a member pushes them, as `git quorum land` does"
+        "when a watcher or `git quorum land` pushes them"
     };
     format!(
         "The gate is in place in {place}: {effect}.\n{details}\n\

@@ -68,7 +68,7 @@ fn assert_never_called_approved(seat: &Seat, batch: EntryId) {
     }
     let report = seat.run(&["audit"]).out;
     assert!(report.contains("approved 2 of 4 changes"), "{report}");
-    let table = seat.run(&["audit", "--format", "csv"]).out;
+    let table = seat.works(r"git quorum audit --format csv | tr -d '\r'");
     let approved_by_ann = table.lines().filter(|it| it.contains(",\"ann\","));
     assert_eq!(approved_by_ann.count(), 2, "{table}");
     let report: Value = serde_json::from_str(&seat.run(&["audit", "--json"]).out).unwrap();

@@ -91,6 +91,12 @@ pub(super) fn authors_of<'a>(
     }
 }
 
+/// Returns whether the author line of a commit has exactly the name of a change's proposer. An agent's
+/// worktree has its own name, but keeps its owner's address.
+pub(super) fn names_proposer(author: &str, proposer: &str) -> bool {
+    author.split('<').next().map(str::trim) == Some(proposer)
+}
+
 /// Returns whether the author line of a commit seems to name a member: as its name or the local part
 /// of its address, or as a word of those. The number of a new key does not count.
 pub(super) fn names_member(author: &str, member: &MemberName) -> bool {
@@ -168,6 +174,12 @@ mod tests {
         for author in ["Joanna <anna@x.org>", "Ben <ben@ann.org>", ""] {
             assert!(!names_member(author, &ann), "{author}");
         }
+    }
+
+    #[test]
+    fn an_agent_with_its_owners_address_is_known_by_its_name() {
+        assert!(names_proposer("coder <ann@x.org>", "coder"));
+        assert!(!names_proposer("Ann Lee <coder@x.org>", "coder"));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::approvers::{ApprovalBasis, Approvers};
-use super::authors::{authors_of, names_member};
+use super::authors::{authors_of, names_member, names_proposer};
 use super::record::ChangeRecord;
 
 /// A person other than the authors who approved a change before it came in.
@@ -41,7 +41,8 @@ pub(super) fn signers(record: &ChangeRecord, tally: &Tally, id: EntryId) -> Vec<
         let name = member.name.to_string();
         let mut listed = record.approvers.people.iter();
         if listed.any(|it| it.name == name && it.basis == ApprovalBasis::Signed) {
-            let mut git_authors = record.git_authors.iter();
+            let git_authors = record.git_authors.iter();
+            let mut git_authors = git_authors.filter(|it| !names_proposer(it, &record.author));
             found.push(OtherPerson {
                 name,
                 basis: ApprovalBasis::Signed,
