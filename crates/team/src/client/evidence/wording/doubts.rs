@@ -1,21 +1,24 @@
 //! Why a decision does not count as approved, and what the members can do about that.
 
+use git_quorum_audit::Violation;
 use git_quorum_audit::doubts::{Doubt, DoubtKind};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{and_more, with_and};
 
 use super::phrases;
-use super::violations::violation;
+use super::violations::{differs, violation};
 use crate::client::evidence::findings::model::DoubtFacts;
 use crate::client::evidence::unexplained::MoveContent;
 
 pub(super) fn sentence(facts: &DoubtFacts, fails: bool) -> String {
     let doubt = &facts.doubt;
-    if fails && doubt.kind() == DoubtKind::Unread {
-        return violation(&doubt.into());
-    }
+    let cause = match Violation::from(doubt) {
+        Violation::DecisionDiffers { field, .. } => format!("; {}", differs(field)),
+        unread if fails => return violation(&unread),
+        _ => String::new(),
+    };
     format!(
-        "decision {} on {} {}: {}",
+        "decision {} on {} {}: {}{cause}",
         doubt.decision.short(),
         doubt.name.short(),
         doubt.kind().words(),
