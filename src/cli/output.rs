@@ -6,6 +6,7 @@
 
 use std::io::Write as _;
 use std::process::ExitCode;
+use std::sync::{Mutex, PoisonError};
 
 use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
@@ -34,8 +35,9 @@ pub struct Reply {
     receipt: Option<Box<Receipt>>,
 }
 
-/// What a command records once its whole output was written.
-struct Receipt(Box<dyn FnOnce() + Send>);
+/// What a command records once its whole output was written. The mutex keeps a reply `Sync` and
+/// unwind safe, as it was released.
+struct Receipt(Mutex<Box<dyn FnOnce() + Send>>);
 
 impl std::fmt::Debug for Receipt {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -287,7 +289,7 @@ pub(super) fn after_delivery(
     mut answer: CommandResult,
     record: impl FnOnce() + Send + 'static,
 ) -> CommandResult {
-    *receipt_of(&mut answer) = Some(Box::new(Receipt(Box::new(record))));
+    *receipt_of(&mut answer) = Some(Box::new(Receipt(Mutex::new(Box::new(record)))));
     answer
 }
 
@@ -314,7 +316,10 @@ pub fn render(command: &str, mut answer: CommandResult, as_json: bool) -> ExitCo
     if written.is_ok()
         && let Some(receipt) = receipt
     {
-        (receipt.0)();
+        receipt
+            .0
+            .into_inner()
+            .unwrap_or_else(PoisonError::into_inner)();
     }
     // A reader that went away (`| head`) is no failure of the command.
     match written {
