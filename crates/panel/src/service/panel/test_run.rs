@@ -23,8 +23,8 @@ const RUNNER_NOTE: &str =
     " The runner may have reused build output and test results of earlier runs.";
 
 pub(super) enum TestRun {
-    InFixedDirectory(WarmRun),
-    InNewDirectory(NewDirectoryRun),
+    InFixedDirectory(Box<WarmRun>),
+    InNewDirectory(Box<NewDirectoryRun>),
 }
 
 pub(super) struct NewDirectoryRun {

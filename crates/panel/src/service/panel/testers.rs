@@ -157,12 +157,12 @@ impl Testers {
         }
         let is_approved = tally.is_reviewed(proposal);
         let (command, cache) = self.cached(session, (tester, check), is_approved)?;
-        Ok(TestRun::InNewDirectory(NewDirectoryRun {
+        Ok(TestRun::InNewDirectory(Box::new(NewDirectoryRun {
             check: CheckRun::on_proposal(session, proposal, check, command, &self.logs)?,
             cache,
             keeps_cache: is_approved && !self.is_confined(tester),
             keeping: self.keeping(tester),
-        }))
+        })))
     }
 
     /// Prepares a run on the head of a pull request. After an update from the branch, the head has
@@ -195,12 +195,12 @@ impl Testers {
         }
         let is_approved = tally.is_reviewed(proposal);
         let (command, cache) = self.cached(session, (tester, check), is_approved)?;
-        Ok(TestRun::InNewDirectory(NewDirectoryRun {
+        Ok(TestRun::InNewDirectory(Box::new(NewDirectoryRun {
             check: CheckRun::on_commit(&session.repo, head, check, command, &self.logs)?,
             cache,
             keeps_cache: is_approved && !self.is_confined(tester),
             keeping: self.keeping(tester),
-        }))
+        })))
     }
 
     /// Prepares a run on the value of the main branch. Unless it `must_run`, a fixed directory may
@@ -224,12 +224,12 @@ impl Testers {
             );
         }
         let (command, cache) = self.cached(session, (tester, check), true)?;
-        Ok(TestRun::InNewDirectory(NewDirectoryRun {
+        Ok(TestRun::InNewDirectory(Box::new(NewDirectoryRun {
             check: CheckRun::on_commit(&session.repo, commit, check, command, &self.logs)?,
             cache,
             keeps_cache: true,
             keeping: self.keeping(tester),
-        }))
+        })))
     }
 
     /// Prepares a run in a fixed directory. `id` begins the name of its log.
@@ -252,7 +252,7 @@ impl Testers {
             Tested::Proposal { .. } => main_branch(session)?.map(|main| main.commit),
         };
         let confinement = (self.isolation.clone(), tester.read.clone());
-        Ok(TestRun::InFixedDirectory(WarmRun {
+        Ok(TestRun::InFixedDirectory(Box::new(WarmRun {
             directories: self.directories(name, check)?,
             main_tree: main.map(|commit| objects.tree_of(commit)).transpose()?,
             log: create_log(
@@ -270,7 +270,7 @@ impl Testers {
             checkout,
             tested,
             panel: self.panel.clone(),
-        }))
+        })))
     }
 
     /// Returns the directories of a check. Each tester has its own, because one may have secrets.

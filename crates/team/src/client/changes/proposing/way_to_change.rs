@@ -378,14 +378,14 @@ impl Way<'_> {
             self.propose_command(false, self.branch.unproposed)
         );
         let name = shell_word(&self.branch.name);
-        let wait = if self.session.is_author_of_panel() {
-            " --wait"
+        let propose = if self.session.is_author_of_panel() {
+            "git quorum propose --wait"
         } else {
-            ""
+            "git quorum propose"
         };
         let words = format!(
             "it is below the top of {name}, so stage the fix there with git add, then\n\
-             if the change above it has the fix, make both one: git quorum propose{wait} --replaces {}",
+             if the change above it has the fix, make both one: {propose} --replaces {}",
             self.change.change_id.short()
         );
         Ok(NextStep::run(&words, &command))

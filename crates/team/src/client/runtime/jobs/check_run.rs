@@ -34,7 +34,7 @@ pub struct CheckRun {
     prepared: Prepared,
     commit: Oid,
     /// Fetches what the files lack. `None` if the run is on no proposal.
-    files: Option<Box<CheckFiles>>,
+    files: Option<CheckFiles>,
     /// `None` if the run is on no proposal.
     second_opinion: Option<SecondOpinion>,
     /// Set when the first run has failed, before the runs that confirm it.
@@ -74,7 +74,7 @@ impl CheckRun {
                 SecondOpinion::on(session, proposal, name)?.with_files(files.clone()),
             ),
             commit: files.proposed,
-            files: Some(Box::new(files)),
+            files: Some(files),
             log: create_log(&session.repo, logs, &log_name, &command)?,
             command,
         })
