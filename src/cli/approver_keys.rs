@@ -36,7 +36,7 @@ struct NewKey {
 impl ApproverKeys {
     pub fn new(args: &PassphraseArgs) -> Self {
         Self {
-            asks: !args.no_passphrase && terminal::has_person(),
+            asks: !args.no_passphrase && shell::has_person(),
             made: Arc::default(),
         }
     }

@@ -98,6 +98,11 @@ pub fn is_json() -> bool {
     IS_JSON.get() == Some(&true)
 }
 
+/// Returns whether a person both types and reads. A script or an agent has a pipe on at least one side.
+pub fn has_person() -> bool {
+    environment::has_terminal() && io::stdout().is_terminal() && !is_json()
+}
+
 /// Returns whether a person reads the output. She can scroll, so no patch needs to be cut for her.
 pub fn is_read_on_terminal() -> bool {
     // Under `git -p`, Git has put its pager between this program and the terminal.

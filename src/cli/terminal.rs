@@ -1,21 +1,16 @@
 //! Asks the person at the terminal.
 
-use std::io::{self, IsTerminal as _, Write as _};
+use std::io::{self, Write as _};
 
 use git_quorum_repository::interrupt::EchoGuard;
 use git_quorum_team::client::{Code, Error, Result};
 use rustix::termios::{QueueSelector, tcflush};
 use zeroize::Zeroizing;
 
-use super::{environment, progress, shell};
+use super::progress;
 
 /// How often she may try to type one new passphrase twice.
 const ATTEMPTS: usize = 3;
-
-/// Returns whether a person both types and reads. A script or an agent has a pipe on at least one side.
-pub fn has_person() -> bool {
-    environment::has_terminal() && io::stdout().is_terminal() && !shell::is_json()
-}
 
 /// Asks a question that only "y" or "yes" confirms.
 #[cfg_attr(

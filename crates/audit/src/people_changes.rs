@@ -10,7 +10,6 @@ use git_quorum_core::ledger::{Entry, Statement, Verdict};
 
 use super::grounds::DecidingVotes;
 use super::judgements::judging;
-use super::second_person::{changed_safeguards, second_people};
 
 /// What a charter changes about one member.
 #[derive(Debug, Clone)]
@@ -89,26 +88,10 @@ pub fn people_changes(tally: &Tally, id: EntryId) -> Vec<PeopleChange> {
     changes
 }
 
-/// Returns whether a statement approves a change of people or of a safeguard, and its member is one
-/// of the people whose consent that needs.
-pub fn is_consent(tally: &Tally, member: &MemberName, statement: &Statement) -> bool {
-    let Statement::Review(review) = statement else {
-        return false;
-    };
-    let Some((before, after)) = base_and_proposed(tally, review.proposal) else {
-        return false;
-    };
-    if review.verdict != Verdict::Approve {
-        return false;
-    }
-    if second_people(before).iter().any(|it| it.name == *member)
-        && !changed_safeguards(before, after).is_empty()
-    {
-        return true;
-    }
+/// Returns whether a member holds a rule that only people hold under `before`.
+pub(super) fn holds_rule_of_people(before: &Charter, after: &Charter, member: &MemberName) -> bool {
     let rules = rules_of_people(before, after);
     rules.iter().any(|it| it.before.contains(member))
-        && !people_changes(tally, review.proposal).is_empty()
 }
 
 /// Returns what has changed about a member, with the former holders of each rule that this affects.

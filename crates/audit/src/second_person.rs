@@ -6,10 +6,12 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::{Charter, Condition, Member, MemberName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
-use git_quorum_core::ledger::Statement;
+use git_quorum_core::ledger::{Statement, Verdict};
 
 use super::judgements::judging;
-use super::people_changes::{base_and_proposed, consenting, is_person};
+use super::people_changes::{
+    base_and_proposed, consenting, holds_rule_of_people, is_person, people_changes,
+};
 
 /// A part of the charter whose change needs two people.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,6 +69,27 @@ impl MissingConsent {
                 |it| matches!(it, Statement::Review(review) if review.proposal == self.charter),
             )
     }
+}
+
+/// Returns whether a statement approves a change of people or of a safeguard, and its member is one
+/// of the people whose consent that needs.
+pub fn is_consent(tally: &Tally, member: &MemberName, statement: &Statement) -> bool {
+    let Statement::Review(review) = statement else {
+        return false;
+    };
+    let Some((before, after)) = base_and_proposed(tally, review.proposal) else {
+        return false;
+    };
+    if review.verdict != Verdict::Approve {
+        return false;
+    }
+    if second_people(before).iter().any(|it| it.name == *member)
+        && !changed_safeguards(before, after).is_empty()
+    {
+        return true;
+    }
+    holds_rule_of_people(before, after, member)
+        && !people_changes(tally, review.proposal).is_empty()
 }
 
 /// Returns the holders of the rules that ask every change for a second person. Empty if no rule does.

@@ -6,7 +6,6 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Verdict};
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_team::client::changes::reviewing::earlier_changes::note_on_unseen_rejection;
-use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
 use git_quorum_team::client::changes::reviewing::remark::Place;
 use git_quorum_team::client::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
@@ -22,9 +21,8 @@ use serde::Serialize;
 
 use super::next::ListedTask;
 use super::next_task::NextInLoop;
-use super::trial::TrialArgs;
+use super::trial::{TrialArgs, say_if_no_review_is_needed};
 use crate::cli::notes::{add_new, describe};
-use crate::cli::output::note_if_possible;
 use crate::cli::panel::{self, PageReview, ProgramReview};
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::remark_args::{RemarkArgs, check_text_at, echo};
@@ -33,7 +31,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, Failure, Reply, terminal, texts};
+use crate::cli::{CommandResult, Failure, Reply, texts};
 
 /// Review changes in your browser, or sign a verdict and push.
 ///
@@ -241,7 +239,7 @@ fn open_page(args: ReviewArgs) -> CommandResult {
         || !judgement.evidence.is_empty()
         || judgement.remarks.are_given();
     let amends = approval.anyway || approval.overrides || !approval.overrule.is_empty();
-    if has_words || amends || !terminal::has_person() {
+    if has_words || amends || !shell::has_person() {
         let message = "A verdict is required: --approve, --reject, --abstain, --run or --with.";
         let hint = "add one; a person at a terminal can run `git quorum review` alone, to review in \
                     her browser";
@@ -379,18 +377,6 @@ pub fn judge(
     let in_loop = NextInLoop::of(&session, &member);
     let reviewed = Reviewed::of(answers, remarks, in_loop.task.clone())?;
     Ok(in_loop.end(reply(reviewed.notes(notes), Reviewed::text, never)?))
-}
-
-/// Says so before any work begins, if a change has landed, is rejected, or has its approvals.
-pub fn say_if_no_review_is_needed(
-    session: &Session,
-    proposal: EntryId,
-    member: Option<&MemberName>,
-) -> Result<(), Failure> {
-    if let Some(sentence) = why_no_review(session, &session.view(proposal)?, member) {
-        note_if_possible(sentence);
-    }
-    Ok(())
 }
 
 /// Returns what a member should know about an approval that she has just signed.

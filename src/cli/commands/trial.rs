@@ -2,15 +2,19 @@
 
 use std::ffi::OsString;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote;
+use git_quorum_team::client::Session;
+use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
 use git_quorum_team::client::runtime::jobs::{Trial, Tried, try_confined, try_proposal};
 
-use super::review::say_if_no_review_is_needed;
+use crate::cli::output::note_if_possible;
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::reply;
 use crate::cli::run_options::{TIMEOUT, check_options, host, trial_options};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, confining, shell};
+use crate::cli::{CommandResult, Failure, confining, shell};
 
 /// Run a command on a proposal, merged with its branch.
 ///
@@ -107,4 +111,16 @@ fn text_of(tried: &Tried) -> String {
         text.push_str(&format!(", without {}", tried.lacking));
     }
     format!("{text}, in {}", quote::path(&tried.folder))
+}
+
+/// Says so before any work begins, if a change has landed, is rejected, or has its approvals.
+pub fn say_if_no_review_is_needed(
+    session: &Session,
+    proposal: EntryId,
+    member: Option<&MemberName>,
+) -> Result<(), Failure> {
+    if let Some(sentence) = why_no_review(session, &session.view(proposal)?, member) {
+        note_if_possible(sentence);
+    }
+    Ok(())
 }

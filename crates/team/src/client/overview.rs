@@ -1,7 +1,7 @@
 //! The state of the ledger here, and of one proposal.
 
 use git_quorum_audit::account::notices::is_for_accounts;
-use git_quorum_audit::people_changes::is_consent;
+use git_quorum_audit::second_person::is_consent;
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::{Evidence, Opinion, RoundReport, Subject, own_tips};
 use git_quorum_core::id::{EntryId, Oid};

@@ -18,7 +18,6 @@ pub mod actions {
     pub use crate::client::changes::proposing::propose;
     pub use crate::client::changes::reviewing::comment;
     pub use crate::client::changes::reviewing::response::ProposalAnswer;
-    pub use crate::client::changes::reviewing::review;
     pub use crate::client::charter::propose as charter;
     pub use crate::client::charter::upgrade;
     pub use crate::client::evidence::checkpoint;
@@ -34,6 +33,14 @@ pub mod actions {
     pub use crate::client::setup::spot_checks;
     pub use crate::client::setup::switch_ledger as succeed;
     pub use crate::client::setup::team;
+
+    /// Judging a proposal, and withdrawing one's own.
+    pub mod review {
+        pub use crate::client::changes::reviewing::review::*;
+        pub use crate::client::changes::reviewing::whole_review::{
+            review, review_anyway, review_with,
+        };
+    }
 
     /// Syncing once, and waiting for a proposal.
     pub mod sync {

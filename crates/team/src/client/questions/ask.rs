@@ -9,7 +9,8 @@ use serde::Serialize;
 
 use crate::client::answer::Answer;
 use crate::client::changes::proposing::draft::approve;
-use crate::client::changes::proposing::propose::{Proposed, check_title};
+use crate::client::changes::proposing::propose::Proposed;
+use crate::client::changes::proposing::propose_request::check_title;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::state::status::{is_pending, open_changes};
 use crate::client::design::is_topic;

@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::Branch;
-use super::propose::{Target, implied_ref};
+use super::implied_ref::implied_ref;
+use super::propose_request::Target;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::progress::{Progress, Stage};
 use crate::client::changes::state::proposal::ProposalView;

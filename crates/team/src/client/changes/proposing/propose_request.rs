@@ -2,6 +2,9 @@
 
 use git_quorum_core::id::EntryId;
 
+use crate::client::Code;
+use crate::client::error::{Error, Result};
+
 /// What to propose.
 #[derive(Debug, Clone)]
 pub struct Propose {
@@ -97,4 +100,14 @@ pub struct ProposeOptions {
     /// Whether the commits at the top of the branch are a new change, whatever they are like.
     #[doc(hidden)]
     pub is_new: bool,
+}
+
+/// Refuses a title of blanks: reviewers would see an empty line.
+pub(crate) fn check_title(title: &str) -> Result<()> {
+    if title.trim().is_empty() {
+        let message = "The title is empty, so reviewers could not tell what is proposed.";
+        let next = "say in a line what changes: -m TITLE";
+        return Err(Error::new(Code::BadInput, message).hint(next));
+    }
+    Ok(())
 }

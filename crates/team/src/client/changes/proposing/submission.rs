@@ -15,8 +15,9 @@ use super::approvers::check_can_be_approved;
 use super::before_push::{Cleared, clear_for_push};
 use super::branch_claim::claim_target;
 use super::footing::{Unsigned, has_public_stacks, note_on_stacking};
-use super::propose::{Submitted, check_title, implied_ref, may_merge_unasked};
-use super::propose_request::{Propose, ProposeOptions, Target};
+use super::implied_ref::{implied_ref, may_merge_unasked};
+use super::propose_request::{Propose, ProposeOptions, Target, check_title};
+use super::proposed::Submitted;
 use super::proposed_value::{
     Order, Prepared, approve_own, find_existing, override_own, withdraw_once,
 };

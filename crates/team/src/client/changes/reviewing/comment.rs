@@ -7,16 +7,16 @@ use super::remark_check::CheckedRemark;
 use super::response::ProposalAnswer;
 use super::review::ReviewOptions;
 use super::whole_review::{WholeReview, sign_review};
+use crate::client::Note;
 use crate::client::answer::Answer;
-use crate::client::error::{Error, Result};
+use crate::client::error::Result;
 use crate::client::session::writer::Writer;
-use crate::client::{Code, NextStep, Note};
 
 /// Adds a comment and pushes. Repeating the last comment on a proposal adds nothing.
 ///
 /// # Errors
-/// [`Code::WouldNotCount`] if the format version of the ledger has no comments, and
-/// [`Code::BadInput`] if the text is blank.
+/// [`WouldNotCount`](crate::client::Code::WouldNotCount) if the format version of the ledger has no comments, and
+/// [`BadInput`](crate::client::Code::BadInput) if the text is blank.
 pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalAnswer>> {
     comment_with_remarks(writer, comment, Vec::new())
 }
@@ -56,27 +56,4 @@ pub fn comment_with_remarks(
         )));
     }
     Ok(answer)
-}
-
-/// Fails if the format version of the ledger has no comments.
-pub(super) fn check_has_comments(writer: &Writer) -> Result<()> {
-    let version = writer.session().charter()?.1.version();
-    if version.has_comments {
-        return Ok(());
-    }
-    let message = format!(
-        "This ledger has format version {}, which has no comments. Say it in a review, or propose \
-         an upgrade.",
-        version.number
-    );
-    Err(Error::new(Code::WouldNotCount, message).next(NextStep::ProposeUpgrade))
-}
-
-/// Returns whether the member has made this comment, and nobody else has commented since.
-pub(super) fn is_repeated(writer: &Writer, comment: &Comment) -> bool {
-    let earlier = writer.session().loaded.tally.comments(comment.proposal);
-    let newest_first = earlier.iter().rev();
-    newest_first
-        .take_while(|(entry, _)| entry.member == *writer.member())
-        .any(|(_, own)| own.text == comment.text)
 }

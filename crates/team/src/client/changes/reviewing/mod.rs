@@ -7,6 +7,7 @@ pub mod changed_below;
 pub(crate) mod cited_answers;
 pub mod cited_lines;
 pub mod comment;
+mod comment_checks;
 pub mod comments;
 pub mod commit_messages;
 mod compared;

@@ -1,19 +1,18 @@
-//! Judging a proposal, and withdrawing one's own.
+//! Checks a verdict on a proposal before `whole_review` signs it, and withdraws one's own.
 
-use git_quorum_audit::people_changes::is_consent;
+use git_quorum_audit::second_person::is_consent;
 use git_quorum_core::charter::ProposedCharter;
 use git_quorum_core::consensus::{ConditionKind, Draft, State, Tally, parents_for};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Comment, Review, Statement, Verdict, Withdraw};
 
-use super::comment::is_repeated;
+use super::comment_checks::is_repeated;
 use super::last_word::check_may_still_count;
 pub use super::overruling::ReviewOptions;
 use super::overruling::amendments;
 use super::response::ProposalAnswer;
 use super::show::charter_difference;
 use super::shown_rejections::ShownRejections;
-use super::whole_review::sign_review;
 use super::withdrawn::check_not_withdrawn;
 use crate::client::answer::Answer;
 use crate::client::changes::proposing::approvers::check_not_earlier_author;
@@ -23,55 +22,6 @@ use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-
-/// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
-/// nothing.
-///
-/// An approval needs all objects of the proposal, which must be what the proposal says. It is
-/// refused when another proposal was decided for the same slot, and when the author has withdrawn
-/// the proposal ([`Code::Withdrawn`]). It is also refused when the member has taken its approval
-/// back twice ([`Code::TakenBack`]). To approve a change of the charter, `seen` must hold the
-/// first digits of the digest that comes with the changes ([`Code::NotSeen`]).
-///
-/// Under a charter with objections, it is refused while another member objects ([`Code::Objected`]).
-///
-/// The rejection of a forge proposal also rejects the proposals of the same request that the member
-/// has approved. An owner then waits up to 30 seconds for the voters, and signs a veto.
-pub fn review(
-    writer: &mut Writer,
-    review: Review,
-    seen: Option<&str>,
-) -> Result<Answer<ProposalAnswer>> {
-    let options = ReviewOptions {
-        seen: seen.map(str::to_owned),
-        ..ReviewOptions::default()
-    };
-    review_with(writer, review, &options)
-}
-
-/// The same as [`review()`], also for an approval of a proposal that its author has withdrawn, or
-/// to which a member objects.
-pub fn review_anyway(
-    writer: &mut Writer,
-    review: Review,
-    seen: Option<&str>,
-) -> Result<Answer<ProposalAnswer>> {
-    let options = ReviewOptions {
-        seen: seen.map(str::to_owned),
-        anyway: true,
-        ..ReviewOptions::default()
-    };
-    review_with(writer, review, &options)
-}
-
-/// The same as [`review()`], and an approval can overrule objections or override the quorum.
-pub fn review_with(
-    writer: &mut Writer,
-    review: Review,
-    options: &ReviewOptions,
-) -> Result<Answer<ProposalAnswer>> {
-    sign_review(writer, review.into(), options)
-}
 
 /// A verdict that may be signed.
 pub(super) struct CheckedVerdict {

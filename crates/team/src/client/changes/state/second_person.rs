@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use git_quorum_audit::authors::{Authors, sources};
 use git_quorum_audit::grounds::approval_in;
-use git_quorum_audit::second_person::{MissingConsent, second_people};
+use git_quorum_audit::second_person::{MissingConsent, Safeguard, second_people};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{Tally, own_tips};
 use git_quorum_core::id::EntryId;
@@ -13,7 +13,6 @@ use git_quorum_core::ledger::{Entry, Statement};
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::{counted, with_or};
 
-use crate::client::evidence::wording::rules::missing_consent;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
 use crate::client::{Note, Result};
@@ -29,6 +28,20 @@ pub(crate) fn consents_due(tally: &Tally, member: &MemberName) -> Vec<MissingCon
     due.retain(|it| it.asks(tally, member));
     due.reverse();
     due
+}
+
+/// Says who has changed which safeguards. Has no full stop.
+pub(crate) fn missing_consent(missing: &MissingConsent) -> String {
+    let changed = with_and(missing.changed.iter().map(|it| match it {
+        Safeguard::Checks => "the checks",
+        Safeguard::Approvers => "the approvers",
+        Safeguard::Overriders => "who may override",
+    }));
+    if missing.consenting.is_empty() {
+        return format!("no approver has agreed to this change of {changed}");
+    }
+    let people = with_and(&missing.consenting);
+    format!("only {people} agreed to this change of {changed}")
 }
 
 /// Tells whoever has changed a safeguard alone that a second person must consent.

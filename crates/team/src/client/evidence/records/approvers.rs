@@ -14,6 +14,24 @@ use crate::client::changes::reviewing::request_versions::{
 };
 use crate::client::evidence::facts::{ProposalFacts, ReviewFact};
 
+/// A person other than the authors who approved a change before it came in.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct OtherPerson {
+    /// A member if the approval is signed, and otherwise a login.
+    pub name: String,
+    /// How the ledger knows of the approval.
+    pub basis: ApprovalBasis,
+    /// Whether only the author has vouched for this member's key, so that it may be the author's
+    /// own. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_vouched_by_author: bool,
+    /// Whether a commit of the change seems to name this member as its author. Agents often commit
+    /// under their owners' names, so that proves nothing. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_git_author: bool,
+}
+
 /// Who approved a change. An objector whose findings were accepted or dismissed is not among them.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
 #[non_exhaustive]

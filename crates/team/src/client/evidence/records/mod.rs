@@ -35,11 +35,12 @@ pub mod testimony;
 pub use super::applied_rule::AppliedRule;
 pub use super::merges::commits::RequestFact;
 pub use crate::client::changes::reviewing::findings::Finding;
-pub use approvers::{ApprovalBasis, Approvers, ModelApproval, PersonApproval, Rejection};
+pub use approvers::{
+    ApprovalBasis, Approvers, ModelApproval, OtherPerson, PersonApproval, Rejection,
+};
 pub use checks::{CheckOutcome, CheckRecord};
 pub use defects::{KnownDefect, LineNow};
 pub use git_quorum_audit::doubts::DoubtKind;
 pub use git_quorum_audit::evidence_line::NoCi;
 pub use maintainers::{Maintainer, MaintainerList};
-pub use other_people::OtherPerson;
 pub use record::{ChangeException, ChangeRecord, ChangeState, ExceptionKind, Quorum, Weight};

@@ -5,30 +5,10 @@ use git_quorum_audit::persons::other_persons;
 use git_quorum_audit::vouchers::has_other_voucher;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
-use schemars::JsonSchema;
-use serde::Serialize;
 
-use super::approvers::{ApprovalBasis, Approvers};
+use super::approvers::{ApprovalBasis, Approvers, OtherPerson};
 use super::authors::{authors_of, names_member, names_proposer};
 use super::record::ChangeRecord;
-
-/// A person other than the authors who approved a change before it came in.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-#[non_exhaustive]
-pub struct OtherPerson {
-    /// A member if the approval is signed, and otherwise a login.
-    pub name: String,
-    /// How the ledger knows of the approval.
-    pub basis: ApprovalBasis,
-    /// Whether only the author has vouched for this member's key, so that it may be the author's
-    /// own. Absent if not.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_vouched_by_author: bool,
-    /// Whether a commit of the change seems to name this member as its author. Agents often commit
-    /// under their owners' names, so that proves nothing. Absent if not.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_git_author: bool,
-}
 
 /// Returns the members among them. `id` must be decided.
 pub(super) fn signers(record: &ChangeRecord, tally: &Tally, id: EntryId) -> Vec<OtherPerson> {

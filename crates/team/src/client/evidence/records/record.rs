@@ -9,10 +9,9 @@ use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::approvers::{Approvers, Rejection};
+use super::approvers::{Approvers, OtherPerson, Rejection};
 use super::checks::{AuthorsPass, CheckOutcome, CheckRecord};
 use super::defects::{KnownDefect, by_line};
-use super::other_people::OtherPerson;
 use crate::client::evidence::applied_rule::AppliedRule;
 use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
 use crate::client::session::witnesses::Claim;

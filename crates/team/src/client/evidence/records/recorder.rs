@@ -9,14 +9,14 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::time::rfc3339;
 
-use super::approvers::{ApprovalBasis, Approvers, author_as_member, rejections};
+use super::approvers::{ApprovalBasis, Approvers, OtherPerson, author_as_member, rejections};
 use super::authors::{add_author, add_authors_of_commits, co_authors, git_author};
 use super::checks::{AuthorsPass, checks_of};
 use super::commits::Commits;
 use super::defects::{blocking_findings, known_defects};
 use super::exceptions;
 use super::observations::{Observations, Observed, observations_on};
-use super::other_people::{self, OtherPerson};
+use super::other_people;
 use super::record::{ChangeRecord, ChangeState, ForgeCommit, Quorum};
 use super::testimony::Testimony;
 use crate::client::changes::checks::by_hand::command_of;

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use git_quorum_audit::approval_changes::{ApprovalChange, Approved};
 use git_quorum_audit::people_changes::{PeopleChange, PeopleChangeKind};
-use git_quorum_audit::second_person::{MissingConsent, Safeguard};
 use git_quorum_audit::weakening::RuleChange;
 use git_quorum_core::charter::{Charter, Condition, RefName};
 use git_quorum_repository::quote::{Untrusted, first_few};
@@ -13,6 +12,7 @@ use git_quorum_repository::wording::{
 };
 
 use crate::client::changes::checks::by_hand::command_of;
+use crate::client::changes::state::second_person::missing_consent;
 use crate::client::evidence::findings::model::CharterOverride;
 
 /// How many refs and how many conditions a summary names.
@@ -176,20 +176,6 @@ pub(super) fn phrase(change: &RuleChange) -> String {
         }
         RuleChange::Policy => "gives a member override, or ends objections".to_owned(),
     }
-}
-
-/// Says who has changed which safeguards. Has no full stop.
-pub(crate) fn missing_consent(missing: &MissingConsent) -> String {
-    let changed = with_and(missing.changed.iter().map(|it| match it {
-        Safeguard::Checks => "the checks",
-        Safeguard::Approvers => "the approvers",
-        Safeguard::Overriders => "who may override",
-    }));
-    if missing.consenting.is_empty() {
-        return format!("no approver has agreed to this change of {changed}");
-    }
-    let people = with_and(&missing.consenting);
-    format!("only {people} agreed to this change of {changed}")
 }
 
 fn approval_phrase(change: &ApprovalChange) -> String {
