@@ -11,7 +11,7 @@ use git_quorum_core::consensus::{Tally, own_tips};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Entry, Statement};
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_repository::wording::{counted, with_or};
+use git_quorum_repository::wording::{counted, with_and, with_or};
 
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
