@@ -2,7 +2,6 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::charter::limits::COMMAND_BYTES;
-use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Verdict};
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_team::client::changes::reviewing::earlier_changes::note_on_unseen_rejection;
