@@ -16,6 +16,7 @@ pub mod actions {
     pub use crate::client::changes::checks::check;
     pub use crate::client::changes::landing::land;
     pub use crate::client::changes::proposing::propose;
+    pub use crate::client::changes::review;
     pub use crate::client::changes::reviewing::comment;
     pub use crate::client::changes::reviewing::response::ProposalAnswer;
     pub use crate::client::charter::propose as charter;
@@ -33,14 +34,6 @@ pub mod actions {
     pub use crate::client::setup::spot_checks;
     pub use crate::client::setup::switch_ledger as succeed;
     pub use crate::client::setup::team;
-
-    /// Judging a proposal, and withdrawing one's own.
-    pub mod review {
-        pub use crate::client::changes::reviewing::review::*;
-        pub use crate::client::changes::reviewing::whole_review::{
-            review, review_anyway, review_with,
-        };
-    }
 
     /// Syncing once, and waiting for a proposal.
     pub mod sync {

@@ -247,7 +247,12 @@ fn the_advice_about_a_rejected_change_leads_to_its_branch_first() {
     assert_eq!(rejected["next"], "git switch work-code");
     for command in ["next", "status", "sync"] {
         let told = solo.works(&format!("git quorum {command}"));
-        assert!(!told.contains("quorum propose"), "{told}");
+        let after_switch = told.matches("git switch work-code && git quorum propose");
+        assert_eq!(
+            told.matches("quorum propose").count(),
+            after_switch.count(),
+            "{told}"
+        );
         assert_has(&told, "git switch work-code");
     }
 

@@ -307,6 +307,9 @@ impl Way<'_> {
             Replacement::MergedByHand { .. } | Replacement::Merged(_) if is_top || is_edited => {
                 self.propose("")
             }
+            Replacement::Revised if is_top && !self.branch.is_checked_out => {
+                self.propose("commit the revision after the switch, and before the last command")
+            }
             Replacement::Revised if is_top => {
                 let name = shell_word(&self.branch.name);
                 self.propose(&format!("commit the revision on {name}, then"))
