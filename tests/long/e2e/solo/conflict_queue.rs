@@ -257,11 +257,15 @@ fn the_advice_about_a_rejected_change_leads_to_its_branch_first() {
     }
 
     solo.works("git worktree add -q ../moved work-code");
-    assert_has(&solo.works("git quorum next"), "moved quorum next");
+    assert!(!solo.works("git quorum next").contains("code"));
+    assert_has(
+        &solo.works("git quorum status $(git rev-parse work-code)"),
+        "moved quorum next",
+    );
     let told = solo.works("rm -r ../moved && git quorum next");
     assert_eq!(solo.sh(command_in(&told, "git switch")).code, 6);
 
     let told = solo.works("git reset -q --hard work-draft && git quorum next");
-    solo.works(told.split('`').nth(1).unwrap());
+    solo.works(command_in(&told, "git quorum withdraw"));
     assert!(!solo.works("git quorum next").contains("code"));
 }

@@ -88,7 +88,10 @@ fn status_and_next_lead_back_to_the_branch_that_conflicts() {
     solo.works("git switch -q mine");
     for command in ["status", "next"] {
         let shown = solo.works(&format!("git quorum {command}"));
-        assert_has(&shown, &format!("git merge --no-ff {}", solo.main()));
+        assert_has(
+            &shown,
+            &format!("git merge --no-ff --no-edit {}", solo.main()),
+        );
         assert!(!shown.contains("--detach"), "{shown}");
     }
 }
