@@ -86,12 +86,9 @@ fn status_and_next_lead_back_to_the_branch_that_conflicts() {
     std::fs::write(hold.with_file_name("go"), "").unwrap();
     solo.wait(|| solo.works("git quorum status").contains("git switch mine"));
     solo.works("git switch -q mine");
-    for command in ["status", "next"] {
+    for (command, options) in [("status", "--no-ff"), ("next", "--no-ff --no-edit")] {
         let shown = solo.works(&format!("git quorum {command}"));
-        assert_has(
-            &shown,
-            &format!("git merge --no-ff --no-edit {}", solo.main()),
-        );
+        assert_has(&shown, &format!("git merge {options} {}", solo.main()));
         assert!(!shown.contains("--detach"), "{shown}");
     }
 }
