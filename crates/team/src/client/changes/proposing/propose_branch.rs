@@ -421,8 +421,14 @@ impl Planned {
 fn has_unsent_entries(writer: &Writer) -> bool {
     let loaded = &writer.session().loaded;
     let here = |name: &str| loaded.tips.get(name).copied();
-    // A value that cannot be read leads to a push, which reports the cause.
-    let there = |name: &str| writer.current(name).ok().flatten();
+    let there = |name: &str| match writer.remote_in_use() {
+        // A rehearsal has not asked the remote, and knows its lanes from the last fetch.
+        Some(remote) if writer.workspace().is_rehearsal() => {
+            here(&loaded.refs.incoming(remote, name))
+        }
+        // A value that cannot be read leads to a push, which reports the cause.
+        _ => writer.current(name).ok().flatten(),
+    };
     let member = writer.member();
     lane_end(&loaded.tally, member, here) != lane_end(&loaded.tally, member, there)
 }
