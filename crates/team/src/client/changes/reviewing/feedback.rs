@@ -16,6 +16,7 @@ use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::finding_state::Mark;
 use super::findings::SignedFinding;
 use super::remark::{Place, Remark};
 use super::request_versions::{SignedReview, comments_of_version, reviews_of_version};
@@ -209,7 +210,7 @@ fn due_messages(
         }
         if entry.member == *author {
             replies.extend(dag.find(entry.id));
-        } else {
+        } else if !only_marks_findings(&comment.text) {
             texts.push((entry, comment.proposal, None, &comment.text));
         }
     }
@@ -259,6 +260,11 @@ fn due_messages(
         });
     }
     Ok(messages)
+}
+
+/// Such a comment, as an owner's dismissal, is meant for the panel and asks nothing of the author.
+fn only_marks_findings(text: &str) -> bool {
+    text.lines().all(|line| Mark::parse(line).is_some())
 }
 
 /// Returns whether the text of a review is meant for the author. An agent's approval only says what
