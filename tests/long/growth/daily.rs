@@ -18,10 +18,22 @@ fn traced(seat: &Seat, line: &str) -> Run {
     run
 }
 
+/// A clone compares each decision with its commits once, when it first shows a later change. That is no
+/// daily work, but this clone was made without the program.
+fn compare_the_past(seat: &Seat) {
+    let status = seat.ok(&["status"]);
+    for list in ["lost", "waiting_for_authors"] {
+        for change in status[list]["shown"].as_array().unwrap() {
+            seat.ok(&["show", change["id"].as_str().unwrap()]);
+        }
+    }
+}
+
 /// Counts the work of each daily command, and the refs that Git reads in each fetch.
 fn work_of(team: &OldTeam) -> BTreeMap<String, usize> {
     let alice = &team.seats[0];
     alice.sync();
+    compare_the_past(alice);
     let mut work = BTreeMap::new();
     team.land_a_change(&mut |name, seat, line| {
         let run = traced(seat, line);
