@@ -133,8 +133,8 @@ fn rules_of_people<'a>(before: &'a Charter, after: &'a Charter) -> Vec<HeldRule<
         let mut later = after.rules().requirements.iter();
         let new = later.find(|it| it.name == old.name);
         rules.push(HeldRule {
-            before: holders_of(before, old),
-            after: new.map_or(BTreeSet::new(), |it| holders_of(after, it)),
+            before: names_of_holders(before, old),
+            after: new.map_or(BTreeSet::new(), |it| names_of_holders(after, it)),
         });
     }
     for threshold_of in [Charter::approval_of_changes, Charter::approval_of_charters] {
@@ -151,9 +151,8 @@ fn rules_of_people<'a>(before: &'a Charter, after: &'a Charter) -> Vec<HeldRule<
     rules
 }
 
-fn holders_of<'a>(charter: &'a Charter, rule: &Condition) -> BTreeSet<&'a MemberName> {
-    let holders = charter.members().iter().filter(|it| rule.by.include(it));
-    holders.map(|it| &it.name).collect()
+fn names_of_holders<'a>(charter: &'a Charter, rule: &Condition) -> BTreeSet<&'a MemberName> {
+    charter.holders_of(rule).map(|it| &it.name).collect()
 }
 
 /// Returns the members that have proposed or approved a charter, and have not changed their minds.

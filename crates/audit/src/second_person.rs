@@ -101,7 +101,7 @@ pub fn second_people(charter: &Charter) -> Vec<&Member> {
     }
     for rule in &charter.rules().requirements {
         if is_for_every_change(rule) && (rule.not_author || rule.count > 1) {
-            rules.push(holders(charter, rule));
+            rules.push(Vec::from_iter(charter.holders_of(rule)));
         }
     }
     rules.retain(|holders| holders.iter().copied().all(is_person));
@@ -133,16 +133,16 @@ pub fn command_without_consent<'a>(
     charter: EntryId,
     check: &MemberName,
 ) -> Option<&'a str> {
-    let present = command(&tally.dag().charter(charter)?.charter, check)?;
+    let present = tally.dag().charter(charter)?.charter.command_of(check)?;
     let mut agreed = Some(present);
     for (id, _) in tally.dag().lineage(charter) {
         if let Some((before, after)) = base_and_proposed(tally, id)
-            && command(before, check) != command(after, check)
+            && before.command_of(check) != after.command_of(check)
         {
             if MissingConsent::of(tally, id).is_none() {
                 break;
             }
-            agreed = command(before, check);
+            agreed = before.command_of(check);
         }
     }
     (agreed != Some(present)).then_some(present)
@@ -166,7 +166,7 @@ pub fn demands_two_people(charter: &Charter) -> bool {
     requirements.any(|rule| {
         is_for_every_change(rule)
             && rule.refs.is_empty()
-            && holders(charter, rule).into_iter().all(is_person)
+            && charter.holders_of(rule).all(is_person)
             && are_two(charter, rule.count, rule.not_author)
     })
 }
@@ -198,15 +198,10 @@ fn checks(charter: &Charter) -> Vec<Check<'_>> {
     let rules = charter.rules().checks.iter();
     let checks = rules.map(|rule| Check {
         rule,
-        testers: names(holders(charter, rule)),
-        command: command(charter, &rule.name),
+        testers: names(charter.holders_of(rule)),
+        command: charter.command_of(&rule.name),
     });
     checks.collect()
-}
-
-fn command<'a>(charter: &'a Charter, check: &MemberName) -> Option<&'a str> {
-    let mut steps = charter.workflow().steps.iter();
-    steps.find(|it| it.name == *check)?.run.as_deref()
 }
 
 /// A name belongs to one key, so a new key changes this too.
@@ -217,11 +212,6 @@ fn approvers(charter: &Charter) -> BTreeSet<MemberName> {
 fn overriders(charter: &Charter) -> BTreeSet<MemberName> {
     let members = charter.members().iter();
     names(members.filter(|it| charter.may_override(&it.name)))
-}
-
-fn holders<'a>(charter: &'a Charter, rule: &Condition) -> Vec<&'a Member> {
-    let members = charter.members().iter();
-    members.filter(|it| rule.by.include(it)).collect()
 }
 
 fn names<'a>(members: impl IntoIterator<Item = &'a Member>) -> BTreeSet<MemberName> {

@@ -88,7 +88,8 @@ pub fn run(args: CommentArgs) -> CommandResult {
     }
     let comment = Comment { proposal, text };
     let mut answer = comment_with_remarks(&mut writer, comment, remarks.clone())?;
-    let (session, member) = (writer.session(), writer.member());
+    let session = writer.session();
+    let member = writer.member();
     let mut in_loop = NextInLoop::default();
     let waits = waits_for_others(answer.next.as_ref());
     let is_own = answer.view.proposal.proposer == *member;

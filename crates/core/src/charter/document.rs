@@ -10,8 +10,9 @@ use super::domains::{concentrated_domain, domain_loads};
 use super::paths::SplitPath;
 use super::pattern_set::covers_any;
 use super::{
-    Approval, CharterError, CharterRules, Condition, ConditionName, DomainLoad, FORMAT_VERSION,
-    Forge, Member, MemberName, Policy, RefName, RefPattern, Removal, Threshold, Version, Workflow,
+    Approval, CharterError, CharterRules, CheckName, Condition, ConditionName, DomainLoad,
+    FORMAT_VERSION, Forge, Member, MemberName, Policy, RefName, RefPattern, Removal, Threshold,
+    Version, Workflow,
 };
 use crate::lines::Merging;
 
@@ -187,6 +188,18 @@ impl Charter {
     /// Returns the forge branches and accounts. There are none if the format version has none.
     pub fn forge(&self) -> &Forge {
         &self.forge
+    }
+
+    /// Returns the members that hold a requirement or a check.
+    #[doc(hidden)]
+    pub fn holders_of(&self, rule: &Condition) -> impl Iterator<Item = &Member> {
+        self.members().iter().filter(|it| rule.by.include(it))
+    }
+
+    /// Returns the `run` of a check, which is a line for a shell.
+    #[doc(hidden)]
+    pub fn command_of(&self, check: &CheckName) -> Option<&str> {
+        self.workflow().step(check)?.run.as_deref()
     }
 
     /// Returns whether the member with this name holds `override`.

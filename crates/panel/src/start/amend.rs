@@ -9,7 +9,7 @@ use git_quorum_core::ledger::CharterProposal;
 use git_quorum_team::client::changes::proposing::draft::approval;
 use git_quorum_team::client::changes::proposing::propose::Proposed;
 use git_quorum_team::client::changes::reviewing::overruling::ReviewOptions;
-use git_quorum_team::client::changes::reviewing::whole_review::review_with;
+use git_quorum_team::client::changes::reviewing::review::review_with;
 use git_quorum_team::client::charter::edit::CharterEdit;
 use git_quorum_team::client::charter::forge::ForgeEdit;
 use git_quorum_team::client::charter::propose::FurtherEdits;

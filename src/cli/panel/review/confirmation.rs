@@ -179,7 +179,8 @@ fn named_rejections(
     let earlier = view.material.iter().flat_map(|it| &it.earlier.shown);
     for change in earlier.filter(|it| it.applies) {
         for rejection in &change.rejections {
-            let (member, id) = (&rejection.reasons.member, change.change_id.short());
+            let member = &rejection.reasons.member;
+            let id = change.change_id.short();
             sentences.push(format!(
                 "It says that you have seen the rejection of {id} by {member}."
             ));

@@ -97,7 +97,8 @@ impl Reader {
         };
         let record = proposal_facts(tally, session.loaded.objects(), proposal.id)
             .ok_or_else(|| Error::internal(format!("Proposal {version} has no record.")))?;
-        let (charter, id) = (session.charter()?.1, proposal.change_id);
+        let (_, charter) = session.charter()?;
+        let id = proposal.change_id;
         let need = match owner_of(charter) {
             Some(owner) if proposal.status.blocker.is_some() => {
                 need_of_change(session, owner, &proposal)?

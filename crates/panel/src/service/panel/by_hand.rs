@@ -8,7 +8,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
-use git_quorum_team::client::changes::reviewing::whole_review::review;
+use git_quorum_team::client::changes::reviewing::review::review;
 use git_quorum_team::client::changes::reviewing::withdrawn::check_not_withdrawn;
 use git_quorum_team::client::changes::state::stopped::kind_for_person;
 use git_quorum_team::client::session::Session;

@@ -9,7 +9,6 @@ use std::sync::Mutex;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Checkout, Keeping};
-use git_quorum_team::client::changes::checks::by_hand::command_of;
 use git_quorum_team::client::changes::checks::check::proposed_commit;
 use git_quorum_team::client::runtime::jobs::{
     CheckCommand, CheckRun, Logs, RunOptions, create_log, shell_command,
@@ -302,7 +301,7 @@ impl Testers {
         name: &MemberName,
         check: &MemberName,
     ) -> Result<(&TesterSettings, RunOptions, Vec<OsString>)> {
-        let line = command_of(session.charter()?.1, check);
+        let line = session.charter()?.1.command_of(check);
         let (Some(tester), Some(line)) = (self.settings_of(name), line) else {
             return Err(Error::internal("A run has no tester, or no command."));
         };

@@ -14,14 +14,8 @@ pub mod state;
 pub use checks::check;
 pub use landing::{land, queue};
 pub use proposing::propose;
-pub use reviewing::{background, comment, diff, findings, merged, show, since};
+pub use reviewing::{background, comment, diff, findings, merged, review, show, since};
 pub use state::{lost, next, objection, open_steps, pending, proposal, status};
-
-/// Judging a proposal, and withdrawing one's own.
-pub mod review {
-    pub use super::reviewing::review::*;
-    pub use super::reviewing::whole_review::{review, review_anyway, review_with};
-}
 
 // A released path.
 #[doc(hidden)]

@@ -207,7 +207,7 @@ fn unguarded_requirements(in_force: &Charter, next: &Charter) -> Vec<Note> {
         let is_guarded = approves_charters == Some(&rule.by)
             || all.iter().any(|guard| guard.charter && guard.by == rule.by);
         if !is_guarded && !in_force.rules().requirements.contains(rule) {
-            let holders = next.members().iter().filter(|it| rule.by.include(it));
+            let holders = next.holders_of(rule);
             let domains: BTreeSet<_> = holders.map(|member| &member.domain).collect();
             // Only holders of `override` may block their own removal (`ledger-spec/charter.md`).
             let needed = if next.policy().overriders.as_ref() == Some(&rule.by) {

@@ -4,6 +4,7 @@
 //! a signature or a push, it starts over with the key, and so checks everything again.
 
 use git_quorum_core::charter::MemberName;
+use git_quorum_core::id::Oid;
 use git_quorum_repository::store::lane_end;
 
 use super::identity::Identity;
@@ -38,10 +39,7 @@ impl Author {
 
     /// Returns whether the service may lack entries of her lane, as after a crash.
     pub fn has_unsent_entries(&self, session: &Session) -> bool {
-        let loaded = &session.loaded;
-        let here = |name: &str| loaded.tips.get(name).copied();
-        let there = |name: &str| here(&loaded.refs.incoming(&self.remote, name));
-        lane_end(&loaded.tally, &self.name, here) != lane_end(&loaded.tally, &self.name, there)
+        is_ahead_of_last_fetch(session, &self.name, &self.remote)
     }
 
     /// Returns whether one of her changes has lost its slot, and could be renewed.
@@ -80,7 +78,39 @@ impl Author {
     }
 }
 
+/// Returns whether a member's lane has another end here than the remote had at the last fetch.
+fn is_ahead_of_last_fetch(session: &Session, member: &MemberName, remote: &str) -> bool {
+    let loaded = &session.loaded;
+    is_ahead(session, member, |name| {
+        loaded
+            .tips
+            .get(&loaded.refs.incoming(remote, name))
+            .copied()
+    })
+}
+
+/// The same for a repository whose refs have these values.
+fn is_ahead(session: &Session, member: &MemberName, there: impl Fn(&str) -> Option<Oid>) -> bool {
+    let loaded = &session.loaded;
+    let own_end = lane_end(&loaded.tally, member, |name| loaded.tips.get(name).copied());
+    own_end != lane_end(&loaded.tally, member, there)
+}
+
 impl Writer {
+    /// Returns whether the remote lacks the end of the member's lane, as after a crash.
+    pub(crate) fn has_unsent_entries(&self) -> bool {
+        match self.remote_in_use() {
+            // A rehearsal has not asked the remote.
+            Some(remote) if self.workspace().is_rehearsal() => {
+                is_ahead_of_last_fetch(self.session(), self.member(), remote)
+            }
+            // A value that cannot be read leads to a push, which reports the cause.
+            _ => is_ahead(self.session(), self.member(), |name| {
+                self.current(name).ok().flatten()
+            }),
+        }
+    }
+
     /// Lets an author who holds the key rehearse a further step without it. Returns whether she did,
     /// in which case the ledger may have changed. Other members keep their key.
     pub(crate) fn rehearse(&mut self, step: impl FnOnce(&mut Writer)) -> Result<bool> {

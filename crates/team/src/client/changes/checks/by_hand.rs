@@ -11,15 +11,10 @@ use git_quorum_repository::quote;
 
 use crate::client::session::service::CI_CHECK;
 
-/// Returns the line of the shell that the charter names for a check.
-pub fn command_of<'a>(charter: &'a Charter, check: &MemberName) -> Option<&'a str> {
-    charter.workflow().step(check)?.run.as_deref()
-}
-
 /// Marks a pass, unless the charter names no command or `ran` is that command. `ran` has the
 /// program and its arguments, and is empty if nothing ran.
 pub fn mark_if_by_hand(charter: &Charter, report: &mut CheckReport, ran: &[OsString]) {
-    let Some(line) = command_of(charter, &report.name) else {
+    let Some(line) = charter.command_of(&report.name) else {
         return;
     };
     if !report.passed || is_same_command(line, ran) {
@@ -54,7 +49,7 @@ pub(crate) fn is_by_hand(charter: &Charter, report: &CheckReport) -> bool {
     let mark = EvidenceLine::ByHand.text();
     let is_marked = report.evidence.contains(&mark) || report.text.ends_with(&mark);
     report.passed
-        && command_of(charter, &report.name).is_some()
+        && charter.command_of(&report.name).is_some()
         && (is_marked || report.log.is_none())
 }
 

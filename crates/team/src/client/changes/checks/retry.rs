@@ -7,7 +7,6 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::store::charter_in_force;
 
-use super::by_hand::command_of;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::changes::state::objection::{failures, signed_report};
 use crate::client::changes::state::stacks::is_tested_in_stack;
@@ -190,7 +189,7 @@ pub(super) fn failed_runs(tally: &Tally, change: EntryId) -> Vec<(EntryId, Check
     let mut found = Vec::new();
     for failure in failures(&report) {
         if signed_report(tally, report.id, failure).is_some_and(|it| it.log.is_some())
-            && charter_in_force(tally).is_some_and(|it| command_of(it, &failure.check).is_some())
+            && charter_in_force(tally).is_some_and(|it| it.command_of(&failure.check).is_some())
         {
             found.push((report.id, failure.clone()));
         }

@@ -13,7 +13,6 @@ use git_quorum_repository::store::{
     can_form_batch, charter_in_force, fitting_parts, holds_first_versions, merge_parts,
 };
 
-use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::giving_way::{holds_no_slot, is_set_apart};
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::changes::proposing::draft::{Wanted, append_proposal, bind};
@@ -278,7 +277,7 @@ fn can_stay_behind(workspace: &impl Merges, change: EntryId) -> bool {
         return false;
     };
     let is_checked_by_hand = charter.rules().checks.iter().any(|check| {
-        change.touches.contains(&check.name) && command_of(charter, &check.name).is_none()
+        change.touches.contains(&check.name) && charter.command_of(&check.name).is_none()
     });
     (holds_first_versions(tally) && !is_checked_by_hand) || workspace.has_panel()
 }

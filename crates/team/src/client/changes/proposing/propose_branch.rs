@@ -2,7 +2,6 @@
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::store::lane_end;
 
 use super::branch_change::{Head, Remembered};
 use super::draft::approve;
@@ -43,7 +42,7 @@ pub fn propose_branch(
     let (planned, mut submitted) = loop {
         let planned = Planned::read(writer, head, request, options, new_commits)?;
         let work = planned.prepare(writer, context, Run::Real)?;
-        let is_resumed = has_unsent_entries(writer);
+        let is_resumed = writer.has_unsent_entries();
         if is_resumed && request.approve {
             planned.approve_kept_levels(writer)?;
         }
@@ -415,20 +414,4 @@ impl Planned {
         }
         Ok(view)
     }
-}
-
-/// Returns whether the remote lacks the end of the member's lane.
-fn has_unsent_entries(writer: &Writer) -> bool {
-    let loaded = &writer.session().loaded;
-    let here = |name: &str| loaded.tips.get(name).copied();
-    let there = |name: &str| match writer.remote_in_use() {
-        // A rehearsal has not asked the remote, and knows its lanes from the last fetch.
-        Some(remote) if writer.workspace().is_rehearsal() => {
-            here(&loaded.refs.incoming(remote, name))
-        }
-        // A value that cannot be read leads to a push, which reports the cause.
-        _ => writer.current(name).ok().flatten(),
-    };
-    let member = writer.member();
-    lane_end(&loaded.tally, member, here) != lane_end(&loaded.tally, member, there)
 }

@@ -29,8 +29,7 @@ use crate::client::changes::forge::local_change::{cannot_stack, check_options, s
 use crate::client::changes::landing::known_queue::ask_for_queue;
 use crate::client::changes::landing::renewable::NextMove;
 use crate::client::changes::reviewing::others_work::withhold_approval;
-use crate::client::changes::reviewing::review::ReviewOptions;
-use crate::client::changes::reviewing::whole_review::review_with;
+use crate::client::changes::reviewing::review::{ReviewOptions, review_with};
 use crate::client::changes::state::former_members::{give_up_once, giving_up};
 use crate::client::changes::state::status::ProposalState;
 use crate::client::changes::state::unreviewed::check_may_add_proposal;

@@ -49,7 +49,8 @@ impl Replaced {
     }
 
     fn is_linear(&self, session: &Session) -> bool {
-        let (tally, dag) = (&session.loaded.tally, session.loaded.tally.dag());
+        let tally = &session.loaded.tally;
+        let dag = tally.dag();
         let first = tally.proposal(tally.first_version(self.id));
         let node = first.and_then(|it| dag.charter(dag.entry(it.place.entry).charter));
         tally.is_for_forge(self.id)

@@ -4,6 +4,7 @@ pub mod background;
 pub mod base;
 pub mod change_view;
 pub mod changed_below;
+pub mod checked_verdict;
 pub(crate) mod cited_answers;
 pub mod cited_lines;
 pub mod comment;

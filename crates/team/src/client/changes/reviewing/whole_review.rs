@@ -6,10 +6,11 @@
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Comment, Review, Statement, Verdict, limits};
 
+use super::checked_verdict::CheckedVerdict;
 use super::comment_checks::{check_has_comments, is_repeated};
+use super::overruling::ReviewOptions;
 use super::remark_check::CheckedRemark;
 use super::response::ProposalAnswer;
-use super::review::{CheckedVerdict, ReviewOptions};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::rejection::complete_rejection;
 use crate::client::session::writer::Writer;
@@ -52,59 +53,10 @@ struct CheckedReview {
     verdict: Option<CheckedVerdict>,
 }
 
-/// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
-/// nothing.
-///
-/// An approval needs all objects of the proposal, which must be what the proposal says. It is
-/// refused when another proposal was decided for the same slot, and when the author has withdrawn
-/// the proposal ([`Code::Withdrawn`]). It is also refused when the member has taken its approval
-/// back twice ([`Code::TakenBack`]). To approve a change of the charter, `seen` must hold the
-/// first digits of the digest that comes with the changes ([`Code::NotSeen`]).
-///
-/// Under a charter with objections, it is refused while another member objects ([`Code::Objected`]).
-///
-/// The rejection of a forge proposal also rejects the proposals of the same request that the member
-/// has approved. An owner then waits up to 30 seconds for the voters, and signs a veto.
-pub fn review(
-    writer: &mut Writer,
-    review: Review,
-    seen: Option<&str>,
-) -> Result<Answer<ProposalAnswer>> {
-    let options = ReviewOptions {
-        seen: seen.map(str::to_owned),
-        ..ReviewOptions::default()
-    };
-    review_with(writer, review, &options)
-}
-
-/// The same as [`review()`], also for an approval of a proposal that its author has withdrawn, or
-/// to which a member objects.
-pub fn review_anyway(
-    writer: &mut Writer,
-    review: Review,
-    seen: Option<&str>,
-) -> Result<Answer<ProposalAnswer>> {
-    let options = ReviewOptions {
-        seen: seen.map(str::to_owned),
-        anyway: true,
-        ..ReviewOptions::default()
-    };
-    review_with(writer, review, &options)
-}
-
-/// The same as [`review()`], and an approval can overrule objections or override the quorum.
-pub fn review_with(
-    writer: &mut Writer,
-    review: Review,
-    options: &ReviewOptions,
-) -> Result<Answer<ProposalAnswer>> {
-    sign_review(writer, review.into(), options)
-}
-
 /// Signs reviews, casts the votes that they make due, and pushes. Returns an answer for each.
 ///
 /// # Errors
-/// As for [`review()`]. If one review is refused, none is signed.
+/// As for [`review`](super::review::review). If one review is refused, none is signed.
 pub fn sign_reviews(
     writer: &mut Writer,
     reviews: Vec<WholeReview>,

@@ -12,7 +12,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::testimony::Testimony;
-use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::earlier_failures::failures_elsewhere;
 use crate::client::evidence::facts::{CheckFact, ProposalFacts};
 use crate::client::session::witnesses::{Claim, Witnesses};
@@ -182,9 +181,9 @@ pub(super) fn checks_of(testimony: &Testimony<'_>, head: Option<Oid>) -> Vec<Che
 
 fn former_command(testimony: &Testimony<'_>, check: &MemberName) -> Option<String> {
     let tally = testimony.tally;
-    let then = command_of(testimony.charter, check)?;
+    let then = testimony.charter.command_of(check)?;
     let in_force = tally.dag().charter(tally.charter_in_force())?;
-    if command_of(&in_force.charter, check) == Some(then) {
+    if in_force.charter.command_of(check) == Some(then) {
         return None;
     }
     Some(then.to_owned())

@@ -19,7 +19,6 @@ use super::observations::{Observations, Observed, observations_on};
 use super::other_people;
 use super::record::{ChangeRecord, ChangeState, ForgeCommit, Quorum};
 use super::testimony::Testimony;
-use crate::client::changes::checks::by_hand::command_of;
 use crate::client::evidence::applied_rule::AppliedRule;
 use crate::client::evidence::facts::{ProposalFacts, signed_facts};
 use crate::client::evidence::merges::cause::GapCause;
@@ -176,9 +175,8 @@ impl<'a> Recorder<'a> {
         let mut voters = facts.decision.iter().flat_map(|it| &it.approvals);
         record.own_approval_counted =
             voters.any(|it| Some(&it.name) == author_as_member(self.tally, facts));
-        record.authors_pass = AuthorsPass::of(facts, |it| {
-            command_of(testimony.charter, &it.name).is_some()
-        });
+        record.authors_pass =
+            AuthorsPass::of(facts, |it| testimony.charter.command_of(&it.name).is_some());
         record.rejections = rejections(&testimony);
         record.checks = checks_of(&testimony, observation.map(|it| it.head));
         if matches!(record.state, ChangeState::Rejected | ChangeState::Undecided) {

@@ -11,7 +11,6 @@ use git_quorum_repository::wording::{
     charter_changes, describe_approvals, describe_ci, with_and, with_or,
 };
 
-use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::state::second_person::missing_consent;
 use crate::client::evidence::findings::model::CharterOverride;
 
@@ -60,15 +59,14 @@ fn check(charter: &Charter, rule: &Condition) -> String {
     let mut text = format!("the check \"{}\"", rule.name);
     if let Some(names) = charter.ci_of(&rule.name) {
         text += &format!(", which waits for {},", describe_ci(&names));
-    } else if let Some(command) = command_of(charter, &rule.name) {
+    } else if let Some(command) = charter.command_of(&rule.name) {
         text += &format!(", which runs the command {},", Untrusted(command).quoted());
     }
     format!("{text} must pass for {}", scope(rule))
 }
 
 fn requirement(charter: &Charter, rule: &Condition) -> String {
-    let holders = charter.members().iter().filter(|it| rule.by.include(it));
-    let names = holders.map(|it| &it.name);
+    let names = charter.holders_of(rule).map(|it| &it.name);
     let who = match rule.count {
         1 => with_or(names),
         count => format!("{count} of {}", with_and(names)),

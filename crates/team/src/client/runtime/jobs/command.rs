@@ -11,7 +11,6 @@ use super::extra_files::ExtraFiles;
 use super::files::CheckFiles;
 use super::full_disk::{is_full, watching_disks};
 use super::log::RunLog;
-use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::check::{CheckOutcome, outcome_of};
 use crate::client::changes::checks::no_result::{FailedInConfinement, with_output};
 use crate::client::changes::checks::retry::SECOND_RUN;
@@ -105,7 +104,7 @@ impl CheckCommand {
         name: &MemberName,
         options: &RunOptions,
     ) -> Result<Self> {
-        let Some(line) = command_of(session.charter()?.1, name) else {
+        let Some(line) = session.charter()?.1.command_of(name) else {
             let message = format!(
                 "The charter names no command for {name}. Give a command, --pass or --fail."
             );

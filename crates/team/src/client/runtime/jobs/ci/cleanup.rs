@@ -32,7 +32,7 @@ impl ScratchBranches {
             .or_insert_with(Instant::now)
     }
 
-    /// Deletes the branches of versions on which the member owes no report, except for the version
+    /// Deletes the branches of versions on which no report is due from the member, except for the one
     /// that is `running`. After the first call, it uses the network only if there is such a branch.
     pub fn delete_unused(&mut self, writer: &Writer, running: Option<EntryId>) -> Result<()> {
         let Some(remote) = writer.remote_in_use() else {
@@ -50,7 +50,7 @@ impl ScratchBranches {
         let mut unused = Vec::from_iter(self.known.keys().cloned());
         unused.retain(|branch| {
             let mut versions = tally.dag().ids_beginning_with(&branch.version).into_iter();
-            !versions.any(|id| running == Some(id) || owes_report(tally, member, id))
+            !versions.any(|id| running == Some(id) || is_report_due(tally, member, id))
         });
         for branch in unused {
             // A forge may refuse to delete what was never pushed.
@@ -64,7 +64,7 @@ impl ScratchBranches {
 }
 
 /// Returns whether a check by the forge's CI is due from a member on a version.
-fn owes_report(tally: &Tally, member: &MemberName, version: EntryId) -> bool {
+fn is_report_due(tally: &Tally, member: &MemberName, version: EntryId) -> bool {
     let retries = requested_runs(tally, version);
     if retries.iter().any(|it| it.tester == *member) {
         return true;
