@@ -43,8 +43,18 @@ impl Tally {
     /// than that of this proposal. The latest comes first, and each is read only when it is reached.
     pub fn rejected_up_to(&self, proposal: EntryId) -> impl Iterator<Item = EntryId> {
         let start = self.position(proposal).into_iter();
-        start
-            .flat_map(|it| self.rejected_in_order.iter_from(&(it, EntryId::LOWEST)))
+        start.flat_map(|it| self.rejected_from(it))
+    }
+
+    /// The same for all first versions that have had a rejection.
+    #[doc(hidden)]
+    pub fn rejected_latest_first(&self) -> impl Iterator<Item = EntryId> {
+        self.rejected_from(Reverse(u64::MAX))
+    }
+
+    fn rejected_from(&self, position: Reverse<u64>) -> impl Iterator<Item = EntryId> {
+        self.rejected_in_order
+            .iter_from(&(position, EntryId::LOWEST))
             .map(|((_, first), ())| *first)
     }
 

@@ -13,7 +13,7 @@ use git_quorum_repository::signer::{Signer, SignerError, read_public};
 use git_quorum_repository::store::charter_in_force;
 
 use super::backend;
-use crate::client::approver::is_approver;
+use crate::client::approver::{is_approver, needs_no_watcher};
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
@@ -358,7 +358,7 @@ pub(crate) fn not_a_member(tally: &Tally, member: &MemberName, file: Option<Path
             "The charter in force has removed {member}, so {member} signs no more entries."
         );
         if let Some(new) = replacement(tally, member) {
-            return Error::new(Code::MemberRemoved, message).hint(how_to_go_on(member, new));
+            return Error::new(Code::MemberRemoved, message).hint(how_to_go_on(tally, member, new));
         }
         let next = file.map_or(NextStep::Observe, NextStep::ObserveHere);
         return Error::new(Code::MemberRemoved, message).next(next);
@@ -391,9 +391,17 @@ pub(crate) fn replacement<'a>(tally: &'a Tally, old: &MemberName) -> Option<&'a 
 }
 
 /// Tells a member whose key was replaced how to use the new one.
-pub(crate) fn how_to_go_on(old: &MemberName, new: &MemberName) -> Hint {
+pub(crate) fn how_to_go_on(tally: &Tally, old: &MemberName, new: &MemberName) -> Hint {
+    let command = if charter_in_force(tally).is_some_and(|it| needs_no_watcher(it, new)) {
+        format!(
+            "git quorum join --as {new} --genesis {}",
+            tally.dag().ledger()
+        )
+    } else {
+        format!("git quorum team watch --as {new}")
+    };
     Hint::after(
         &format!("{new} has replaced {old}; if the new key is yours, go on with"),
-        format!("git quorum team watch --as {new}"),
+        command,
     )
 }

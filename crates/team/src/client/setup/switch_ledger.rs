@@ -17,6 +17,7 @@ use super::handover::{check_handovers, handover_items};
 use super::init::{Creator, Founded, Init, founded};
 use super::settings::remember;
 use crate::client::answer::Answer;
+use crate::client::changes::state::second_person::notes_before_handover;
 use crate::client::error::{Error, Result};
 use crate::client::evidence::consent::Consent;
 use crate::client::session::published::{Geneses, Genesis, PROPOSED};
@@ -95,6 +96,8 @@ pub fn found_successor(
     check_succession(&session, &succession, &request.charter)?;
     let handovers = check_handovers(&session, remote.as_deref(), &succession)?;
     session.notes.extend(handovers);
+    let warnings = notes_before_handover(&session.loaded.tally);
+    session.notes.extend(warnings);
     let founder = Creator::open(context, request)?;
     // An interrupted run may have created the successor already.
     let known = Geneses::find(repo, None)?.0;
@@ -171,6 +174,8 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
             session
                 .notes
                 .push(note_on_consent(&session, *commit, payload)?);
+            let warnings = notes_before_handover(&session.loaded.tally);
+            session.notes.extend(warnings);
         }
     }
     if request.accept {

@@ -6,6 +6,7 @@ mod check_steps;
 pub(crate) mod conflicts;
 pub mod dormant;
 pub mod former_members;
+mod late_rejections;
 pub mod lost;
 mod lost_to;
 pub mod next;

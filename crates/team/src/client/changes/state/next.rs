@@ -15,6 +15,7 @@ use serde::Serialize;
 use super::authors_in_turn::{AuthorsInTurn, Place};
 use super::dormant::Dormant;
 use super::former_members::is_removed;
+use super::late_rejections::note_on_late_rejections;
 use super::lost::MERGES_TRIED;
 use super::origins::Origins;
 use super::outvotable::Outvotable;
@@ -124,7 +125,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     session.describe_reviews(&member, &mut agenda.tasks.shown);
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     let departure = match replacement(&session.loaded.tally, &member) {
-        Some(new) => Some(how_to_go_on(&member, new).text),
+        Some(new) => Some(how_to_go_on(&session.loaded.tally, &member, new).text),
         None if session.charter()?.1.member(&member).is_none() => {
             Some(format!("{member} is not a member any more."))
         }
@@ -133,6 +134,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     Ok(Answer::yes(agenda)
         .next(next)
         .notes(departure.map(Note::ToDo))
+        .notes(note_on_late_rejections(&session.loaded.tally, &member))
         .notes(session.notes_on_forge()?)
         .notes(session.notes_on_watchers())
         .notes(session.note_on_unsafe_checks(&member, &open))

@@ -23,11 +23,31 @@ const OVERRIDES_NAMED: usize = 5;
 /// Returns the decided charters that lack a second person, and that a member has yet to judge. The
 /// earliest comes first.
 pub(crate) fn consents_due(tally: &Tally, member: &MemberName) -> Vec<MissingConsent> {
-    let lineage = tally.dag().lineage(tally.charter_in_force());
-    let mut due = Vec::from_iter(lineage.filter_map(|(id, _)| MissingConsent::of(tally, id)));
+    let mut due = missing_consents(tally);
     due.retain(|it| it.asks(tally, member));
-    due.reverse();
     due
+}
+
+fn missing_consents(tally: &Tally) -> Vec<MissingConsent> {
+    let lineage = tally.dag().lineage(tally.charter_in_force());
+    let mut all = Vec::from_iter(lineage.filter_map(|(id, _)| MissingConsent::of(tally, id)));
+    all.reverse();
+    all
+}
+
+/// Warns those who leave a ledger that its successor takes no consent to its charters.
+pub(crate) fn notes_before_handover(tally: &Tally) -> Vec<Note> {
+    let mut notes = Vec::new();
+    for missing in missing_consents(tally) {
+        let id = missing.charter.short();
+        notes.push(Note::ToDo(format!(
+            "So far {} (charter {id}). Audits list that as an exception for good, unless {} consents \
+             before switching to the new ledger: git quorum approve {id}",
+            missing_consent(&missing),
+            with_or(&missing.awaited)
+        )));
+    }
+    notes
 }
 
 /// Says who has changed which safeguards. Has no full stop.
