@@ -22,7 +22,7 @@ const SUMMARY: &[(&str, &[&str])] = &[
     (
         "Push signed proposals, and review them",
         &[
-            "propose", "next", "show", "approve", "reject", "status", "watch",
+            "propose", "next", "review", "show", "approve", "reject", "status",
         ],
     ),
     ("Verify who approved what", &["verify", "why", "audit"]),

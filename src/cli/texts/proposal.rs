@@ -172,7 +172,7 @@ pub fn objection_line(objection: &ObjectionView) -> String {
                 with_commas(may_overrule)
             )
         }
-        _ => " (cannot be overruled)".to_owned(),
+        _ => " (no other member can overrule that)".to_owned(),
     };
     if !reason.is_empty() {
         line += &format!(": {}", Untrusted(reason).last_field());

@@ -67,7 +67,7 @@ fn the_summary_leads_with_hooks_proposals_and_audits_and_points_to_the_other_com
     assert_eq!(
         commands(&summary).join(" "),
         "team install doctor demo \
-         propose next show approve reject status watch \
+         propose next review show approve reject status \
          verify why audit \
          preview start dashboard stop"
     );

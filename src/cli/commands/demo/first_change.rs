@@ -99,7 +99,7 @@ fn approve(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
 fn decide(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
     play.step(
         "first-decision",
-        "Now the members' tools vote, with a prevote and then a precommit. `git quorum sync` casts the votes that are due. After three precommits the change is decided, and that is final.",
+        "Now git-quorum votes for them, with a prevote and then a precommit. `git quorum sync` casts the votes that are due. After three precommits the change is decided, and that is final.",
     )?;
     for member in ["alice", "bob", "carol", "alice"] {
         play.show(&Cue::quorum(member, &["sync"]))?;
