@@ -31,6 +31,8 @@ const KILLS: [&str; 6] = [
 
 pub struct Author {
     pub seat: Seat,
+    /// The branch on which she writes.
+    branch: String,
     /// How the names of her files begin.
     prefix: char,
     /// The files that she wants to land, as she has left them.
@@ -40,6 +42,8 @@ pub struct Author {
     parked: BTreeSet<String>,
     /// The changes that her branch had after its last proposal, the highest first.
     pub stack: Vec<String>,
+    /// Whether `propose` has told her to run it again when a lower change has landed.
+    pub must_propose_again: bool,
     commits: u64,
     /// Whether all her commits have the same date, as those of a quick script.
     is_hasty: bool,
@@ -48,12 +52,14 @@ pub struct Author {
 impl Author {
     pub fn new(seat: Seat, prefix: char, is_hasty: bool) -> Self {
         Self {
+            branch: seat.git(&["branch", "--show-current"]),
             seat,
             prefix,
             wanted: Files::new(),
             taken_out: BTreeSet::new(),
             parked: BTreeSet::new(),
             stack: Vec::new(),
+            must_propose_again: false,
             commits: 0,
             is_hasty,
         }
@@ -156,6 +162,7 @@ impl Author {
 
     /// Proposes her branch, follows the advice if that stops, and checks the promise.
     pub fn propose(&mut self, project: &Project, options: &str) {
+        self.must_propose_again = false;
         for _ in 0..4 {
             let signed = self.proposals();
             let run = self.sh(&format!("git quorum propose --json {options}"));
@@ -172,11 +179,18 @@ impl Author {
             }
             let command = text(&reply["next"]);
             if command.starts_with("git quorum wait") {
+                self.must_propose_again = true;
                 return;
             }
             self.run_resolving(&command);
         }
         panic!("propose stops again and again");
+    }
+
+    /// Repeats the `propose` that had to wait for a lower change. Her tasks may have switched branches.
+    pub fn propose_as_advised(&mut self, project: &Project) {
+        self.run_resolving(&format!("git switch -q {}", self.branch));
+        self.propose(project, "");
     }
 
     /// Returns how many changes all members have proposed.

@@ -209,3 +209,40 @@ fn replaces_at_the_top_of_a_stack_may_name_a_lower_change() {
     assert_eq!(whole["levels"][0]["replaces"], json!(ids));
     assert_eq!(whole["files"]["shown"], json!(["a", "b"]));
 }
+
+#[test]
+fn the_way_back_into_a_stack_leaves_the_change_of_another_worktree_to_that_one() {
+    let project = Project::new(Kind::Worktrees, "merges");
+    let [first, second] = &project.authors;
+    let [lower, own] = ["a", "b"].map(|file| go_on(first, file, "1"));
+    second.works("git reset -q --hard work");
+    let theirs = go_on(second, "c", "1");
+    first.ok(&["withdraw", &lower]);
+    first.works("git reset -q --hard origin/main");
+    assert_eq!(tasks_of(second), [Value::Null; 0]);
+
+    let command = text(&tasks_of(first)[0]["command"]);
+    assert!(command.ends_with(&own[..12]), "{command}");
+    first.works(&command);
+    assert_eq!(tasks_of(second)[0]["change_id"], theirs);
+}
+
+#[test]
+fn a_resolved_conflict_above_a_kept_change_waits_for_that_one_and_gets_no_useless_rebase() {
+    let project = Project::new(Kind::Box, "merges");
+    let [ann, _] = &project.authors;
+    let [lower, _, _] = ["a", "b", "c"].map(|file| go_on(ann, file, "1"));
+    project.land_beside("b");
+    ann.works(
+        "git pull -q --rebase origin main || { echo both >b && git add b && GIT_EDITOR=: git rebase --continue; }",
+    );
+    project.land_beside("other");
+    let refusal = ann.no(4, "MERGE_CONFLICT", &["propose"]);
+    assert_eq!(refusal["next"], format!("git quorum wait {}", &lower[..12]));
+
+    project.judge(&lower);
+    project.land();
+    ann.ok(&["propose"]);
+    assert_eq!(land_all(&project), ["a", "b", "c", "other", "readme"]);
+    assert_eq!(project.main()["b"], "both\n");
+}

@@ -127,6 +127,8 @@ impl Story {
     fn step(&mut self) {
         let who = usize::from(self.rng.chance(25));
         match self.rng.below(12) {
+            // A reset would throw away the commits that she has yet to propose.
+            0 | 1 if self.authors[who].must_propose_again => {}
             0 => {
                 self.authors[who].reuse_branch("origin main");
                 self.commit(who);
@@ -167,6 +169,9 @@ impl Story {
             let mut has_acted = false;
             for author in self.authors.iter_mut().filter(|it| !it.wanted.is_empty()) {
                 has_acted |= author.do_task();
+                if author.must_propose_again {
+                    author.propose_as_advised(&self.project);
+                }
             }
             for change in self.project.to_review() {
                 has_acted = true;

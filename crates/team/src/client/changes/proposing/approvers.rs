@@ -1,5 +1,5 @@
-//! Notices that an approval rule would leave a member out, because she has proposed the same edits
-//! before (`ledger-spec/deciding.md`, "Earlier authors").
+//! Notices that an approval rule or a requirement would leave a member out, because she has proposed
+//! the same edits before (`ledger-spec/deciding.md`, "Earlier authors").
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::wording::with_and;
 
-use super::draft::{Wanted, is_required};
+use super::draft::{Wanted, bind, is_required};
 use crate::client::{Code, Error, NextStep, Result, Writer};
 
 /// Fails if too few members could approve a proposal, as with a backport of the only other
@@ -16,11 +16,12 @@ use crate::client::{Code, Error, NextStep, Result, Writer};
 pub(super) fn check_can_be_approved(writer: &Writer, wanted: &Wanted) -> Result<()> {
     let session = writer.session();
     let (_, charter) = session.charter()?;
-    let threshold = charter.approval_of_changes();
     let Some(proposer) = charter.member(writer.member()) else {
         return Ok(());
     };
-    if !leaves_out_authors(charter) {
+    let mut requirements = Vec::from_iter(&charter.rules().requirements);
+    requirements.retain(|it| it.not_author && charter.version().knows_earlier_authors);
+    if !leaves_out_authors(charter) && requirements.is_empty() {
         return Ok(());
     }
     let digest = session
@@ -28,13 +29,22 @@ pub(super) fn check_can_be_approved(writer: &Writer, wanted: &Wanted) -> Result<
         .objects()
         .change_digest(wanted.from, wanted.to)?;
     let earlier = earlier_proposals(&session.loaded.tally, digest);
-    let can_approve_for = |author: &Member| {
-        let holders = threshold.holders().filter(|it| it.domain != author.domain);
-        let others = holders.filter(|it| !earlier.iter().any(|old| is_by(charter, old, it)));
-        threshold.is_met_by(others.map(|it| &it.name))
-    };
     let Some(first) = earlier.iter().find(|it| it.proposer != proposer.name) else {
         return Ok(());
+    };
+    let touched = bind(session, wanted.clone())?.touches;
+    requirements.retain(|it| touched.contains(&it.name));
+    let can_approve_for = |author: &Member| {
+        let is_no_author = |member: &&Member| {
+            member.domain != author.domain && !earlier.iter().any(|it| is_by(charter, it, member))
+        };
+        let threshold = charter.approval_of_changes();
+        let others = threshold.holders().filter(is_no_author);
+        (!leaves_out_authors(charter) || threshold.is_met_by(others.map(|it| &it.name)))
+            && requirements.iter().all(|rule| {
+                let others = charter.holders_of(rule).filter(is_no_author);
+                BTreeSet::from_iter(others.map(|it| &it.domain)).len() >= rule.count
+            })
     };
     if can_approve_for(proposer) {
         return Ok(());

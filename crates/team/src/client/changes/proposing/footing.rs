@@ -69,10 +69,12 @@ pub(super) fn edits_do_not_apply(lower: EntryId) -> Error {
     let lower = lower.short();
     let message = format!(
         "Your commits are built on the open change {lower}, but their edits do not apply to the \
-         commit that it proposes. Nothing was proposed. Run the same command again when that \
-         change has landed."
+         commit that it proposes. Nothing was proposed."
     );
-    let wait = Hint::command(format!("git quorum wait {lower}"));
+    let wait = Hint::after(
+        "propose again when that change has landed; to wait for it",
+        format!("git quorum wait {lower}"),
+    );
     Error::new(Code::MergeConflict, message).hint(wait)
 }
 

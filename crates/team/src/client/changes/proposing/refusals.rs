@@ -150,11 +150,25 @@ impl Session {
         };
         if let Some(lower) = kept
             && error.code == Code::MergeConflict
-            && rebase.is_needless(self, tip)?
+            && self.has_base_of(tip, lower, rebase.onto)?
         {
             return Ok(edits_do_not_apply(lower));
         }
         let words = "rebase your stack, resolve any conflicts, and then propose it again";
         Ok(error.next(NextStep::run(words, &rebase.command(self, tip)?)))
+    }
+
+    /// Returns whether `tip` has all commits of the ref at `value` that a proposal has. A rebase then
+    /// brings the branch no closer to that proposal.
+    fn has_base_of(&self, tip: Oid, id: EntryId, value: Oid) -> Result<bool> {
+        let Some(proposed) = self.loaded.tally.ref_change(id).and_then(|it| it.to) else {
+            return Ok(false);
+        };
+        for base in self.repo.merge_bases(value, proposed)? {
+            if !self.has_ancestor(tip, base)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 }

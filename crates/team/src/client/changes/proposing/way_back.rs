@@ -6,6 +6,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::{Ancestry, Objects};
 
 use crate::client::changes::landing::renewable::next_move;
+use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{NextStep, Result, Session};
 
@@ -14,15 +15,18 @@ const PROPOSALS_SEARCHED: usize = 256;
 
 impl Session {
     /// Returns the rebase that takes a stacked proposal off a change that will never land. `None` if
-    /// there is no such change, or if another member must act first.
+    /// there is no such change, or if another member or working tree must act first.
     pub(crate) fn way_back(&self, view: &ProposalView) -> Result<Option<NextStep>> {
         let tally = &self.loaded.tally;
         let Some(gone) = view.status.stack.as_ref().and_then(|it| it.gone) else {
             return Ok(None);
         };
+        let origins = Origins::of(self)?;
         let mut bottom = view.change_id;
         for lower in tally.changes_below(bottom).take_while(|it| *it != gone) {
-            if tally.proposal(lower).map(|it| &it.author) != Some(&view.proposer) {
+            if tally.proposal(lower).map(|it| &it.author) != Some(&view.proposer)
+                || !origins.are_together(lower, bottom)
+            {
                 return Ok(None);
             }
             bottom = lower;
@@ -68,7 +72,7 @@ impl Session {
         else {
             return Ok(None);
         };
-        let top = top_of(tally, first);
+        let top = top_of(tally, &Origins::of(self)?, first);
         let proposed = tally.ref_change(top).and_then(|it| it.to);
         let head = self.repo.resolve("HEAD")?;
         let mut tips = self.commits_of(top)?;
@@ -106,16 +110,16 @@ impl Session {
     }
 }
 
-/// Returns the highest change of the same author that is built on a proposal. Where her stack
-/// branches, follows her later change.
-fn top_of<'a>(tally: &'a Tally, mut top: &'a Proposal) -> EntryId {
+/// Returns the highest change of the same author and working tree that is built on a proposal. Where
+/// her stack branches, follows her later change.
+fn top_of<'a>(tally: &'a Tally, origins: &Origins, mut top: &'a Proposal) -> EntryId {
     loop {
         let seq = tally.dag().entry(top.place.entry).seq;
         let upper = tally
             .proposals_by(&top.author, seq + 1)
             .take(PROPOSALS_SEARCHED)
             .filter(|it| it.is_stacked() && tally.lower_change(it.id) == Some(top.id))
-            .filter(|it| !tally.is_withdrawn(it.id))
+            .filter(|it| !tally.is_withdrawn(it.id) && origins.are_together(it.id, top.id))
             .last();
         match upper {
             Some(upper) => top = upper,

@@ -489,13 +489,6 @@ impl Rebase {
         Ok(Self { after, onto })
     }
 
-    /// Returns whether the branch that ends at `tip` would stay as it is.
-    pub fn is_needless(self, session: &Session, tip: Oid) -> Result<bool> {
-        Ok(self.after == self.onto
-            && session.has_ancestor(tip, self.onto)?
-            && !has_merge(session.loaded.objects(), self.onto, tip)?)
-    }
-
     /// Returns the command for the branch that ends at `tip`.
     pub fn command(self, session: &Session, tip: Oid) -> Result<String> {
         let rebase = format!("git rebase {}", self.arguments(session, tip)?);

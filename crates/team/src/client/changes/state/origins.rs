@@ -96,6 +96,11 @@ impl Origins {
         self.0.get(&change).is_some_and(|it| it.is_elsewhere)
     }
 
+    /// Returns whether two changes both belong to this working tree, or both to others.
+    pub(crate) fn are_together(&self, one: EntryId, other: EntryId) -> bool {
+        self.is_elsewhere(one) == self.is_elsewhere(other)
+    }
+
     /// Returns the rejected, stale and superseded changes that a member should take up here.
     pub fn lost_here(
         &self,
