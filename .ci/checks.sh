@@ -111,14 +111,16 @@ check_users() {
     tests/users/run "$program"
 }
 
-# The program of the last release works beside this one, as a member, a gate and a panel.
+# The program of the last release works beside this one, as a member, a gate and a panel. The last one
+# that lacks format 5 refuses such a ledger.
 check_earlier() {
-    local earlier
-    earlier=$(.ci/last-release "$cache/releases")
+    local earlier before_format_5
+    earlier=$(.ci/released-program "$cache/releases")
+    before_format_5=$(.ci/released-program "$cache/releases" 0.8.0-97135239)
     build_program
     tests/released/beside-sightings "$earlier" "$program"
     tests/released/in-a-new-team "$earlier" "$program"
-    tests/released/in-a-later-format "$earlier" "$program"
+    tests/released/in-a-later-format "$before_format_5" "$program"
     tests/released/with-approvers "$earlier" "$program"
 }
 
