@@ -212,12 +212,13 @@ impl Author {
                 None => views.push(self.seat.ok(&["status", lower])["proposal"].take()),
             }
         }
-        let mut files = project.main();
+        let main = project.main();
+        let mut files = main.clone();
         let mut touched = BTreeSet::new();
         let mut stack = Vec::new();
         for view in views.iter().rev() {
-            let [old, new] = ["from", "to"].map(|it| files_of(&self.seat, &text(&view[it])));
-            let edited = differing(&old, &new);
+            let new = files_of(&self.seat, &text(&view["to"]));
+            let edited = self.files_edited_by(view);
             let is_hers = view == top || edited.iter().any(|it| self.is_hers(it));
             let is_gone = view["state"] == "withdrawn";
             if is_hers {
@@ -239,7 +240,6 @@ impl Author {
             }
         }
         let tip = files_of(&self.seat, "HEAD");
-        let main = project.main();
         for file in differing(&files, &tip).iter().filter(|it| self.is_hers(it)) {
             let has_landed_since = main.contains_key(file) && !touched.contains(file);
             assert!(
@@ -284,9 +284,27 @@ impl Author {
     }
 
     fn files_in(&self, change: &str) -> BTreeSet<String> {
-        let view = self.seat.ok(&["status", change])["proposal"].take();
-        let [old, new] = ["from", "to"].map(|it| files_of(&self.seat, &text(&view[it])));
-        differing(&old, &new)
+        self.files_edited_by(&self.seat.ok(&["status", change])["proposal"])
+    }
+
+    fn files_edited_by(&self, view: &Value) -> BTreeSet<String> {
+        let [from, to] = ["from", "to"].map(|it| text(&view[it]));
+        let mut files = differing(&files_of(&self.seat, &from), &files_of(&self.seat, &to));
+        if view["stack"].is_object() && view["stack"]["public"].is_null() {
+            // A private change ends at her own commit, with whatever she has merged from `main`.
+            let range = format!("{from}..{to}");
+            let log = [
+                "log",
+                "--first-parent",
+                "--no-merges",
+                "--name-only",
+                "--format=",
+                &range,
+            ];
+            let committed = self.seat.git(&log);
+            files.retain(|file| self.is_hers(file) || committed.lines().any(|it| it == file));
+        }
+        files
     }
 
     /// Does her first task about a change of her own. Returns whether she had one.

@@ -246,3 +246,36 @@ fn a_resolved_conflict_above_a_kept_change_waits_for_that_one_and_gets_no_useles
     assert_eq!(land_all(&project), ["a", "b", "c", "other", "readme"]);
     assert_eq!(project.main()["b"], "both\n");
 }
+
+#[test]
+fn a_commit_that_another_member_has_dropped_from_her_change_does_not_come_back_with_one_above() {
+    for history in ["linear", "merges"] {
+        let project = Project::new(Kind::Box, history);
+        let [ann, ben] = &project.authors;
+        go_on(ann, "a", "1");
+        ann.works("echo secret >b && git add . && git commit -qm 'Add b'");
+        ann.no(8, "PENDING", &["propose", "--wait", "--timeout", "0"]);
+        ben.works("git fetch -q ../ann work && git reset -q --hard FETCH_HEAD");
+        go_on(ben, "c", "1");
+        rebase(ann, 2, "drop");
+        ann.ok(&["propose"]);
+
+        assert_eq!(ben.ok(&["propose"])["files"]["shown"], json!(["c"]));
+        ben.works(&text(&tasks_of(ben)[0]["command"]));
+        assert_eq!(land_all(&project), ["a", "c", "readme"]);
+    }
+}
+
+#[test]
+fn the_task_for_a_rejected_lower_change_comes_before_that_for_the_one_above() {
+    for kind in [Kind::Box, Kind::Quorum] {
+        let project = Project::new(kind, "linear");
+        let [ann, _] = &project.authors;
+        let stack = ["a", "b", "c"].map(|file| go_on(ann, file, "bug"));
+        project.land_beside("other");
+        for change in stack.iter().rev() {
+            project.judge(change);
+        }
+        assert_eq!(tasks_of(ann)[0]["change_id"], stack[0], "{kind:?}");
+    }
+}

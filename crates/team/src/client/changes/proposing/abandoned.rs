@@ -171,8 +171,7 @@ impl Candidate<'_> {
             return Ok(false);
         }
         if let Some(revision) = revision {
-            let commits = self.session.commits_of(revision.change_id)?;
-            if commits.iter().any(|it| self.branch.commits.contains(it)) {
+            if self.has_revision(old, revision)? {
                 return Ok(false);
             }
             if self.replaces.contains(&revision.change_id) && !revision.is_done() {
@@ -184,6 +183,18 @@ impl Candidate<'_> {
             }
         }
         Ok(!self.is_asked_for(old)? && !self.is_in_open_change(old)?)
+    }
+
+    /// A revision that only drops the last commits is in every branch that has the old version.
+    fn has_revision(&self, old: &Lower, revision: &ProposalView) -> Result<bool> {
+        for commit in self.session.commits_of(revision.change_id)? {
+            if self.branch.commits.contains(&commit)
+                && (commit == old.commit || !self.session.has_ancestor(old.commit, commit)?)
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns whether the author has named a withdrawn commit, or revises a change that had it.

@@ -81,6 +81,8 @@ pub(super) struct Ready {
     pub commit: Option<Oid>,
     /// The commits of the author that the proposed one stands for, although it lacks them.
     sources: Vec<Oid>,
+    /// The commit of the branch that stands for the lower change, if only its files show that.
+    source_of_lower: Option<Oid>,
     /// The member's stacked proposals of the same commit, which the new one makes needless.
     pub repeats: Vec<EntryId>,
     /// Whether its base is an undecided change.
@@ -166,6 +168,7 @@ impl Order<'_> {
             },
             commit,
             sources: Vec::new(),
+            source_of_lower: None,
             repeats: Vec::new(),
             is_stacked: false,
             notes: Vec::new(),
@@ -301,6 +304,12 @@ impl Order<'_> {
                 && (own_lower.is_none() || self.rests_on.is_none())
             {
                 footing = Footing::take(session, &mut branch, from, lower, start, self.replaces)?;
+                if footing.is_some()
+                    && own_lower.is_some()
+                    && !session.commits_of(lower.id)?.contains(&lower.commit)
+                {
+                    ready.source_of_lower = Some(lower.commit);
+                }
             }
         }
         if let Some(footing) = &footing {
@@ -700,8 +709,12 @@ fn has_value(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Er
 }
 
 impl Ready {
-    /// Records which commits of the author the proposed one stands for.
+    /// Records which commits of the author the proposed one stands for, and which the lower change.
     pub fn record_sources(&self, session: &Session) -> Result<()> {
+        // Files recognise only an open change. If that is revised, its commits must not become hers.
+        if let Some((made, source)) = self.wanted.from.zip(self.source_of_lower) {
+            StackFiles::of(session).add_source(made, source)?;
+        }
         if let Some(made) = self.wanted.to {
             for &source in &self.sources {
                 StackFiles::of(session).add_source(made, source)?;

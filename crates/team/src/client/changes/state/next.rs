@@ -256,7 +256,13 @@ impl Session {
         let mut ordered = self.in_order(member, tasks);
         // These changes will probably go back to their authors, and then need new reviews.
         ordered.extend(last);
-        let ordered = lower_reviews_first(&self.loaded.tally, ordered);
+        // A revision of a lower change revises all above it, and may be what they need.
+        for kinds in [
+            &[TaskKind::Review][..],
+            &[TaskKind::Revise, TaskKind::ProposeAgain],
+        ] {
+            ordered = lower_changes_first(&self.loaded.tally, ordered, kinds);
+        }
         Ok(Agenda {
             member: member.clone(),
             tasks: Bounded::first(ordered, limit),
@@ -585,21 +591,21 @@ impl Task {
     }
 }
 
-/// Moves the review of each stacked change behind those of the changes below it.
-fn lower_reviews_first(tally: &Tally, tasks: Vec<Task>) -> Vec<Task> {
-    let mut reviews = BTreeMap::new();
+/// Moves each task of these kinds behind those for the changes below its own.
+fn lower_changes_first(tally: &Tally, tasks: Vec<Task>, kinds: &[TaskKind]) -> Vec<Task> {
+    let mut positions = BTreeMap::new();
     for (position, task) in tasks.iter().enumerate() {
-        if task.kind == TaskKind::Review {
-            reviews.insert(task.change_id, position);
+        if kinds.contains(&task.kind) {
+            positions.insert(task.change_id, position);
         }
     }
     let mut numbered = Vec::from_iter(tasks.into_iter().enumerate());
     numbered.sort_by_cached_key(|(position, task)| {
-        if task.kind != TaskKind::Review {
+        if !kinds.contains(&task.kind) {
             return (*position, 0);
         }
         let below = Vec::from_iter(tally.undecided_below(task.change_id));
-        let last = below.iter().filter_map(|it| reviews.get(it)).max();
+        let last = below.iter().filter_map(|it| positions.get(it)).max();
         (*position.max(last.unwrap_or(&0)), below.len())
     });
     numbered.into_iter().map(|(_, task)| task).collect()
