@@ -86,7 +86,11 @@ impl Session {
     /// Returns `HEAD`, then the branches that have proposed a change, and then those with its commits.
     fn heads_with(&self, change: EntryId) -> Result<Vec<Head>> {
         let files = StackFiles::of(self);
-        let commits = self.commits_of(change)?;
+        let tally = &self.loaded.tally;
+        let mut commits = self.commits_of(change)?;
+        // The advice after a conflict can start a branch at the cherry-pick of a renewal.
+        let renewals = tally.versions(change).filter(|it| *it != change);
+        commits.extend(renewals.filter_map(|it| tally.ref_change(it)?.to));
         let current = self.repo.head()?;
         let taken = self.repo.checked_out()?;
         let mut found = Vec::new();
