@@ -279,3 +279,16 @@ fn the_task_for_a_rejected_lower_change_comes_before_that_for_the_one_above() {
         assert_eq!(tasks_of(ann)[0]["change_id"], stack[0], "{kind:?}");
     }
 }
+
+#[test]
+fn an_author_who_has_cut_her_change_short_keeps_its_other_commits_for_the_next_one() {
+    for history in ["linear", "merges"] {
+        let project = Project::new(Kind::Box, history);
+        let [ann, _] = &project.authors;
+        ann.commit("a", "1");
+        let whole = go_on(ann, "b", "1");
+        ann.ok(&["propose", "HEAD~", "--replaces", &whole]);
+        go_on(ann, "c", "1");
+        assert_eq!(land_all(&project), ["a", "b", "c", "readme"]);
+    }
+}

@@ -10,6 +10,7 @@ use super::branch::Branch;
 use super::copies::is_by_another;
 use super::rewrites::commits_before_rewrites;
 use super::stack_files::{Lower, StackFiles, Stage, stacked_id};
+use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::{Code, Error, NextStep, Result, Session};
@@ -185,12 +186,20 @@ impl Candidate<'_> {
         Ok(!self.is_asked_for(old)? && !self.is_in_open_change(old)?)
     }
 
-    /// A revision that only drops the last commits is in every branch that has the old version.
+    /// Returns whether the branch has the revision of a withdrawn change too.
+    ///
+    /// One that only drops the last commits is in every branch that has the old version. That counts
+    /// only where it was proposed, because its author may be splitting her change.
     fn has_revision(&self, old: &Lower, revision: &ProposalView) -> Result<bool> {
-        for commit in self.session.commits_of(revision.change_id)? {
-            if self.branch.commits.contains(&commit)
-                && (commit == old.commit || !self.session.has_ancestor(old.commit, commit)?)
-            {
+        let session = self.session;
+        let id = revision.change_id;
+        for commit in session.commits_of(id)? {
+            if !self.branch.commits.contains(&commit) {
+                continue;
+            }
+            let only_drops = commit != old.commit && session.has_ancestor(old.commit, commit)?;
+            let is_own = !is_by_another(&session.loaded.tally, id, self.member);
+            if !only_drops || (is_own && !Origins::of(session)?.is_elsewhere(id)) {
                 return Ok(true);
             }
         }
