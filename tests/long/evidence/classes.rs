@@ -127,7 +127,9 @@ fn a_start_that_the_other_voters_refute_names_its_signer() {
     let alice = &team.seats[0];
     let start = on_server(&team, &["rev-parse", "main"]);
     let pushed = slip(&alice.with("GIT_COMMITTER_DATE", "2001-01-01T00:00:00Z"));
-    alice.works(&format!("sed -i s/{start}/{pushed}/ .git/quorum/seen/*/*"));
+    alice.works(&format!(
+        "perl -pi -e s/{start}/{pushed}/ .git/quorum/seen/*/*"
+    ));
     team.decide("first");
     let (status, found) = verify(&team, "auditor", &[]);
     assert_eq!(status, 7);

@@ -201,7 +201,7 @@ fn the_script_of_an_export_finds_a_forged_batch_by_itself() {
         "{accepted}"
     );
 
-    ann.works("sed -i s/accepted-decision/claim/ ../evidence/manifest.json");
+    ann.works("perl -pi -e s/accepted-decision/claim/ ../evidence/manifest.json");
     let hidden = ann.works(&format!("! {script}"));
     assert!(
         hidden.contains("DIFFERS") && hidden.contains("FAILED"),
@@ -364,7 +364,7 @@ fn a_clone_compares_a_decision_once_and_survives_the_loss_of_its_notes() {
     let shows_backdoor = || ann.run(&["show", &next]).out.contains("+backdoor");
     assert!(shows_backdoor());
     // Only the notes can make the view trust the batch.
-    ann.works(r#"sed -i 's/"flawed":.*/"flawed":[]}/' .git/quorum/compared-*/*"#);
+    ann.works(r#"perl -pi -e 's/"flawed":.*/"flawed":[]}/' .git/quorum/compared-*/*"#);
     assert!(!shows_backdoor());
     ann.no(7, "VERIFICATION_FAILED", &["verify"]);
     ann.works("for file in .git/quorum/compared-*/*; do echo '{' >$file; done");

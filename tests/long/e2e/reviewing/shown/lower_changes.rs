@@ -87,13 +87,15 @@ impl Story {
         for index in level..self.lowers.len() {
             let Lower { number, above, id } = &self.lowers[index];
             let edit = match above {
-                Some(line) => format!("sed -i '/^line{line}$/i [heading{number}]' access"),
+                Some(line) => {
+                    format!("perl -pi -e 's/^(?=line{line}$)/[heading{number}]\\n/' access")
+                }
                 None => format!("echo {number} >file{number}"),
             };
             self.lowers[index].id =
                 Some(self.propose(&format!("lower{number}"), &edit, id.as_ref()));
         }
-        let edit = format!("sed -i '/^line{LINES}$/i word' access");
+        let edit = format!("perl -pi -e 's/^(?=line{LINES}$)/word\\n/' access");
         self.upper = Some(self.propose("upper", &edit, self.upper.as_ref()));
         coder.works(r"grep '^\[' access | tail -n 1")
     }
