@@ -11,7 +11,7 @@ use git_quorum::ledger::{Statement, Verdict};
 use serde_json::Value;
 use testutils::fixtures::daily::Watching;
 use testutils::fixtures::running::FOUR;
-use testutils::fixtures::team::{NEW, Watcher, app, seats, soon};
+use testutils::fixtures::team::{NEW, app, seats, soon};
 use testutils::rng::{Rng, cases};
 use testutils::world::{Seat, Team, id};
 
@@ -314,6 +314,8 @@ fn the_approval_of_a_member_without_a_vote_is_an_event() {
 #[test]
 #[cfg(target_os = "linux")]
 fn each_line_of_a_log_has_a_time_unless_the_journal_adds_one() {
+    use testutils::fixtures::team::Watcher;
+
     let team = Team::new(&FOUR[..2]);
     let [alice, bob] = &team.seats[..] else {
         unreachable!()
