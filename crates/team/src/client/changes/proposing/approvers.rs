@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum_core::charter::{Charter, Member};
+use git_quorum_core::charter::{Charter, Condition, Member};
 use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::wording::with_and;
@@ -32,25 +32,16 @@ pub(super) fn check_can_be_approved(writer: &Writer, wanted: &Wanted) -> Result<
     let Some(first) = earlier.iter().find(|it| it.proposer != proposer.name) else {
         return Ok(());
     };
-    let touched = bind(session, wanted.clone())?.touches;
-    requirements.retain(|it| touched.contains(&it.name));
-    let can_approve_for = |author: &Member| {
-        let is_no_author = |member: &&Member| {
-            member.domain != author.domain && !earlier.iter().any(|it| is_by(charter, it, member))
-        };
-        let threshold = charter.approval_of_changes();
-        let others = threshold.holders().filter(is_no_author);
-        (!leaves_out_authors(charter) || threshold.is_met_by(others.map(|it| &it.name)))
-            && requirements.iter().all(|rule| {
-                let others = charter.holders_of(rule).filter(is_no_author);
-                BTreeSet::from_iter(others.map(|it| &it.domain)).len() >= rule.count
-            })
-    };
-    if can_approve_for(proposer) {
+    if !requirements.is_empty() {
+        let touched = bind(session, wanted.clone())?.touches;
+        requirements.retain(|it| touched.contains(&it.name));
+    }
+    if others_can_approve(charter, &requirements, &earlier, proposer) {
         return Ok(());
     }
     let members = charter.members().iter();
-    let able = Vec::from_iter(members.filter(|it| can_approve_for(it)).map(|it| &it.name));
+    let able = members.filter(|it| others_can_approve(charter, &requirements, &earlier, it));
+    let able = Vec::from_iter(able.map(|it| &it.name));
     let way_on = match able
         .iter()
         .find(|it| ***it == first.proposer)
@@ -66,6 +57,28 @@ pub(super) fn check_can_be_approved(writer: &Writer, wanted: &Wanted) -> Result<
         with_and(authors)
     );
     Err(Error::new(Code::WouldNotCount, message).next(NextStep::Show(first.id)))
+}
+
+/// Returns whether enough members are left to approve a change, without its author and the authors
+/// of the earlier proposals.
+fn others_can_approve(
+    charter: &Charter,
+    requirements: &[&Condition],
+    earlier: &[&Proposal],
+    author: &Member,
+) -> bool {
+    let is_no_author = |member: &&Member| {
+        member.domain != author.domain && !earlier.iter().any(|it| is_by(charter, it, member))
+    };
+    let threshold = charter.approval_of_changes();
+    let others = threshold.holders().filter(is_no_author);
+    if leaves_out_authors(charter) && !threshold.is_met_by(others.map(|it| &it.name)) {
+        return false;
+    }
+    requirements.iter().all(|rule| {
+        let others = charter.holders_of(rule).filter(is_no_author);
+        BTreeSet::from_iter(others.map(|it| &it.domain)).len() >= rule.count
+    })
 }
 
 /// Fails if a member's approval would count for nothing, because she is an earlier author.

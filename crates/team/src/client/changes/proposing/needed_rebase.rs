@@ -11,6 +11,7 @@ use git_quorum_repository::store::lacks_edits;
 use super::branch::Branch;
 use super::stack_files::StackFiles;
 use crate::client::changes::landing::renewable::next_move;
+use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Duty;
 use crate::client::{Code, Error, NextStep, Result, Session};
@@ -55,7 +56,7 @@ impl Session {
             // The ref lacks the commits below it, and a merge would bring them along.
             let obstacle = self.lost_proposal(view, false).obstacle_in(view);
             let reason = obstacle.unwrap_or_else(|| format!("it no longer fits on {short}"));
-            let step = self.rebase_of_stack(id, onto)?;
+            let step = self.rebase_of_stack(&Origins::of(self)?, id, onto)?;
             return Ok(step.map(|step| NeededRebase { reason, step }));
         }
         let reason = if is_swallowed(self, id, onto)? {

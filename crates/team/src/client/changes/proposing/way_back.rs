@@ -32,7 +32,7 @@ impl Session {
             bottom = lower;
         }
         match self.new_base(bottom)? {
-            Some(onto) => self.rebase_of_stack(bottom, onto),
+            Some(onto) => self.rebase_of_stack(&origins, bottom, onto),
             None => Ok(None),
         }
     }
@@ -66,13 +66,18 @@ impl Session {
 
     /// Returns the step that moves a stacked change and its author's changes above it onto a commit.
     /// `None` if their commits are not here.
-    pub(super) fn rebase_of_stack(&self, bottom: EntryId, onto: Oid) -> Result<Option<NextStep>> {
+    pub(super) fn rebase_of_stack(
+        &self,
+        origins: &Origins,
+        bottom: EntryId,
+        onto: Oid,
+    ) -> Result<Option<NextStep>> {
         let tally = &self.loaded.tally;
         let (Some(first), Some(lower)) = (tally.proposal(bottom), tally.lower_change(bottom))
         else {
             return Ok(None);
         };
-        let top = top_of(tally, &Origins::of(self)?, first);
+        let top = top_of(tally, origins, first);
         let proposed = tally.ref_change(top).and_then(|it| it.to);
         let head = self.repo.resolve("HEAD")?;
         let mut tips = self.commits_of(top)?;
