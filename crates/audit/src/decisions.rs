@@ -75,18 +75,33 @@ fn decisions(tally: &Tally, subjects: &[Subject]) -> Vec<EntryId> {
 
 /// Compares one decision with its commits (`ledger-spec/comparison.md`, section 1).
 pub fn audit_decision(tally: &Tally, objects: &Objects, proposal: EntryId) -> DecisionAudit {
-    let objects = match check_binding(tally, objects, proposal) {
-        Ok(()) => ObjectCheck::Same,
-        Err(BindingError::Differs(field)) => ObjectCheck::Differs(field),
+    let objects = match differing_field(tally, objects, proposal) {
+        Ok(None) => ObjectCheck::Same,
+        Ok(Some(field)) => ObjectCheck::Differs(field),
+        Err(error) => ObjectCheck::Unreadable(Arc::new(error)),
+    };
+    DecisionAudit { proposal, objects }
+}
+
+/// Returns the field in which a decision differs from its commits, or `None` if it matches. Fails if an
+/// object is missing or damaged here.
+#[doc(hidden)]
+pub fn differing_field(
+    tally: &Tally,
+    objects: &Objects,
+    proposal: EntryId,
+) -> Result<Option<BoundField>, RepoError> {
+    match check_binding(tally, objects, proposal) {
+        Ok(()) => Ok(None),
+        Err(BindingError::Differs(field)) => Ok(Some(field)),
         // Every reader gets this error, so its voters could otherwise escape the comparison.
         Err(BindingError::Objects(error)) if error.is_about_content() => {
-            ObjectCheck::Differs(match tally.ref_change(proposal) {
+            Ok(Some(match tally.ref_change(proposal) {
                 Some(change) if change.is_batch() => BoundField::Batch,
                 Some(change) if change.renews.is_some() => BoundField::Renewal,
                 _ => BoundField::Change,
-            })
+            }))
         }
-        Err(BindingError::Objects(error)) => ObjectCheck::Unreadable(Arc::new(error)),
-    };
-    DecisionAudit { proposal, objects }
+        Err(BindingError::Objects(error)) => Err(error),
+    }
 }

@@ -53,7 +53,7 @@ pub use arrivals::{Arrival, Arrivals, RefHistory, arrivals, commits_let_in, deci
 pub use backing::{Backing, Location, RefAudit, audit_ref};
 pub use comparison::{ForkEntry, LaneComparison, LaneFork, Relation, compare_lanes};
 pub use decisions::DECISIONS_AT_ONCE;
-pub use decisions::{DecisionAudit, ObjectCheck, audit_decision, audit_decisions};
+pub use decisions::{DecisionAudit, ObjectCheck, audit_decision, audit_decisions, differing_field};
 pub use in_parts::in_parts;
 pub use known_values::{ProtectedValue, known_values, missing_entry, values_of};
 pub use set_back::{Holder, set_back_from};

@@ -302,6 +302,27 @@ fn a_cut_off_commit_is_not_taken_for_an_unknown_name() {
 }
 
 #[test]
+fn a_damaged_file_of_a_landed_change_is_named_and_casts_no_doubt_on_its_decision() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    team.decide("landed");
+    let open = team.seats[1].propose("open");
+    alice.works("git quorum sync && rm -rf .git/quorum/compared-*");
+    let blob = alice.git(&["rev-parse", "origin/main:landed"]);
+    let file = loose_object(&alice.dir.join(".git"), &blob);
+    let intact = std::fs::read(&file).unwrap();
+    let case = cut_off(file);
+    for command in ["show", "diff"] {
+        let failure = alice.no(1, "GIT", &[command, &open]).to_string();
+        assert!(failure.contains(case.name()), "{failure}");
+    }
+
+    std::fs::write(&case.file, intact).unwrap();
+    let view = alice.works(&format!("git quorum show {open}"));
+    assert!(!view.contains("NOT COMPARED"), "{view}");
+}
+
+#[test]
 fn damage_in_a_borrowed_store_is_named_and_cured() {
     let scene = Scene::new();
     // Alice borrows all objects through a second store, which also borrows from her.

@@ -7,12 +7,13 @@ use std::fs;
 use std::iter::successors;
 use std::path::{Path, PathBuf};
 
-use git_quorum_audit::audit_decision;
+use git_quorum_audit::differing_field;
 use git_quorum_audit::doubts::{DoubtKind, leaves_commits_behind};
 use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{Digest, EntryId};
 use serde::{Deserialize, Serialize};
 
+use crate::client::Result;
 use crate::client::session::Session;
 
 /// A decision that is not known to match its commits.
@@ -36,7 +37,7 @@ struct Compared {
 
 /// Returns the flawed decisions of a chain up to `last`, the earliest first. Leaves out the unread ones
 /// that a rewrite or a deletion follows.
-pub(super) fn flawed_up_to(session: &Session, last: &Proposal) -> Vec<Flawed> {
+pub(super) fn flawed_up_to(session: &Session, last: &Proposal) -> Result<Vec<Flawed>> {
     let tally = &session.loaded.tally;
     // Where a slot has two decisions, a height does not say which one was compared.
     let path = tally
@@ -47,9 +48,9 @@ pub(super) fn flawed_up_to(session: &Session, last: &Proposal) -> Vec<Flawed> {
     let remembered = path.as_ref().and_then(|it| read(tally, it));
     let remembered = remembered.unwrap_or_default();
     if last.height < remembered.excused_up_to {
-        return Compared::default().extended(session, last).flawed;
+        return Ok(Compared::default().extended(session, last)?.flawed);
     }
-    let mut compared = remembered.clone().extended(session, last);
+    let mut compared = remembered.clone().extended(session, last)?;
     if compared != remembered
         && let Some(path) = path
         && let Ok(bytes) = serde_json::to_vec(&compared)
@@ -57,21 +58,17 @@ pub(super) fn flawed_up_to(session: &Session, last: &Proposal) -> Vec<Flawed> {
         session.repo.write_cache(&path, &bytes);
     }
     compared.flawed.retain(|it| it.height <= last.height);
-    compared.flawed
+    Ok(compared.flawed)
 }
 
 impl Compared {
     /// Compares the unread decisions again, and then the new ones up to `last`.
-    fn extended(mut self, session: &Session, last: &Proposal) -> Self {
+    fn extended(mut self, session: &Session, last: &Proposal) -> Result<Self> {
         let tally = &session.loaded.tally;
-        let compare = |id| {
-            let audit = audit_decision(tally, session.loaded.objects(), id);
-            DoubtKind::of(&audit.objects)
-        };
         let mut flawed = Vec::new();
         for known in self.flawed {
             let kind = match known.kind {
-                DoubtKind::Unread => compare(known.decision),
+                DoubtKind::Unread => compare(session, known.decision)?,
                 kind => Some(kind),
             };
             flawed.extend(kind.map(|kind| Flawed { kind, ..known }));
@@ -81,7 +78,7 @@ impl Compared {
         let chain = successors(Some(last), |it| decision_before(tally, it));
         let new = Vec::from_iter(chain.take_while(|it| done.is_none_or(|d| d.height < it.height)));
         for decision in new.into_iter().rev() {
-            flawed.extend(compare(decision.id).map(|kind| Flawed {
+            flawed.extend(compare(session, decision.id)?.map(|kind| Flawed {
                 decision: decision.id,
                 kind,
                 height: decision.height,
@@ -95,7 +92,18 @@ impl Compared {
             }
             self.last = Some(decision.id);
         }
-        Self { flawed, ..self }
+        Ok(Self { flawed, ..self })
+    }
+}
+
+/// Returns `None` if a decision matches its commits. Fails if a file of this clone is damaged, because
+/// that says nothing about the decision, and the error names the file.
+fn compare(session: &Session, decision: EntryId) -> Result<Option<DoubtKind>> {
+    match differing_field(&session.loaded.tally, session.loaded.objects(), decision) {
+        Ok(None) => Ok(None),
+        Ok(Some(_)) => Ok(Some(DoubtKind::Mismatch)),
+        Err(error) if error.is_about_storage() => Err(error.into()),
+        Err(_) => Ok(Some(DoubtKind::Unread)),
     }
 }
 

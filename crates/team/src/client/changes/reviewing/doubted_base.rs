@@ -42,7 +42,7 @@ impl DoubtedBase {
         let Some(last) = last_decision_below(session, proposal, view) else {
             return Ok(None);
         };
-        let flawed = flawed_up_to(session, last);
+        let flawed = flawed_up_to(session, last)?;
         if flawed.is_empty() {
             return Ok(None);
         }
