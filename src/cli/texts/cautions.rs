@@ -134,8 +134,11 @@ pub fn of_history(material: &ReviewMaterial) -> Vec<Caution> {
 pub fn of_comparison(material: &ReviewMaterial) -> Vec<Caution> {
     let mut all = of_changes_below(material);
     for file in &material.not_repeated {
-        let file = patch::file_line(file);
-        let sentence = format!("does not show again the earlier edits of {file}");
+        let sentence = format!(
+            "does not show again the earlier edits of {} (whole patch: {})",
+            file.label,
+            patch::file_facts(file)
+        );
         all.push(Caution::new(Role::Pending, sentence));
     }
     all
