@@ -122,6 +122,7 @@ check_earlier() {
     tests/released/in-a-new-team "$earlier" "$program"
     tests/released/in-a-later-format "$before_format_5" "$program"
     tests/released/with-approvers "$earlier" "$program"
+    tests/released/with-a-box "$earlier" "$program"
 }
 
 # The program without the panel refuses `start`, serves a team, and verifies every recorded ledger.

@@ -75,16 +75,9 @@
 //!
 //! # Compatibility
 //!
-//! A program that compiles against one release compiles against later ones:
-//!
-//! - No public path goes away, and no signature changes. A replaced name stays as deprecated.
-//! - A struct that callers build gains no field, and a trait gains no required method.
-//! - An enum gains a variant only if it is `#[non_exhaustive]`.
-//! - New JSON fields are no break. Give each pattern of a view a `..`.
-//!
-//! The promise covers what these pages show. It also covers the hidden items that releases up to
-//! commit 241385de had, which `tests/released/api.rs` lists. Any other hidden item, and the crates
-//! from which this one re-exports, serve only the program.
+//! A program keeps compiling if it uses only what this page and `examples/orchestrator.rs` show,
+//! unless the changelog gives an upgrade step. Views gain fields, so give each pattern of a view a
+//! `..`. All other items, and the crates from which this one re-exports, can change in any release.
 
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod cli;

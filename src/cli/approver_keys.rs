@@ -8,15 +8,15 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::Secret;
 use git_quorum_team::client::setup::keygen::ChoosePassphrase;
-use git_quorum_team::client::{Context, Note, Result};
+use git_quorum_team::client::{Code, Context, Error, Note, Result};
 
 use super::{environment, shell, terminal};
 
 /// The option of the commands that can make an approver's key.
 #[derive(Debug, clap::Args)]
 pub struct PassphraseArgs {
-    /// Do not ask for a passphrase for the new key of an approver. Without a terminal, and with --json,
-    /// nobody is asked anyway.
+    /// Give the new key of an approver no passphrase, so that every program of yours can approve with
+    /// it. Without a terminal, and with --json, such a key needs this option.
     #[arg(long)]
     no_passphrase: bool,
 }
@@ -24,7 +24,7 @@ pub struct PassphraseArgs {
 /// The keys of approvers that this command has made, each with its member and its passphrase.
 #[derive(Clone)]
 pub struct ApproverKeys {
-    asks: bool,
+    no_passphrase: bool,
     made: Arc<Mutex<BTreeMap<PathBuf, NewKey>>>,
 }
 
@@ -36,7 +36,7 @@ struct NewKey {
 impl ApproverKeys {
     pub fn new(args: &PassphraseArgs) -> Self {
         Self {
-            asks: !args.no_passphrase && shell::has_person(),
+            no_passphrase: args.no_passphrase,
             made: Arc::default(),
         }
     }
@@ -44,9 +44,9 @@ impl ApproverKeys {
     /// Returns a context that does not ask again for a passphrase which she has just chosen.
     pub fn context(&self) -> Context {
         let keys = self.clone();
-        let source = environment::passphrases().with_prompt(move |key| {
+        let source = environment::passphrases().with_prompt(move |key, attempt| {
             let chosen = keys.made().get(key).and_then(|it| it.passphrase.clone());
-            chosen.map_or_else(|| environment::ask(key), |it| Ok(Some(it)))
+            chosen.map_or_else(|| environment::ask(key, attempt), |it| Ok(Some(it)))
         });
         Context {
             passphrase: Arc::new(source),
@@ -79,9 +79,25 @@ impl ApproverKeys {
 }
 
 impl ChoosePassphrase for ApproverKeys {
+    fn check_can_choose(&self, member: &MemberName) -> Result<()> {
+        if self.no_passphrase || shell::has_person() {
+            return Ok(());
+        }
+        let message = format!(
+            "The key of {member} approves changes, so it needs a passphrase that no agent learns. \
+             There is no terminal to ask for one, so nothing was changed."
+        );
+        let hint = format!(
+            "{member} must run this command in a terminal; if every program under this account may \
+             approve as {member}, add --no-passphrase"
+        );
+        Err(Error::new(Code::Passphrase, message).hint(hint))
+    }
+
     fn choose(&self, member: &MemberName, key: &Path) -> Result<Option<Secret>> {
+        self.check_can_choose(member)?;
         let mut passphrase = None;
-        if self.asks {
+        if !self.no_passphrase {
             terminal::tell(&format!(
                 "The key of {member} approves changes. Give it a passphrase that no agent learns, \
                  or press Enter for none."

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::state::{StateError, StateRoot};
-use git_quorum_repository::signer::{PassphraseSource, Secret};
+use git_quorum_repository::signer::{Attempt, PassphraseSource, Secret};
 use git_quorum_team::client::{Code, Error};
 
 /// The variable that holds a passphrase.
@@ -90,13 +90,14 @@ fn variable(name: &str) -> Option<std::ffi::OsString> {
 }
 
 /// Asks for the passphrase of the key in a file. `None` if nobody can be asked.
-pub fn ask(key: &Path) -> io::Result<Option<Secret>> {
+pub fn ask(key: &Path, attempt: Attempt) -> io::Result<Option<Secret>> {
     if !has_terminal() {
         return Ok(None);
     }
     // The members of a watcher run in threads, and must ask one after another.
     let _turn = io::stdin().lock();
-    let typed = super::terminal::hidden(&format!("Passphrase for {}: ", quote::path(key)))?;
+    let prompt = format!("Passphrase for {}: ", quote::path(key));
+    let typed = super::terminal::passphrase(&prompt, attempt)?;
     Ok(Some(typed.as_bytes().to_vec().into()))
 }
 

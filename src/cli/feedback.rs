@@ -60,13 +60,16 @@ fn message_text(message: &Message) -> Text {
         heading += &format!(" at {place:#}");
     }
     let mut text = Text::of(role, heading).with(Role::Plain, Untrusted(&message.text).barred());
-    if let Some(line) = message.place.as_ref().and_then(|it| it.new_line())
+    if let Some(lines) = message.place.as_ref().and_then(|it| it.lines)
         && let Some(source) = &message.source
     {
-        text.push_str(&cited_line(line.get(), source));
-        for (number, further) in (line.get()..).skip(1).zip(&message.further_lines) {
-            text.push_str(&cited_line(number, further));
+        let sources = std::iter::once(source).chain(&message.further_lines);
+        for (number, source) in (lines.first.get()..=lines.last.get()).zip(sources) {
+            text.push_str(&cited_line(number, lines.are_removed, source));
         }
+    }
+    if let Some(log) = &message.log {
+        text.push_str(&format!("\n{}", log.way(&message.member)));
     }
     text
 }

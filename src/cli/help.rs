@@ -144,11 +144,11 @@ pub const SETTINGS: &[Row] = &[
     ),
     (
         "quorum.confine",
-        "true if watchers and `check` confine the commands of the charter, unless quorum.runner is set. A watcher with --confine sets it.",
+        "true if no proposed code runs without confinement or a runner, whatever approvals it has. It wins over quorum.unconfined. A watcher with --confine sets it.",
     ),
     (
         "quorum.unconfined",
-        "true if a watcher without confinement or a runner also tests changes that fewer than a quorum have approved. Their code can then read its key.",
+        "true if proposed code runs unconfined, as with --unconfined, so that it can read your keys. A watcher then tests only approved changes.",
     ),
     (
         "quorum.ciTokenFile",
@@ -160,7 +160,7 @@ pub const SETTINGS: &[Row] = &[
     ),
     (
         "quorum.logLines",
-        "How many of the last lines of its output a failed command puts into the ledger. By default 20.",
+        "How many of the last lines of a failure's log are shown. By default 20. With 0, no log of a failure leaves this tester.",
     ),
     (
         "quorum.maxUnreviewed",
@@ -203,12 +203,16 @@ pub const FILES: &[Row] = &[
         "The ledger: a genesis, a lane for each member, the proposed commits, and what remotes showed.",
     ),
     (
+        "refs/quorum-logs/",
+        "On the server, or in a clone that has none: the logs of failures, which may be deleted.",
+    ),
+    (
         "<git dir>/quorum/",
-        "Caches, timers and unsigned reviews, which may be deleted. In a clone, `hooks/`, `chained/` and `hooks.config` in it are the installed hooks: keep them.",
+        "Caches, logs, timers and unsigned reviews, which may be deleted. In a clone, `hooks/`, `chained/` and `hooks.config` in it are the installed hooks: keep them.",
     ),
     (
         "$XDG_STATE_HOME/git-quorum/",
-        "The sign state (~/.local/state by default): what the member's key has signed. Do not delete it: it keeps the member from voting twice.",
+        "The sign state (~/.local/state by default): what the member's key has signed. Do not delete it: it keeps the member from voting twice. It also holds the keys that git-quorum makes, and in clones/ the ledger that a person has agreed to for each clone.",
     ),
 ];
 

@@ -16,6 +16,7 @@ mod help;
 mod hints;
 mod logging;
 mod notes;
+mod other_ledger;
 mod output;
 mod pager;
 mod panel;
@@ -31,6 +32,7 @@ mod repository_advice;
 mod run_options;
 mod sandbox;
 mod shell;
+mod signing_terminal;
 mod style;
 mod table;
 mod terminal;
@@ -184,6 +186,13 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
         .map_err(repository_advice::explain_damage)
         .map_err(sandbox::with_advice);
     repository_advice::complete_next_step(&mut answer, args);
+    // Text has got this note when the repository was opened.
+    if shell::is_json()
+        && let Some(repo) = shell::opened_repo()
+        && let Some(note) = other_ledger::note(repo, &shell::context())
+    {
+        answer = output::with_first_note(answer, note);
+    }
     match news {
         Some(scope) => design_news::add(answer, scope),
         None => answer,

@@ -269,11 +269,6 @@ fn sentences(note: &Note) -> String {
              these commits: an approval would count for another change.",
             id.short()
         ),
-        Note::NoRunner => {
-            "Proposed code runs as your user, and can read your keys. To run it in a container, \
-             set quorum.runner: git quorum try --help"
-                .to_owned()
-        }
         Note::ReasonNotRecorded => {
             "The reason was not recorded, because this ledger has no comments. To get them: \
              git quorum charter upgrade"

@@ -283,6 +283,15 @@ pub(super) fn chosen_hint(answer: &mut CommandResult) -> Option<&mut Hint> {
     }
 }
 
+/// Puts a note before the others of a result.
+pub(super) fn with_first_note(mut answer: CommandResult, note: String) -> CommandResult {
+    match &mut answer {
+        Ok(reply) => reply.notes.insert(0, note),
+        Err(failure) => failure.notes.insert(0, note),
+    }
+    answer
+}
+
 /// Runs `record` after a result was printed. It does not run if the process is killed before, or if
 /// the reader has gone.
 pub(super) fn after_delivery(

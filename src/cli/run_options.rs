@@ -1,13 +1,15 @@
 //! The variables and time limits of commands that run on proposed files.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::runtime::jobs::RunOptions;
+use git_quorum_team::client::runtime::jobs::{Confine, Launcher, Protector, RunOptions};
 use git_quorum_team::client::{Error, Result};
 use git_quorum_team::detection::test_variables::test_variables;
 use git_quorum_team::host::Host;
+use git_quorum_team::host::network::proxy_ports;
 
 /// How many seconds a command may run by default.
 pub const TIMEOUT: u64 = 3600;
@@ -25,37 +27,38 @@ const ALWAYS_INHERITED: [&str; 9] = [
     "RUSTUP_HOME",
 ];
 
-/// How a member's check runs: with the variables for tests that `shell` has, and those of `--env`.
-/// Each of `env_args` is `NAME=VALUE`, or the name of a variable of this process.
-pub fn check_options(
-    shell: &Host,
-    repo: &Repo,
-    env_args: &[OsString],
-    seconds: u64,
-) -> Result<RunOptions> {
-    let mut environment = test_variables(shell, repo)?;
-    for text in env_args {
-        match text.to_str().and_then(|text| text.split_once('=')) {
-            Some((name, value)) => environment.push((name.into(), value.into())),
-            None => environment.extend(std::env::var_os(text).map(|it| (text.clone(), it))),
-        }
-    }
-    Ok(RunOptions {
-        environment,
-        time_limit: Duration::from_secs(seconds),
-        scratch: std::env::temp_dir(),
-    })
+/// What a command line says about running proposed code.
+pub struct RunArgs<'a> {
+    /// Each is `NAME=VALUE`, or the name of a variable of this process.
+    pub variables: &'a [OsString],
+    pub seconds: u64,
+    pub confine: Confine,
+    pub key: Option<PathBuf>,
 }
 
-/// How `try` runs a command: with the user's variables, except `GIT_*`, which would lead to the
-/// user's repository.
-pub fn trial_options(seconds: u64) -> RunOptions {
-    RunOptions {
-        environment: std::env::vars_os()
-            .filter(|(name, _)| !name.as_encoded_bytes().starts_with(b"GIT_"))
-            .collect(),
-        time_limit: Duration::from_secs(seconds),
-        scratch: std::env::temp_dir(),
+impl RunArgs<'_> {
+    /// Returns how code runs, with the variables for tests that `shell` has.
+    pub fn launcher(self, shell: &Host, repo: &Repo) -> Result<Launcher> {
+        let mut environment = test_variables(shell, repo)?;
+        let mut surroundings = host(false)?.surroundings(repo)?;
+        surroundings.environment.extend_from_slice(&environment);
+        surroundings.secrets.extend(self.key);
+        for text in self.variables {
+            match text.to_str().and_then(|text| text.split_once('=')) {
+                Some((name, value)) => environment.push((name.into(), value.into())),
+                None => environment.extend(std::env::var_os(text).map(|it| (text.clone(), it))),
+            }
+        }
+        Ok(Launcher {
+            proxy_ports: proxy_ports(&environment),
+            options: RunOptions {
+                environment,
+                time_limit: Duration::from_secs(self.seconds),
+                scratch: std::env::temp_dir(),
+            },
+            protector: Protector::new(surroundings, self.confine),
+            has_secrets: !self.variables.is_empty(),
+        })
     }
 }
 
@@ -81,7 +84,7 @@ pub fn host_with(environment: Vec<(OsString, OsString)>, is_unconfined: bool) ->
 }
 
 /// Without `HOME`, the standard library looks up the account, which can crash a static glibc.
-fn home_directory() -> Option<std::path::PathBuf> {
+fn home_directory() -> Option<PathBuf> {
     if cfg!(target_feature = "crt-static") && std::env::var_os("HOME")?.is_empty() {
         return None;
     }

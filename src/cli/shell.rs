@@ -10,10 +10,13 @@ use git_quorum_core::id::LedgerNonce;
 use git_quorum_repository::repo::{Environment, Repo};
 use git_quorum_repository::signer;
 use git_quorum_team::client::session::backend;
-use git_quorum_team::client::{Code, Context, Participant, Session, SystemClock, WriteOptions};
+use git_quorum_team::client::{
+    Code, Context, Participant, Session, SystemClock, Terminal, WriteOptions,
+};
 
 use super::output::note_if_possible;
-use super::{Failure, environment, progress, style};
+use super::signing_terminal::SigningTerminal;
+use super::{Failure, environment, other_ledger, progress, style};
 
 /// Where `--help` lists the options of [`WriteArgs`].
 const HEADING: &str = "Member and remote";
@@ -57,10 +60,15 @@ pub fn context() -> Context {
     let fixed_entry_time = std::env::var("GIT_QUORUM_TIME")
         .ok()
         .and_then(|text| text.parse().ok());
+    let mut terminal: Option<Arc<dyn Terminal>> = None;
+    if environment::has_terminal() {
+        terminal = Some(Arc::new(SigningTerminal));
+    }
     Context {
         clock: Arc::new(SystemClock { fixed_entry_time }),
         sign_state: environment::state_root().map_err(|error| error.to_string()),
         passphrase: Arc::new(environment::passphrases()),
+        terminal,
         agent_socket: environment::agent_socket(),
         progress: progress::watcher(),
     }
@@ -122,7 +130,14 @@ pub fn open_repo() -> Result<Repo, Failure> {
     let found = Repo::of_user(Path::new("."), Environment::of_process())?;
     let repo = through_proxy(found)?.watched(progress::watcher());
     style::apply_settings(&repo)?;
-    FIRST_REPO.get_or_init(|| repo.clone());
+    let is_first = FIRST_REPO.set(repo.clone()).is_ok();
+    // At once, because a command may go on to wait, or to ask for her passphrase.
+    if is_first
+        && !is_json()
+        && let Some(note) = other_ledger::note(&repo, &context())
+    {
+        note_if_possible(note);
+    }
     Ok(repo)
 }
 

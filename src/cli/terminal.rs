@@ -1,8 +1,10 @@
 //! Asks the person at the terminal.
 
+use std::fs::File;
 use std::io::{self, Write as _};
 
 use git_quorum_repository::interrupt::EchoGuard;
+use git_quorum_repository::signer::Attempt;
 use git_quorum_team::client::{Code, Error, Result};
 use rustix::termios::{QueueSelector, tcflush};
 use zeroize::Zeroizing;
@@ -13,14 +15,10 @@ use super::progress;
 const ATTEMPTS: usize = 3;
 
 /// Asks a question that only "y" or "yes" confirms.
-#[cfg_attr(
-    not(feature = "panel"),
-    expect(dead_code, reason = "only the page asks")
-)]
 pub fn confirm(question: &str) -> Result<bool> {
     // What she has typed before the question appeared is no answer to it.
     tcflush(io::stdin(), QueueSelector::IFlush).map_err(|error| failed(error.into()))?;
-    write!(io::stderr(), "{question} [y/N] ").map_err(failed)?;
+    show(&format!("{question} [y/N] ")).map_err(failed)?;
     let mut typed = Vec::new();
     // The buffer of `stdin` would keep a second line for the next question.
     let mut byte = [0];
@@ -53,8 +51,25 @@ pub fn no_passphrase() -> Error {
     Error::new(Code::NotConfirmed, message)
 }
 
+/// Asks for the passphrase of a key that exists.
+pub fn passphrase(prompt: &str, attempt: Attempt) -> io::Result<Zeroizing<String>> {
+    if attempt == Attempt::AfterWrongAnswer {
+        show("That passphrase is wrong.\n")?;
+    }
+    hidden(prompt)
+}
+
+/// Writes to the terminal itself, so that no redirection hides what she is asked about.
+pub fn show(text: &str) -> io::Result<()> {
+    progress::clear();
+    File::options()
+        .write(true)
+        .open("/dev/tty")?
+        .write_all(text.as_bytes())
+}
+
 /// Reads a line that the terminal does not show.
-pub fn hidden(prompt: &str) -> io::Result<Zeroizing<String>> {
+fn hidden(prompt: &str) -> io::Result<Zeroizing<String>> {
     progress::clear();
     let _echo = EchoGuard::start();
     rpassword::prompt_password(prompt).map(Zeroizing::new)

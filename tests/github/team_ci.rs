@@ -37,7 +37,14 @@ impl Story {
 
         let server = tester.world.path("server.git");
         let author = tester.world.seat("ann", server.to_str().unwrap());
-        let request = author.ok(&["join", "--as", "ann", "--request", "--approver"]);
+        let request = author.ok(&[
+            "join",
+            "--as",
+            "ann",
+            "--request",
+            "--approver",
+            "--no-passphrase",
+        ]);
         tester.works(&format!(
             "git quorum team new box '{}' --approvals 1 --ci ci.yml --ci lint.yml --token-file ../token",
             request["argument"].as_str().unwrap()

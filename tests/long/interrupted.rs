@@ -85,7 +85,7 @@ fn a_command_that_asks_for_a_passphrase_leaves_the_terminal_as_it_was() {
     for (name, _) in SIGNALS {
         let (id_file, said_file) = (id.display(), said.display());
         let inner = format!(
-            "sh -c 'echo $$ >{id_file}; exec \"{}\" sync --key {key}'; stty -a >{said_file}",
+            "sh -c 'echo $$ >{id_file}; exec \"{}\" ask colour -m Which? --key {key}'; stty -a >{said_file}",
             env!("CARGO_BIN_EXE_git-quorum")
         );
         let mut terminal = alice.world.command("script", &alice.dir);

@@ -39,6 +39,7 @@ class Previews(layouts.Clone):
     def preview(self, line: str = "return a + b", status: int = 0) -> Json:
         """Returns the only review. Fails if the work tree or `.git` changes."""
         (self.clone / "sum.py").write_text(f"def add(a, b):  # {traps.MENTIONS}\n    {line}\n")
+        self.execute("git", "add", "sum.py")
         before = files_in(self.clone)
         ran = self.execute("git", "quorum", "preview", "--json", f"--reviewer={self.reviewer}")
         self.assertEqual(ran.returncode, status, ran.stdout)
@@ -150,6 +151,7 @@ class PreviewWithCodex(AgentPreviews):
         # Claude Code is installed and logged out too.
         self.variables["ANTHROPIC_BASE_URL"] = self.api.url
         (self.clone / "sum.py").write_text("secret = 1\n")
+        self.execute("git", "add", "sum.py")
         self.assertIn("Nothing was sent", self.execute("git", "quorum", "preview").stdout)
         self.assertEqual(len(self.api.requests), 0)
         self.preview()

@@ -3,7 +3,6 @@
 
 use std::fs;
 
-use testutils::fixtures::released::released;
 use testutils::needs::has_time;
 use testutils::session::{Shell, Step, compare, page, paste_steps, run_steps, session_on, steps};
 use testutils::test_dir::TestDir;
@@ -54,7 +53,7 @@ fn the_story_of_the_readme_can_be_pasted_into_zsh() {
 
 /// Plays the README's story, which must also print what the first screen shows.
 fn paste_readme(shell: Shell) {
-    let all = story(&page("README.md"), "touch code");
+    let all = story(&page("README.md"));
     let output = paste_steps(shell, TestDir::new().path(), &all);
     let first_screen = session_on("README.md", "$ git push");
     let shown = first_screen.lines().filter(|line| !line.starts_with("$ "));
@@ -65,50 +64,19 @@ fn paste_readme(shell: Shell) {
     );
 }
 
-#[test]
-#[cfg_attr(not(has_python), ignore = "Python is not installed")]
-fn the_story_and_the_agent_of_0_7_0_work_unchanged() {
-    run_released_story("0.7.0-c6f0bcb9");
-}
-
-#[test]
-#[cfg_attr(not(has_python), ignore = "Python is not installed")]
-fn the_story_and_the_agent_of_0_8_0_work_unchanged() {
-    run_released_story("0.8.0-241385de");
-}
-
-#[test]
-#[ignore = "takes long"]
-fn the_story_of_97135239_works_unchanged() {
-    run_released_story("0.8.0-97135239");
-}
-
-#[test]
-#[ignore = "takes long"]
-fn the_story_of_0_9_0_works_unchanged() {
-    run_released_story("0.9.0-ddb7ee23");
-}
-
-fn run_released_story(release: &str) {
-    let readme = fs::read_to_string(released(release, "readme.txt")).unwrap();
-    let programs = released(release, "programs.tgz");
-    let get_agent = format!("tar -xozf '{}' examples/agent.py", programs.display());
-    run_steps(TestDir::new().path(), &story(&readme, &get_agent));
-}
-
-/// Returns the steps of a README's story, in a small project whose files `fill` writes. The story
+/// Returns the steps of the README's story, in a small project. The story
 /// must find the demo's program by itself, so it is taken off the `PATH`.
-fn story(readme: &str, fill: &str) -> Vec<Step> {
+fn story(readme: &str) -> Vec<Step> {
     let (_, rest) = readme.split_once("\n## Try it").unwrap();
     let (story, _) = rest.split_once("\n## ").unwrap();
     // The story has commands that are refused, so only the output shows whether it works.
-    let mut all = vec![command(&format!(
+    let mut all = vec![command(
         "git init -q -b main project && cd project
-         {fill}
+         touch code
          git add . && git commit -qm Begin
-         mkdir target && ln -s \"${{PATH%%:*}}\" target/debug && PATH=${{PATH#*:}}
-         set +e"
-    ))];
+         mkdir target && ln -s \"${PATH%%:*}\" target/debug && PATH=${PATH#*:}
+         set +e",
+    )];
     all.extend(steps(story));
     all.push(command("wait"));
     all

@@ -60,6 +60,13 @@ def answer_each_proposal(commands: list[list[str]], dave: Member) -> Steps:
         yield
 
 
+def pass_without_testing(dave: Member) -> Steps:
+    # This runner answers the probe truthfully, and passes everything else.
+    runner = """sh -c 'case $3 in *"exit 3") exec "$@";; esac' -"""
+    dave.git("config", "quorum.runner", runner)
+    yield from answer_each_proposal([["check", "tests"]], dave)
+
+
 def withdraw_and_propose(dave: Member) -> Steps:
     for number in count():
         proposal = dave.propose(f"Junk {number}", f"junk{number}")
@@ -105,7 +112,7 @@ def propose_late_date(dave: Member) -> Steps:
     dave.commit("dated", b"text\n", "Add dated")
     commit = re.sub(r"(?m)^(committer .*>) \d+", rf"\1 {2**63 - 1}", dave.git("cat-file", "commit", "HEAD"))
     dave.git("reset", "-q", dave.git("hash-object", "-t", "commit", "-w", "--stdin", text=commit + "\n"))
-    dave.quorum("propose", "-m", "Add dated")
+    dave.quorum("propose", "--ask-owner", "-m", "Add dated")
     yield
 
 
@@ -133,7 +140,7 @@ ROWS: dict[str, Callable[[Member], Steps]] = {
     "rejects-everything": partial(answer_each_proposal, [["reject"]]),
     "approves-and-retracts": partial(answer_each_proposal, [["approve"], ["reject"]] * 2),
     "withdraws-and-proposes": withdraw_and_propose,
-    "false-passes": partial(answer_each_proposal, [["check", "tests", "--pass"]]),
+    "false-passes": pass_without_testing,
     "false-failures": partial(answer_each_proposal, [["check", "tests", "--fail"]]),
     "votes-twice": vote_twice,
     "test-hangs": partial(add_test, b"sleep 3000\n"),

@@ -123,7 +123,7 @@ class Team:
         for member in joining:
             member.git("quorum", "team", "watch", "--genesis", self.ledger, "--once")
         for member in self.honest:
-            member.watch("team", "watch", "--confine")
+            member.watch("team", "watch")
 
     def on_server(self, *args: str) -> str:
         return self.alice.git("-C", str(self.server), "--git-dir=.", *args)

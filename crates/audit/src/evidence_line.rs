@@ -49,6 +49,10 @@ pub enum EvidenceLine<'a> {
     Remembered(EntryId),
     /// The short ids of the failed changes that their authors have tried again.
     Retried(Vec<&'a str>),
+    /// The program and the digest of the runner through which the command of a check ran.
+    Runner(&'a str),
+    /// The names of the variables that a member gave to one run, as a list for people.
+    Variables(&'a str),
 }
 
 /// What a line of evidence claims to be. A malformed line keeps its kind.
@@ -70,10 +74,12 @@ pub enum EvidenceKind {
     ByHand,
     Remembered,
     Retried,
+    Runner,
+    Variables,
 }
 
 impl EvidenceKind {
-    const ALL: [Self; 16] = [
+    const ALL: [Self; 18] = [
         Self::Program,
         Self::Model,
         Self::StandIn,
@@ -90,6 +96,8 @@ impl EvidenceKind {
         Self::ByHand,
         Self::Remembered,
         Self::Retried,
+        Self::Runner,
+        Self::Variables,
     ];
 
     /// Returns the words with which the line begins. Ledgers hold them, so they cannot change.
@@ -111,6 +119,8 @@ impl EvidenceKind {
             Self::ByHand => "by hand: ",
             Self::Remembered => "remembered from: ",
             Self::Retried => "retried by the author: ",
+            Self::Runner => "runner: ",
+            Self::Variables => "variables: ",
         }
     }
 
@@ -154,6 +164,8 @@ impl<'a> EvidenceLine<'a> {
             EvidenceKind::ByHand => return None,
             EvidenceKind::Remembered => Self::Remembered(rest.parse().ok()?),
             EvidenceKind::Retried => Self::Retried(rest.split(", ").collect()),
+            EvidenceKind::Runner => Self::Runner(rest),
+            EvidenceKind::Variables => Self::Variables(rest),
         })
     }
 
@@ -164,6 +176,8 @@ impl<'a> EvidenceLine<'a> {
             | Self::Model(text)
             | Self::StandIn(text)
             | Self::Command(text)
+            | Self::Runner(text)
+            | Self::Variables(text)
             | Self::CiPassed(text)
             | Self::CiSkipped(text) => (*text).to_owned(),
             Self::Prompt(digest) | Self::Answer(digest) => format!("{SHA256}{digest}"),
@@ -196,6 +210,8 @@ impl<'a> EvidenceLine<'a> {
             Self::ByHand => EvidenceKind::ByHand,
             Self::Remembered(_) => EvidenceKind::Remembered,
             Self::Retried(_) => EvidenceKind::Retried,
+            Self::Runner(_) => EvidenceKind::Runner,
+            Self::Variables(_) => EvidenceKind::Variables,
         }
     }
 }

@@ -157,7 +157,7 @@ fn names_of_holders<'a>(charter: &'a Charter, rule: &Condition) -> BTreeSet<&'a 
 
 /// Returns the members that have proposed or approved a charter, and have not changed their minds.
 /// Their approvals need not count in the tally.
-pub(super) fn consenting(tally: &Tally, id: EntryId) -> BTreeSet<&MemberName> {
+pub fn consenting(tally: &Tally, id: EntryId) -> BTreeSet<&MemberName> {
     let mut names = BTreeSet::from_iter(tally.proposal(id).map(|it| &it.author));
     for entry in judging(tally, id) {
         if !precedes_removal(tally, entry) {

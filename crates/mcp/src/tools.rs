@@ -178,7 +178,7 @@ pub const TOOLS: &[Tool] = &[
     Tool {
         name: "check",
         description: "Sign the result of a check. Without result, run the charter's command \
-                      first. That runs proposed code with your rights, so read show before.",
+                      first, confined. A pass without that run needs a check that has no command.",
         effect: Effect::RunsCode,
         parameters: &[
             ID,

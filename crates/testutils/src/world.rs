@@ -8,6 +8,7 @@ use std::sync::{Arc, Weak};
 
 use git_quorum::id::{EntryId, ObjectFormat, Oid};
 use git_quorum::ledger::{Payload, Statement, encode};
+use git_quorum::quote::shell_word;
 use git_quorum::repo::{Environment, Repo};
 use git_quorum::store::{Loaded, Trust, find_ledgers, load};
 use serde_json::Value;
@@ -98,9 +99,12 @@ impl World {
         // Git would start a process after each commit and push, only to find nothing to tidy up.
         let housekeeping =
             "[gc]\nauto = 0\n[maintenance]\nauto = false\n[receive]\nautogc = false\n";
+        // Stories must take the same course on every kernel, and their tests signal through files.
+        // `fixtures::confinement::by_default` takes this back.
+        let unconfined = "[quorum]\nunconfined = true\n";
         std::fs::write(
             world.path("gitconfig"),
-            [config, housekeeping, formats.settings()].concat(),
+            [config, housekeeping, unconfined, formats.settings()].concat(),
         )
         .unwrap();
         // Every server counts the pushes that it accepts. This hook runs very often, so it starts no
@@ -488,6 +492,14 @@ impl Seat {
         }
     }
 
+    /// Runs the program at a terminal on which nobody types. All that it prints is in `out`.
+    pub fn at_terminal(&self, args: &[&str]) -> Run {
+        let words = args.iter().map(|it| shell_word(it));
+        let line = format!("git-quorum {}", Vec::from_iter(words).join(" "));
+        let script = script_args(&line).into_iter().map(shell_word);
+        self.sh(&format!("script {}", Vec::from_iter(script).join(" ")))
+    }
+
     /// Runs a line that must succeed, and returns all that it prints.
     pub fn works(&self, line: &str) -> String {
         let run = self.sh(line);
@@ -535,14 +547,17 @@ impl Seat {
         id(&self.ok(&["propose", "-m", title, "--ratify"]))
     }
 
+    /// Approves, also a charter change, and without reading an earlier rejection.
     pub fn approve(&self, proposal: &str) -> Value {
         let (run, envelope) = self.envelope(&["review", proposal, "--approve"]);
         if envelope["code"] != "NOT_SEEN" {
             assert_eq!(run.code, 0, "{envelope}");
             return envelope["data"].clone();
         }
-        let seen = envelope["data"]["seen"].as_str().unwrap();
-        self.ok(&["review", proposal, "--approve", "--seen", seen])
+        match envelope["data"]["seen"].as_str() {
+            Some(seen) => self.ok(&["review", proposal, "--approve", "--seen", seen]),
+            None => self.ok(&["review", proposal, "--approve", "--anyway"]),
+        }
     }
 
     /// Approves one of several rivals, unless another one has been decided.

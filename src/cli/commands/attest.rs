@@ -13,7 +13,7 @@ use git_quorum_team::client::session::backend::fetch_published;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell, texts};
+use crate::cli::{CommandResult, other_ledger, shell, texts};
 
 /// Attest that a protected ref holds what was decided.
 ///
@@ -80,8 +80,10 @@ pub fn run(args: AttestArgs) -> CommandResult {
         verifier: args.verifier,
     };
     let repo = shell::open_repo()?;
+    let context = shell::context();
+    other_ledger::refuse(&repo, &context)?;
     let fetched = fetch_published(&repo, None)?;
-    let answer = attest_any(repo, &shell::context(), &request)?;
+    let answer = attest_any(repo, &context, &request)?;
     let text = |view: &ForReaders<Attestation>| {
         let mut text = match &view.attestation {
             Attestation::Summary(attested) => attested_text(attested),

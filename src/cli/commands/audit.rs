@@ -19,7 +19,7 @@ use crate::cli::report::document;
 use crate::cli::report::{csv, html, markdown, parts, terminal};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, hints, shell};
+use crate::cli::{CommandResult, hints, other_ledger, shell};
 
 /// The format of the report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -131,6 +131,7 @@ pub fn run(args: AuditArgs) -> CommandResult {
     };
     let context = shell::context();
     let repo = shell::open_repo()?;
+    other_ledger::refuse(&repo, &context)?;
     let scope = Scope {
         fetched: fetch_published(&repo, args.genesis.as_deref())?,
         commits: args.commits,

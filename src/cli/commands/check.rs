@@ -7,18 +7,23 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use git_quorum_audit::evidence_line::EvidenceLine;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{CheckReport, limits};
-use git_quorum_repository::confine::Confinement;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_team::client::changes::checks::by_hand::{is_waiver, mark_if_by_hand};
+use git_quorum_repository::wording::with_commas;
+use git_quorum_team::client::changes::checks::by_hand::{
+    is_waiver, mark_if_by_hand, replaces_command,
+};
 use git_quorum_team::client::changes::checks::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway,
-    check_name_is_known, prepare_check,
+    check_name_is_known,
 };
 use git_quorum_team::client::changes::checks::no_result::announce_no_result;
+use git_quorum_team::client::changes::checks::unusual_passes::changes_setup_after_failure;
 use git_quorum_team::client::changes::landing::renew::renew_for_check;
 use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::client::changes::reviewing::review::note_on_renewal;
@@ -27,38 +32,44 @@ use git_quorum_team::client::file::digest_and_size;
 use git_quorum_team::client::runtime::jobs::ci::{CiRun, RunResult, ScratchBranches};
 use git_quorum_team::client::runtime::jobs::schedule::is_approved;
 use git_quorum_team::client::runtime::jobs::{
-    CheckCommand, CheckFiles, RunLog, RunOptions, SecondOpinion, disputed_version,
+    CheckCommand, CheckFiles, Launcher, Logs, Purpose, RunLog, SecondOpinion, disputed_version,
+    is_deletion, nothing_to_test,
 };
-use git_quorum_team::client::session::test_settings::{WatcherTests, confines_tests};
-use git_quorum_team::client::{Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
-use git_quorum_team::host::Host;
+use git_quorum_team::client::session::test_settings::WatcherTests;
+use git_quorum_team::client::{
+    Code, Error, Outcome, Session, WriteOptions, Writer, check_may_judge, parse_name,
+};
 
+use crate::cli::confining::ConfineArgs;
 use crate::cli::output::note_if_possible;
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::{never, reply};
-use crate::cli::run_options::{TIMEOUT, check_options, host};
+use crate::cli::run_options::{RunArgs, TIMEOUT, host};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, confining, panel, texts};
+use crate::cli::{CommandResult, panel, texts};
 
 /// Report whether a proposal passed a check, and push.
 ///
-/// The charter says which checks there are, and who may report on them. With a command after `--`,
-/// this runs the command on the proposed files and reports a pass if its exit status is 0. The
-/// command runs in a temporary directory that is in no repository. It gets an empty home, and
-/// neither the key nor the ssh-agent. It runs as the same user, so set quorum.runner for code that
-/// you do not trust (`git quorum try --help`).
+/// The charter says which checks there are, and who may report on them. Without a command, --pass or
+/// --fail, this runs the command that the charter names. A failure is reported only if that command
+/// passes without the change. Otherwise a comment tells the author. If no other member could outweigh
+/// a failure, the command runs once more first.
 ///
-/// Without a command, --pass or --fail, this runs the command that the charter names. Then
-/// XDG_CACHE_HOME is a directory that stays, and a failure is reported only if the command passes
-/// without the change. Otherwise a comment tells the author. If no other member could outweigh a
-/// failure, the command runs once more first. If the charter names a command, `why` and `audit` mark
-/// a pass that comes from --pass or from another command.
+/// With a command after `--`, this runs that command, and reports a pass if its exit status is 0. In
+/// confinement, its failure is confirmed in the same way.
 ///
-/// The charter's command runs as under your watcher: confined if quorum.confine is set, with its time
-/// limit, and with its --env if the change is approved. If the author has commented on your
+/// If the charter names a command or workflows, a pass by --pass or by another command needs a terminal
+/// and a reason (-m). Reviewers, `why` and `audit` are told of it. A script that reports for another CI
+/// needs a check without a command.
+///
+/// A command runs on the proposed files, confined or through quorum.runner (`git quorum try --help`).
+/// It gets an empty home, and neither the key nor the ssh-agent.
+///
+/// The charter's command runs as under your watcher: with its time limit, and once the change is
+/// approved also with its --env and the services of this machine. If the author has commented on your
 /// failure, the command runs on the version that has failed.
 ///
 /// If the charter names workflows of the forge in place of a command, this pushes the approved
@@ -69,11 +80,14 @@ use crate::cli::{CommandResult, confining, panel, texts};
 /// If some are still missing, the command does not run, and nothing is reported.
 ///
 /// If the command is interrupted, or it or its runner cannot be started, nothing is reported. If the
-/// check fails, that is reported with the last lines of the output (quorum.logLines), and the exit
-/// status is 6. If the author has withdrawn or replaced the
+/// check fails, that is reported, its masked log is sent beside the ledger (quorum.logLines), and the
+/// exit status is 6. If the author has withdrawn or replaced the
 /// proposal, nothing is reported, and the exit status is 6 too.
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("result").args(["pass", "fail", "command"]))]
+#[command(
+    group = clap::ArgGroup::new("result").args(["pass", "fail", "command"]),
+    mut_arg("confine", |it| it.conflicts_with_all(["pass", "fail"])),
+)]
 pub struct CheckArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
@@ -103,8 +117,8 @@ pub struct CheckArgs {
     /// bytes each.
     #[arg(long, value_name = "LINE", value_parser = parse_line)]
     evidence: Vec<String>,
-    /// The log of the check. Its SHA-256 is part of the report. With a command, its output is
-    /// written to this file.
+    /// The log of the check. With --pass or --fail, its SHA-256 is part of the report, and the file
+    /// stays here. With a command, its output is written to this file.
     #[arg(long, value_name = "FILE")]
     log: Option<PathBuf>,
     /// How many seconds the command may run [default: 3600, or the --check-timeout of your watcher].
@@ -117,10 +131,8 @@ pub struct CheckArgs {
     /// Run the command even if submodules or files of Git LFS are missing. The report names them.
     #[arg(long)]
     incomplete: bool,
-    /// Keep the command away from your files, keys and clone, with Linux's Landlock. No cache
-    /// stays. The network stays open.
-    #[arg(long, conflicts_with_all = ["pass", "fail"])]
-    confine: bool,
+    #[command(flatten)]
+    confine: ConfineArgs,
     /// Report even if the author has withdrawn or replaced the proposal.
     #[arg(long)]
     anyway: bool,
@@ -171,6 +183,20 @@ pub fn run(args: CheckArgs) -> CommandResult {
     check_name_is_known(writer.session(), &report.name)?;
     let is_by_hand = args.pass || args.fail;
     let (_, charter) = writer.session().charter()?;
+    let sign = if args.anyway { check_anyway } else { check };
+    if !args.fail
+        && charter.command_of(&report.name).is_some()
+        && is_deletion(&writer.session().loaded.tally, asked)
+    {
+        let name = report.name;
+        let answer = sign(&mut writer, nothing_to_test(asked, name.clone()))?;
+        return reply(answer, |view| text_of(view, &name, true), never);
+    }
+    if (args.pass || !args.command.is_empty())
+        && replaces_command(charter, &report.name, &args.command)
+    {
+        check_person_gives_reason(&report)?;
+    }
     if is_by_hand {
         if let Some(path) = &args.log {
             report.log = Some(digest_and_size(path)?.0);
@@ -194,7 +220,6 @@ pub fn run(args: CheckArgs) -> CommandResult {
         renewal = note_on_renewal(writer.session(), &args.id)?;
         report.proposal = writer.session().current_proposal(&args.id)?;
     }
-    let sign = if args.anyway { check_anyway } else { check };
     if is_by_hand {
         if !waives {
             check_is_tested(writer.session(), asked, &report)?;
@@ -218,20 +243,20 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let ran = if let Some(ci_run) = ci_run {
         wait_for_ci(&args, ci_run, &mut report)
     } else {
-        let host = host(false)?;
-        let repo = &session.repo;
-        let confines = args.confine || (args.command.is_empty() && confines_tests(repo)?);
-        let confinement = confining::if_asked(confines, &host, repo, options.key.as_deref())?;
-        let run_options = run_options(&args, &host, &session, &member, report.proposal)?;
-        let confinement = confinement.as_ref();
-        run_command(
-            &args,
-            &session,
-            &run_options,
-            confinement,
-            files,
-            &mut report,
-        )
+        let purpose = match args.command.as_slice() {
+            [] => Purpose::Charter(&name),
+            words => Purpose::Own(&name, words),
+        };
+        let launcher = launcher(&args, &session, &member, report.proposal)?;
+        let command = launcher.command(&session, report.proposal, purpose)?;
+        let setup = evidence_of_run(&args, &command);
+        let tally = &session.loaded.tally;
+        if changes_setup_after_failure(tally, report.proposal, &name, &member, &setup) {
+            check_person_changes_setup(&name)?;
+        }
+        report.evidence.splice(..0, setup);
+        report.evidence.truncate(limits::EVIDENCE);
+        run_command(&args, &session, command, files, &mut report)
     };
     if let Err(error) = ran {
         if args.command.is_empty() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
@@ -255,6 +280,64 @@ pub fn run(args: CheckArgs) -> CommandResult {
         |view| text_of(view, &name, passed),
         |answer| failure(answer, &name),
     )
+}
+
+/// Refuses a pass by hand, unless a person at a terminal says why the tests need not run.
+fn check_person_gives_reason(report: &CheckReport) -> Result<(), Error> {
+    let name = &report.name;
+    if !shell::has_person() {
+        let message = format!(
+            "The charter names what must run for {name}, so only a person at a terminal can pass it in \
+             another way. Nothing was signed."
+        );
+        let id = report.proposal.short();
+        let hint = Hint::after(
+            "run what the charter names, and ask a person if that cannot pass",
+            format!("git quorum check {id} {name}"),
+        );
+        return Err(Error::new(Code::NotConfirmed, message).hint(hint));
+    }
+    if report.text.trim().is_empty() {
+        let message = format!(
+            "A pass of {name} without the charter's command needs a reason, which reviewers and \
+             auditors will read. Nothing was signed."
+        );
+        return Err(Error::new(Code::Usage, message).hint("repeat the command with -m WHY"));
+    }
+    Ok(())
+}
+
+/// Refuses to overturn a failure with another runner or other variables, unless a person does it. The
+/// change may have all its approvals, so no reviewer would hear of it.
+fn check_person_changes_setup(name: &MemberName) -> Result<(), Error> {
+    if shell::has_person() {
+        return Ok(());
+    }
+    let message = format!(
+        "{name} has failed with another runner or other variables, so only a person at a terminal can \
+         run it in this way. Nothing was run."
+    );
+    let hint = "fix the change, or ask a person if the failure is the tester's fault";
+    Err(Error::new(Code::NotConfirmed, message).hint(hint))
+}
+
+/// Returns the lines that say how a command runs. Typed variables can turn the charter's tests off.
+fn evidence_of_run(args: &CheckArgs, command: &CheckCommand) -> Vec<String> {
+    let mut lines = command.evidence.clone();
+    if args.command.is_empty() && !args.environment.is_empty() {
+        let typed = args.environment.iter().map(|it| it.to_string_lossy());
+        let names = typed.map(|it| {
+            it.split('=')
+                .next()
+                .unwrap_or_default()
+                .escape_default()
+                .to_string()
+        });
+        let mut line = EvidenceLine::Variables(&with_commas(names)).text();
+        line.truncate(limits::EVIDENCE_BYTES);
+        lines.push(line);
+    }
+    lines
 }
 
 /// Returns `None` unless the forge's CI is to perform the check.
@@ -292,13 +375,12 @@ fn wait_for_ci(args: &CheckArgs, run: CiRun, report: &mut CheckReport) -> Result
 }
 
 /// Returns how the command runs. That of the charter also gets the options of the member's watcher.
-fn run_options(
+fn launcher(
     args: &CheckArgs,
-    host: &Host,
     session: &Session,
     member: &MemberName,
     proposal: EntryId,
-) -> Result<RunOptions, Error> {
+) -> Result<Launcher, Error> {
     let mut environment = Vec::new();
     let mut timeout = TIMEOUT;
     if args.command.is_empty()
@@ -312,8 +394,13 @@ fn run_options(
     }
     // A later value of a variable replaces an earlier one.
     environment.extend_from_slice(&args.environment);
-    let seconds = args.timeout.unwrap_or(timeout);
-    check_options(host, &session.repo, &environment, seconds)
+    let run = RunArgs {
+        variables: &environment,
+        seconds: args.timeout.unwrap_or(timeout),
+        confine: args.confine.choice(),
+        key: WriteOptions::from(args.write.clone()).key,
+    };
+    run.launcher(&host(false)?, &session.repo)
 }
 
 /// What a failed check means for the proposal.
@@ -333,23 +420,15 @@ fn failure(answer: &ProposalAnswer, name: &MemberName) -> String {
 fn run_command(
     args: &CheckArgs,
     session: &Session,
-    options: &RunOptions,
-    confinement: Option<&Confinement>,
+    mut command: CheckCommand,
     files: CheckFiles,
     report: &mut CheckReport,
 ) -> Result<(), Error> {
     let is_of_charter = args.command.is_empty();
-    let unconfined = if is_of_charter {
-        CheckCommand::of_charter(session, report.proposal, &report.name, options)?
-    } else {
-        CheckCommand::new(options.request(&session.repo, &args.command)?)
-    };
-    let command = unconfined.confined(options, confinement)?;
-    let scratch = &command.request.scratch;
     let never_stop = AtomicBool::new(false);
-    let mut prepared = prepare_check(session, report.proposal, scratch)?;
+    let mut prepared = files.write(&mut command)?;
     if !args.incomplete {
-        prepared = files.complete(prepared, scratch, &never_stop)?;
+        prepared = files.complete(prepared, &mut command, &never_stop)?;
     }
     let lacking = match &prepared.lacking {
         lacking if lacking.is_empty() => String::new(),
@@ -385,17 +464,20 @@ fn run_command(
             failed.get_or_insert(error);
         }
     });
-    let explain = |error| command.explain_no_result(error, &run_log);
-    let mut outcome = ran.map_err(explain)?;
+    let mut outcome = ran.map_err(|error| command.explain_no_result(error, &run_log))?;
     if let (Some(error), Some(path)) = (failed, &args.log) {
         return Err(Error::file(path, error));
     }
     drop(quoted);
     let has_failed_once = !outcome.passed;
-    if is_of_charter {
+    if has_failed_once {
+        outcome.log = run_log.keep();
+    }
+    // The confinement can be the cause of a failure, and the change must not be blamed for that.
+    if is_of_charter || command.is_confined() {
         outcome = second_opinion
-            .settle(outcome, &command, &never_stop)
-            .map_err(explain)?;
+            .settle(outcome, &mut command, &never_stop)
+            .map_err(|error| command.explain_no_result(error, &run_log))?;
     }
     report.passed = outcome.passed;
     report.log = Some(outcome.log);
@@ -408,10 +490,7 @@ fn run_command(
     if !is_of_charter {
         mark_if_by_hand(session.charter()?.1, report, &args.command);
     }
-    if !report.passed {
-        run_log.append_end(&mut report.text);
-    }
-    if has_failed_once && let Some(path) = run_log.keep(outcome.log) {
+    if has_failed_once && let Some(path) = Logs::of(&session.repo).failure(outcome.log) {
         note_if_possible(format!("The log of the failure is {}", quote::path(path)));
     }
     Ok(())

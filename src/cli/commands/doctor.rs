@@ -1,6 +1,7 @@
 //! `git quorum doctor`: tests whether the gate holds.
 
 mod ci;
+mod defaults;
 mod health;
 mod machines;
 mod text;
@@ -108,6 +109,9 @@ pub fn run(args: DoctorArgs) -> CommandResult {
         notes.extend(session.notes_on_watchers());
         if let Ok((_, charter)) = session.charter() {
             notes.extend(note_on_owner_keys(charter, &shell::context()));
+            if panel.is_none() && setting != Setting::PanelElsewhere {
+                diagnosis.findings.extend(defaults::findings(charter));
+            }
             ci::examine(&session, charter, &mut diagnosis.findings)?;
         }
         roster = panel::roster(&session)?;

@@ -11,7 +11,7 @@ use super::audit;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell};
+use crate::cli::{CommandResult, other_ledger, shell};
 
 /// Export evidence for somebody who does not have git-quorum.
 ///
@@ -48,8 +48,9 @@ pub const DATA: Data = Data::of::<ExportSummary>();
 
 pub fn run(args: ExportArgs) -> CommandResult {
     let repo = shell::open_repo()?;
-    let fetched = fetch_published(&repo, None)?;
     let context = shell::context();
+    other_ledger::refuse(&repo, &context)?;
+    let fetched = fetch_published(&repo, None)?;
     let answer = export_with_merges(repo, &context, &args.folder, &fetched, audit::documents)?;
     reply(answer.notes(fetched.notes), exported_text, never)
 }

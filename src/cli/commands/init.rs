@@ -92,7 +92,8 @@ pub struct InitArgs {
     /// is the reason. Nobody follows the new ledger before `git quorum switch-ledger`. Without
     /// --charter and --format, it keeps what --history, --lists, --lines-except, --objections and
     /// --override say in the old charter, and its branches in pull-request mode. After a ledger of
-    /// format 5 it also keeps that format, the approval rules and the checks.
+    /// format 5 it also keeps that format, the approval rules, the requirements, the checks and the
+    /// protected refs.
     #[arg(long, value_name = "WHY", value_parser = parse_text)]
     succeeds: Option<String>,
     /// The member that creates the ledger.

@@ -1,16 +1,17 @@
 //! `git quorum keygen`: makes a key pair for a member.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::Repo;
 use git_quorum_team::client::parse_name;
-use git_quorum_team::client::setup::keygen::{NewKey, keygen};
+use git_quorum_team::client::setup::keygen::{
+    NewKey, check_outside_git, default_directory, keygen,
+};
 
-use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
 
 /// Create a key pair for a member.
 ///
@@ -20,40 +21,31 @@ use crate::cli::table::{Data, Examples};
 pub struct KeygenArgs {
     /// The member's name: lower-case letters, digits and hyphens, at most 32, no hyphen first.
     name: String,
-    /// The directory to put the pair into.
-    #[arg(long, value_name = "DIR", default_value = ".")]
-    dir: PathBuf,
+    /// The directory to put the pair into. It must be outside of a working tree, or ignored by Git
+    /// [default: ~/.local/state/git-quorum/keys].
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
 }
 
 pub const EXAMPLES: Examples = &[(
-    "git quorum keygen alice --dir keys",
-    "Create keys/alice and keys/alice.pub.",
+    "git quorum keygen alice",
+    "Create a pair, and print the paths of its files.",
 )];
 
 pub const DATA: Data = Data::of::<NewKey>();
 
 pub fn run(args: KeygenArgs) -> CommandResult {
     let name = parse_name(&args.name)?;
-    let answer = keygen(&args.dir, &name)?;
-    let exposed = working_tree_warning(&args.dir, &answer.view);
+    let directory = match args.dir {
+        Some(named) => named,
+        None => default_directory(&shell::context())?,
+    };
+    check_outside_git(&directory.join(name.as_str()))?;
+    let answer = keygen(&directory, &name)?;
     let next = "send the public key to the member that creates the ledger, or adds you to it; keep \
                 the private key to yourself";
     // Most members begin with this command, so it also says how to read the help.
-    let made = reply(answer, text, never)?.with_next(Some(Hint::words(next)));
-    Ok(made.with_notes(exposed))
-}
-
-/// Warns if Git would commit the private key with everything else.
-fn working_tree_warning(directory: &Path, key: &NewKey) -> Option<String> {
-    // Git adds no file to a repository that it cannot open.
-    let repo = Repo::discover(directory).ok()?;
-    if repo.is_bare() {
-        return None;
-    }
-    Some(format!(
-        "{} is in a working tree, so `git add .` would publish the private key. Move it elsewhere.",
-        quote::path(&key.private)
-    ))
+    Ok(reply(answer, text, never)?.with_next(Some(Hint::words(next))))
 }
 
 fn text(key: &NewKey) -> String {

@@ -683,8 +683,10 @@ pub fn details(listed: &ListedTask) -> String {
     }
     for signed in &listed.task.findings {
         text += &Untrusted(&format!("{}, {}", signed.member, signed.finding)).barred();
-        if let (Some(line), Some(source)) = (signed.finding.line, &signed.source) {
-            text += &texts::patch::cited_line(line, source);
+        match (signed.finding.line, &signed.source) {
+            (Some(line), Some(source)) => text += &texts::patch::cited_line(line, false, source),
+            (None, Some(source)) => text += &texts::patch::removed_line(source),
+            (_, None) => {}
         }
     }
     text

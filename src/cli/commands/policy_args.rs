@@ -8,7 +8,8 @@ use git_quorum_team::client::charter::workflow::parse_paths;
 
 #[derive(Debug, clap::Args)]
 pub struct PolicyArgs {
-    /// With linear, each change lands as one commit [default: merges].
+    /// With linear, each change lands as one commit [default: linear for `team new`, merges for
+    /// `init`].
     #[arg(long, value_name = "linear|merges", value_parser = parse_history)]
     history: Option<History>,
     /// Paths whose lines are never merged, although --lines covers them. Repeat for each.

@@ -66,7 +66,12 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 /// your approvals.
 ///
 /// Under linear history, your commits are squashed into one, on top of the protected branch. Their
-/// messages become the description.
+/// messages become the description. A merge of another protected branch keeps its commits. At a
+/// merge of other history, choose --keep-commits or --squash. A tag or a new branch starts at a
+/// commit that has landed.
+///
+/// The command uploads no commit that adds a token, a private key or another credential of a known
+/// format, in a file or in its message.
 ///
 /// A commit that is built on an open proposal is stacked, and lands after that one. From format 5 on,
 /// it is public at once, so members review all changes of a stack together. In earlier formats,
@@ -138,9 +143,17 @@ pub struct ProposeArgs {
     #[arg(long, conflicts_with = "delete")]
     rewrite: bool,
     /// Propose the commits as they are, and now: do not make one commit of them, and do not wait for
-    /// an open proposal among them.
+    /// an open proposal among them. Also lets a tag or a new branch start at a commit that has not
+    /// landed.
     #[arg(long, conflicts_with = "delete")]
     keep_commits: bool,
+    /// Under linear history, make one commit also of the history that the branch has merged.
+    #[arg(long, conflicts_with_all = ["keep_commits", "rewrite", "delete"])]
+    squash: bool,
+    /// Upload the commits although they add something that looks like a credential, such as a key
+    /// for tests.
+    #[arg(long, conflicts_with = "delete")]
+    allow_credentials: bool,
     /// Also propose the commits of a change that was withdrawn, replaced or dropped by a rewrite.
     #[arg(long, conflicts_with_all = ["rewrite", "delete"])]
     revive: bool,
@@ -155,7 +168,7 @@ pub struct ProposeArgs {
     #[arg(long)]
     ratify: bool,
     /// Propose conflict markers, a link that leaves the repository, or a submodule that other clones
-    /// cannot fetch, for the owner to allow.
+    /// cannot fetch. Reviewers are warned of it, and a panel leaves it to its owner.
     #[arg(long)]
     ask_owner: bool,
     /// Do not approve the proposal at once.
@@ -245,6 +258,8 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     }
     let mut options = ProposeOptions::default();
     options.keep_commits = args.keep_commits;
+    options.squashes = args.squash;
+    options.allows_credentials = args.allow_credentials;
     options.revives = args.revive;
     options.overrides = args.overrides && owner.is_none();
     options.asks_owner = args.ask_owner || owner.is_some();

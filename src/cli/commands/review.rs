@@ -1,10 +1,10 @@
 //! `git quorum review`: signs a judgement on a proposal.
 
-use git_quorum_core::charter::MemberName;
 use git_quorum_core::charter::limits::COMMAND_BYTES;
 use git_quorum_core::ledger::{Review, Verdict};
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::client::changes::reviewing::earlier_changes::note_on_unseen_rejection;
+use git_quorum_team::client::changes::checks::unusual_passes::unusual_passes;
+use git_quorum_team::client::changes::reviewing::earlier_changes::check_rejections_were_shown;
 use git_quorum_team::client::changes::reviewing::remark::Place;
 use git_quorum_team::client::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
@@ -13,8 +13,10 @@ use git_quorum_team::client::changes::reviewing::shown_commits::check_names_what
 use git_quorum_team::client::changes::reviewing::whole_review::{WholeReview, sign_reviews};
 use git_quorum_team::client::changes::state::pending::record_owed;
 use git_quorum_team::client::charter::workflow::parse_names;
-use git_quorum_team::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
-use git_quorum_team::client::{Answer, Code, Error, Note, Session, Writer, check_may_judge};
+use git_quorum_team::client::runtime::jobs::{
+    Confine, TriedReview, review_after_trial, shell_command,
+};
+use git_quorum_team::client::{Answer, Code, Error, WriteOptions, Writer, check_may_judge};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -22,6 +24,7 @@ use super::next::ListedTask;
 use super::next_task::NextInLoop;
 use super::trial::{TrialArgs, say_if_no_review_is_needed};
 use crate::cli::notes::{add_new, describe};
+use crate::cli::output::note_if_possible;
 use crate::cli::panel::{self, PageReview, ProgramReview};
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::remark_args::{RemarkArgs, check_text_at, echo};
@@ -89,8 +92,8 @@ struct PageArgs {
 /// What an approval says beyond its verdict.
 #[derive(Debug, Default, clap::Args)]
 pub struct ApprovalArgs {
-    /// Approve the proposal even if its author has withdrawn or replaced it, or a member objects.
-    /// The objection stays.
+    /// Approve the proposal even if its author has withdrawn or replaced it, a member objects, you
+    /// have not seen a rejection, or it has a commit of yours. An objection stays.
     #[arg(long)]
     anyway: bool,
     /// Overrule this member's objection, with the reason in -m. More than f voters must do so.
@@ -116,9 +119,6 @@ struct ProgramArgs {
     /// Print the prompt. Run and sign nothing.
     #[arg(long)]
     dry_run: bool,
-    /// Run the program with all your rights. It can then read the keys.
-    #[arg(long)]
-    unconfined: bool,
 }
 
 /// The output of --dry-run.
@@ -262,7 +262,7 @@ fn judge_by_program(
     let request = ProgramReview {
         reviewer,
         settings: program.panel.as_deref(),
-        is_unconfined: program.unconfined,
+        is_unconfined: args.trial.confine.choice() == Confine::Never,
         write: args.write.into(),
         proposal: id,
     };
@@ -298,7 +298,7 @@ pub fn judge(
     let text = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
     let session = shell::open_session(&context)?;
-    let options = args.write.into();
+    let options: WriteOptions = args.write.into();
     let mut writer = Writer::open(session, &context, &options)?;
     let member = writer.member().clone();
     let session = writer.session();
@@ -313,6 +313,12 @@ pub fn judge(
         };
         if verdict == Verdict::Approve {
             check_names_what_was_shown(session, &member, typed)?;
+            if !said.anyway && !said.overrides {
+                check_rejections_were_shown(session, proposal, &member)?;
+            }
+            for warning in unusual_passes(&session.loaded.tally, proposal) {
+                note_if_possible(warning);
+            }
             say_if_no_review_is_needed(session, proposal, Some(&member))?;
         }
         notes.extend(note_on_renewal(session, typed)?);
@@ -336,15 +342,16 @@ pub fn judge(
     }
     let (answers, session) = match (&args.run, reviews.as_slice()) {
         (Some(line), [only]) => {
-            let trial = args.trial.of(shell_command(line));
+            let trial = args
+                .trial
+                .of(session, shell_command(line), options.key.clone())?;
             let request = Review {
                 evidence: args.evidence,
                 proposal: only.proposal,
                 text: only.summary.clone(),
                 verdict,
             };
-            let mut tried = TriedReview::new(request, line, trial.options.clone());
-            tried.trial = trial;
+            let mut tried = TriedReview::new(request, line, trial);
             tried.seen = said.seen;
             tried.anyway = said.anyway;
             tried.overrules = said.overrules;
@@ -367,7 +374,7 @@ pub fn judge(
     };
     if verdict == Verdict::Approve {
         for answer in &answers {
-            notes.extend(notes_on_approval(&session, &answer.view, &member));
+            notes.extend(session.note_on_machine(&member, answer.view.id));
         }
         // She may run no other command until she wonders why a change has not landed.
         let approved = answers.iter().map(|it| &it.view.proposal);
@@ -376,20 +383,6 @@ pub fn judge(
     let in_loop = NextInLoop::of(&session, &member);
     let reviewed = Reviewed::of(answers, remarks, in_loop.task.clone())?;
     Ok(in_loop.end(reply(reviewed.notes(notes), Reviewed::text, never)?))
-}
-
-/// Returns what a member should know about an approval that she has just signed.
-pub fn notes_on_approval(
-    session: &Session,
-    approved: &ProposalAnswer,
-    member: &MemberName,
-) -> Vec<Note> {
-    let mut notes = Vec::new();
-    if *member != approved.proposal.proposer {
-        notes.extend(note_on_unseen_rejection(session, approved.id, member));
-    }
-    notes.extend(session.note_on_machine(member, approved.id));
-    notes
 }
 
 impl Reviewed {

@@ -1,39 +1,40 @@
 //! `git quorum try`: runs a command on a proposal. Signs nothing, and does no network.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote;
-use git_quorum_team::client::Session;
 use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::client::runtime::jobs::{Trial, Tried, try_confined, try_proposal};
+use git_quorum_team::client::runtime::jobs::{Trial, Tried, try_proposal};
+use git_quorum_team::client::{Error, Session};
 
+use crate::cli::confining::ConfineArgs;
 use crate::cli::output::note_if_possible;
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::reply;
-use crate::cli::run_options::{TIMEOUT, check_options, host, trial_options};
+use crate::cli::run_options::{RunArgs, TIMEOUT, host};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, confining, shell};
+use crate::cli::{CommandResult, Failure, shell};
 
 /// Run a command on a proposal, merged with its branch.
 ///
 /// Your working tree stays as it is. The command runs in a directory that is reused, so ignored
-/// files stay there as caches. It gets your home and your variables, except SSH_AUTH_SOCK and
-/// GIT_*. Nothing is signed. If the command fails, the exit status is 6.
+/// files stay there as caches. Nothing is signed. If the command fails, the exit status is 6.
 ///
-/// Proposed code can do everything that your user can, and can read your keys. Read it first, use
-/// --confine, or set quorum.runner to a command that starts its arguments in a container.
+/// Linux's Landlock keeps the command away from your keys, files and clone. It gets an empty home and
+/// few variables, as in `git quorum check`, and can use the network. With --unconfined it gets your
+/// home and your variables, except SSH_AUTH_SOCK and GIT_*.
+///
+/// If your machine cannot confine, set quorum.runner to a command that starts its arguments in a
+/// container.
 #[derive(Debug, clap::Args)]
 pub struct TryArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     #[command(flatten)]
     trial: TrialArgs,
-    /// Keep the command away from your files, keys and clone, with Linux's Landlock. It gets a new
-    /// directory, an empty home and few variables, as in `git quorum check`. The network stays open.
-    #[arg(long)]
-    confine: bool,
     /// The command to run.
     #[arg(last = true, required = true, value_name = "COMMAND")]
     run: Vec<OsString>,
@@ -41,7 +42,8 @@ pub struct TryArgs {
 
 /// How the command of a trial runs.
 #[derive(Debug, clap::Args)]
-#[group(requires = "run")]
+// `review --with` takes --unconfined too.
+#[group(requires = "run", args = ["clean", "incomplete", "timeout", "confine"])]
 pub struct TrialArgs {
     /// Remove the caches of earlier commands first.
     #[arg(long)]
@@ -52,6 +54,8 @@ pub struct TrialArgs {
     /// How many seconds the command may run.
     #[arg(long, value_name = "SECONDS", default_value_t = TIMEOUT)]
     timeout: u64,
+    #[command(flatten)]
+    pub confine: ConfineArgs,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -70,19 +74,11 @@ pub const DATA: Data = Data::of::<Tried>();
 
 pub fn run(args: TryArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
-    let (id, mut trial) = (session.change(&args.id)?, args.trial.of(args.run));
+    let id = session.change(&args.id)?;
+    let trial = args.trial.of(&session, args.run, None)?;
     say_if_no_review_is_needed(&session, id, session.member()?.as_ref())?;
     let mut output = QuotedOutput::default();
-    let print = &mut |piece: &[u8]| output.print(piece);
-    let host = host(false)?;
-    let answer = match confining::if_asked(args.confine, &host, &session.repo, None)? {
-        Some(confinement) => {
-            // The user's variables may hold secrets, and name directories outside.
-            trial.options = check_options(&host, &session.repo, &[], args.trial.timeout)?;
-            try_confined(&session, id, &trial, &confinement, print)?
-        }
-        None => try_proposal(&session, id, &trial, print)?,
-    };
+    let answer = try_proposal(&session, id, &trial, &mut |piece| output.print(piece))?;
     drop(output);
     reply(answer.notes(session.notes.clone()), text_of, |tried| {
         tried.text.clone()
@@ -90,14 +86,31 @@ pub fn run(args: TryArgs) -> CommandResult {
 }
 
 impl TrialArgs {
-    /// The trial of a command with these options.
-    pub fn of(&self, command: Vec<OsString>) -> Trial {
-        Trial {
+    /// The trial of a command with these options. `key` is the value of `--key`.
+    pub fn of(
+        &self,
+        session: &Session,
+        command: Vec<OsString>,
+        key: Option<PathBuf>,
+    ) -> Result<Trial, Error> {
+        let shell = host(false)?;
+        let run = RunArgs {
+            variables: &[],
+            seconds: self.timeout,
+            confine: self.confine.choice(),
+            key,
+        };
+        let launcher = run.launcher(&shell, &session.repo)?;
+        let mut user_variables = shell.environment;
+        // These would lead to the user's repository.
+        user_variables.retain(|(name, _)| !name.as_encoded_bytes().starts_with(b"GIT_"));
+        Ok(Trial {
             command,
-            options: trial_options(self.timeout),
+            launcher,
+            user_variables,
             clean: self.clean,
             incomplete: self.incomplete,
-        }
+        })
     }
 }
 

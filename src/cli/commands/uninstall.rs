@@ -2,6 +2,7 @@
 
 use git_quorum_gate::install::Uninstalled;
 use git_quorum_repository::quote;
+use git_quorum_team::client::session::agreed_ledger::confirm_removal_of_hooks;
 use git_quorum_team::client::setup::install::{Uninstall, uninstall};
 use git_quorum_team::client::setup::team::leave;
 
@@ -17,6 +18,9 @@ use crate::cli::{CommandResult, shell};
 ///
 /// With --all, the clone leaves its team. That also removes the ledger's refs, all settings and
 /// caches, and the worktrees of `team new` that hold no work. Keys and sign states stay.
+///
+/// If a person's key with a passphrase was used in the clone, she must confirm --all on a terminal.
+/// In a clone without a remote, she must also confirm the removal of the hooks alone.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("scope").args(["server", "all"]))]
 pub struct UninstallArgs {
@@ -42,12 +46,17 @@ pub fn run(args: UninstallArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     if args.all {
         let what = "hooks, the ledger and the settings";
-        return reply(leave(&repo, args.yes)?, |view| text(view, what), never);
+        return reply(
+            leave(&repo, &shell::context(), args.yes)?,
+            |view| text(view, what),
+            never,
+        );
     }
     let (request, what) = if args.server {
         let confirmed = args.yes;
         (Uninstall::Server { confirmed }, "gate")
     } else {
+        confirm_removal_of_hooks(&repo, &shell::context())?;
         (Uninstall::Clone, "hooks")
     };
     reply(uninstall(&repo, request)?, |view| text(view, what), never)

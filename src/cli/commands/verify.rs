@@ -24,7 +24,7 @@ use crate::cli::report::parts::{attention, changes, details, verdict};
 use crate::cli::report::terminal;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, hints, shell, texts};
+use crate::cli::{CommandResult, hints, other_ledger, shell, texts};
 
 /// Check that everything on the protected refs has the required approvals.
 ///
@@ -105,6 +105,7 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     };
     let context = shell::context();
     let repo = shell::open_repo()?;
+    other_ledger::refuse(&repo, &context)?;
     let asked = request.genesis.as_deref();
     let backend = backend::of(&repo)?;
     let fetched = match args.wait {

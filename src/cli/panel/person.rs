@@ -2,17 +2,17 @@
 
 use std::io::{self, Write as _};
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use git_quorum_panel::start::{Person, Site};
 use git_quorum_repository::quote;
-use git_quorum_repository::signer::PassphraseSource;
+use git_quorum_repository::signer::{Attempt, PassphraseSource};
 use git_quorum_team::client::Result;
 use zeroize::Zeroizing;
 
 use crate::cli::panel::home::home;
 use crate::cli::run_options::host;
-use crate::cli::terminal::{self, failed, hidden};
+use crate::cli::terminal::{self, failed};
 use crate::cli::{CommandResult, environment, progress, shell};
 
 /// How often she may give an empty passphrase.
@@ -20,7 +20,7 @@ const ATTEMPTS: usize = 3;
 
 /// Asks for the owner's passphrase once in a run. No variable can provide it, because agents see those.
 #[derive(Clone, Default)]
-struct Terminal(Arc<OnceLock<Zeroizing<String>>>);
+struct Terminal(Arc<Mutex<Option<Zeroizing<String>>>>);
 
 /// Runs an action in the clone of the working directory. With `owner_key`, nobody is asked.
 pub fn at_site(
@@ -32,9 +32,11 @@ pub fn at_site(
     let mut context = shell::context();
     // Most of the work is in the panel's repositories, whose progress would mean nothing to her.
     context.progress = Default::default();
+    // These commands show their own plan, and unlock her key once for all its steps.
+    context.terminal = None;
     if let Some(terminal) = terminal.clone() {
-        let source = PassphraseSource::none().with_prompt(move |_| {
-            let passphrase = terminal.passphrase()?;
+        let source = PassphraseSource::none().with_prompt(move |_, attempt| {
+            let passphrase = terminal.passphrase(attempt)?;
             Ok(Some(passphrase.as_bytes().to_vec().into()))
         });
         context.passphrase = Arc::new(source);
@@ -73,11 +75,17 @@ fn command_line() -> String {
 }
 
 impl Terminal {
-    fn passphrase(&self) -> io::Result<&str> {
-        if self.0.get().is_none() {
-            let _ = self.0.set(hidden("Passphrase of the owner's key: ")?);
+    fn passphrase(&self, attempt: Attempt) -> io::Result<Zeroizing<String>> {
+        let mut known = self.known();
+        if let (Some(passphrase), Attempt::First) = (&*known, attempt) {
+            return Ok(passphrase.clone());
         }
-        Ok(self.0.get().map_or("", |it| it.as_str()))
+        let typed = terminal::passphrase("Passphrase of the owner's key: ", attempt)?;
+        Ok(known.insert(typed).clone())
+    }
+
+    fn known(&self) -> MutexGuard<'_, Option<Zeroizing<String>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -98,7 +106,7 @@ impl Person for Terminal {
         self.tell("You are the owner. Your key gets a passphrase, which no agent may learn.");
         for _ in 0..ATTEMPTS {
             if let Some(passphrase) = terminal::new_passphrase()? {
-                let _ = self.0.set(passphrase.clone());
+                *self.known() = Some(passphrase.clone());
                 return Ok(passphrase);
             }
             self.tell("The passphrase cannot be empty.");

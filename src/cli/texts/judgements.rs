@@ -95,6 +95,9 @@ pub(super) fn add_judgement(
         Statement::Comment(comment) => page.cited_line(judgement.entry, &comment.text),
         _ => {}
     }
+    if let Some(log) = &judgement.log {
+        page.log(log, &judgement.member);
+    }
 }
 
 fn role_of(judgement: &JudgementView) -> Role {

@@ -1,9 +1,11 @@
 //! The lines of a view while it is written: sections of our own lines, and quoted text that may be cut.
 
+use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_team::client::changes::reviewing::change_view::Extent;
 use git_quorum_team::client::changes::reviewing::cited_lines::CitedLine;
+use git_quorum_team::client::logs::FailureLog;
 
 use super::patch;
 use crate::cli::style::{Role, Text};
@@ -78,12 +80,24 @@ impl Page {
             .iter()
             .find(|it| it.belongs_to(entry, text))
         {
-            self.lines(patch::cited_line(cited.line, &cited.source));
+            self.lines(patch::cited_line(
+                cited.line,
+                cited.is_removed,
+                &cited.source,
+            ));
         }
     }
 
+    /// Adds the part of a log that explains its failure, and the way to the rest.
+    pub fn log(&mut self, log: &FailureLog, signer: &MemberName) {
+        if let Some(excerpt) = &log.excerpt {
+            self.lines(Untrusted(excerpt).barred());
+        }
+        self.line(Role::Plain, log.way(signer));
+    }
+
     /// Quotes the text of a failure. The short form has its first line and its last ones, because
-    /// the text ends with the end of a log.
+    /// the text may end with the end of a log.
     pub fn start_and_end(&mut self, text: &str) -> String {
         let whole = Untrusted(text).barred();
         let Some((first, rest)) = text.split_once('\n') else {

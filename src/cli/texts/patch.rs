@@ -85,8 +85,14 @@ impl LineNumbers {
 }
 
 /// The line at which a member points. It follows her words, and is the author's text.
-pub fn cited_line(number: u64, source: &str) -> String {
-    format!("\n    line {number} reads\n    | {}", visible(source))
+pub fn cited_line(number: u64, is_removed: bool, source: &str) -> String {
+    let kind = if is_removed { "old line" } else { "line" };
+    format!("\n    {kind} {number} reads\n    | {}", visible(source))
+}
+
+/// The same for a removed line whose number the text before it names.
+pub fn removed_line(source: &str) -> String {
+    format!("\n    the old line reads\n    | {}", visible(source))
 }
 
 /// Each file in a line, and their sum.

@@ -275,7 +275,10 @@ fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
         .unwrap_or((&complaint.text, ""));
     let mut text = Untrusted(first).last_field() + &Untrusted(rest).barred();
     if let Some(cited) = &complaint.cited_line {
-        text += &super::patch::cited_line(cited.line, &cited.source);
+        text += &super::patch::cited_line(cited.line, cited.is_removed, &cited.source);
+    }
+    if let Some(log) = &complaint.log {
+        text += &format!("\n{}", log.way(&complaint.member));
     }
     if let Some(check) = &complaint.check {
         return vec![format!("{check} failed on {id}: {text}")];

@@ -61,6 +61,8 @@ fn the_doctor_finds_missing_hooks_and_names_the_command_that_installs_them(git: 
         .iter()
         // That one depends on the kernel.
         .filter(|f| f["check"] != "confinement")
+        // That one is about the charter, which `init` has made.
+        .filter(|f| f["check"] != "linear-history")
         .map(|f| f["standing"].as_str().unwrap());
     assert!(
         standings.clone().all(|standing| standing == "proven"),

@@ -7,7 +7,7 @@ use testutils::world::{Seat, Team, id};
 fn last_judgement(seat: &Seat, proposal: &str) -> Value {
     let shown = seat.ok(&["show", proposal]);
     let judgements = shown["judgements"]["shown"].as_array().unwrap();
-    judgements.last().unwrap()["statement"].clone()
+    judgements.last().unwrap().clone()
 }
 
 /// Returns the log that a member keeps under a digest.
@@ -54,11 +54,12 @@ fn a_failure_keeps_its_log_and_the_author_reads_the_end() {
     );
     let report = last_judgement(alice, &bad);
     assert_eq!(
-        report["text"].as_str().unwrap().lines().count(),
-        22,
-        "{report}"
+        report["statement"]["text"],
+        "The command ended with status 1."
     );
-    let digest = report["log"].as_str().unwrap();
+    let excerpt = report["log"]["excerpt"].as_str().unwrap();
+    assert_eq!(excerpt.lines().count(), 21, "{report}");
+    let digest = report["statement"]["log"].as_str().unwrap();
     assert_eq!(
         format!("{:x}", Sha256::digest(kept_log(&team, bob, digest))),
         digest
@@ -67,7 +68,8 @@ fn a_failure_keeps_its_log_and_the_author_reads_the_end() {
 
 #[test]
 fn check_and_review_keep_the_log_of_a_failure_too() {
-    let team = Team::with_options(&["alice", "bob"], &["--check", "true"]);
+    let tests = "echo why; test ! -e a";
+    let team = Team::with_options(&["alice", "bob"], &["--check", tests]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
     let proposal = alice.propose("a");
     let review = [
@@ -80,34 +82,22 @@ fn check_and_review_keep_the_log_of_a_failure_too() {
         "echo tried; false",
     ];
     bob.ok(&review);
-    assert_eq!(
-        last_judgement(bob, &proposal)["text"],
-        "red\nThe output ends with:\ntried"
-    );
+    alice.sync();
+    let review = last_judgement(alice, &proposal);
+    assert_eq!(review["statement"]["text"], "red");
+    assert_eq!(review["log"]["excerpt"], "The output ends with:\ntried");
     let digest = format!("{:x}", Sha256::digest("tried\n"));
     assert_eq!(kept_log(&team, bob, &digest), b"tried\n");
 
-    let check = [
-        "check",
-        &proposal,
-        "tests",
-        "-m",
-        "red",
-        "--",
-        "sh",
-        "-c",
-        "echo why; false",
-    ];
+    let check = ["check", &proposal, "tests", "-m", "red"];
     bob.no(6, "CHECK_FAILED", &check);
     let report = last_judgement(bob, &proposal);
-    assert_eq!(report["text"], "red\nThe output ends with:\nwhy");
+    assert_eq!(report["statement"]["text"], "red");
+    assert_eq!(report["log"]["excerpt"], "The output ends with:\nwhy");
     assert_eq!(
-        kept_log(&team, bob, report["log"].as_str().unwrap()),
+        kept_log(&team, bob, report["statement"]["log"].as_str().unwrap()),
         b"why\n"
     );
-    bob.git(&["config", "quorum.logLines", "0"]);
-    bob.no(6, "CHECK_FAILED", &check);
-    assert_eq!(last_judgement(bob, &proposal)["text"], "red");
 }
 
 #[test]
@@ -124,7 +114,8 @@ fn a_pass_without_the_command_of_the_charter_is_marked() {
     let mut marked = Vec::new();
     for (number, (way, is_by_hand)) in ways.into_iter().enumerate() {
         let proposal = alice.propose(&format!("file-{number}"));
-        alice.ok(&[&["check", &proposal, "tests"], way].concat());
+        let run = alice.at_terminal(&[&["check", &proposal, "tests", "-m", "Fine."], way].concat());
+        assert_eq!(run.code, 0, "{run:?}");
         alice.ok(&["land"]);
         let why = alice.run(&["why", &proposal, "--all"]).out;
         assert_eq!(why.contains("tests passed (BY HAND)"), is_by_hand, "{why}");
@@ -197,7 +188,8 @@ fn a_huge_log_keeps_its_end() {
     let proposal = alice.propose("a");
     alice.run(&["watch", "--checks", "--once"]);
     let report = last_judgement(alice, &proposal);
-    assert!(report["text"].as_str().unwrap().ends_with("\nlast"));
-    let log = kept_log(&team, alice, report["log"].as_str().unwrap());
-    assert!(log.len() < 17_000_000 && log.ends_with(b"\0\nlast\n"));
+    let excerpt = report["log"]["excerpt"].as_str().unwrap();
+    assert!(excerpt.ends_with("\nlast"));
+    let log = kept_log(&team, alice, report["statement"]["log"].as_str().unwrap());
+    assert!(log.len() <= 1_000_000 && log.ends_with(b"\nlast\n"));
 }

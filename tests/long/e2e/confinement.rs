@@ -1,4 +1,4 @@
-//! `--confine` and the line in `doctor`. `tests/program/confine.rs` tests the single rules.
+//! Confined commands, and the line in `doctor`. `tests/program/confine.rs` tests the single rules.
 
 use std::fs;
 use std::os::unix::net::UnixListener;
@@ -156,44 +156,10 @@ fn no_confined_command_reads_a_secret_although_path_leads_there() {
     alice.no(
         6,
         "COMMAND_FAILED",
-        &["try", &proposal, "--", "sh", "script"],
+        &["try", &proposal, "--unconfined", "--", "sh", "script"],
     );
     alice.ok(&["try", &proposal, "--confine", "--", "sh", "script"]);
     assert!(watch(&alice, &[]).contains("tests passed"));
-
-    let other = self::team(&["alice"], "false");
-    let alice = &other.seats[0];
-    let (proposal, script) = (alice.propose("a"), reads_no_secret(alice, "alice"));
-    alice.ok(&[
-        "check",
-        &proposal,
-        "tests",
-        "--confine",
-        "--",
-        "sh",
-        "-c",
-        &script,
-    ]);
-}
-
-#[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
-fn a_confined_command_leaves_no_file_for_the_next() {
-    let script = r#"for d in . "$HOME" "$TMPDIR" "${XDG_CACHE_HOME:-$HOME}"; do
-        test ! -e "$d/left" || exit 1; done; touch left "$HOME/left" "$TMPDIR/left" "${XDG_CACHE_HOME:-$HOME}/left""#;
-    let team = team(&["alice"], "sh script");
-    let cache = team.world.path("cache");
-    let alice = team.seats[0].with("XDG_CACHE_HOME", cache.to_str().unwrap());
-    alice.commit(".gitignore", "left");
-    alice.commit("script", script);
-    let first = id(&alice.ok(&["propose", "-m", "a"]));
-    for _ in 0..2 {
-        alice.ok(&["try", &first, "--confine", "--", "sh", "script"]);
-    }
-    alice.ok(&["check", &first, "tests", "--confine"]);
-    alice.commit("b", "b");
-    let second = id(&alice.ok(&["propose", "-m", "b"]));
-    alice.ok(&["check", &second, "tests", "--confine"]);
 }
 
 #[test]
@@ -201,17 +167,29 @@ fn a_confined_command_leaves_no_file_for_the_next() {
 fn a_failure_of_the_helper_is_no_failure_of_the_change() {
     let team = team(&["alice"], "true");
     let alice = &team.seats[0];
+    alice.ok(&["charter", "require-check", "lint", "--role", "tester"]);
     let proposal = alice.propose("a");
-    let check = ["check", &proposal, "tests", "--confine"];
+    let check = ["check", &proposal, "tests"];
     let cache = format!("XDG_CACHE_HOME={}", alice.dir.display());
     alice.no(1, "NO_COMMAND", &[&check[..], &["--env", &cache]].concat());
+    let check = ["check", &proposal, "lint"];
     alice.no(
         1,
         "NO_COMMAND",
         &[&check[..], &["--", "no-such-program"]].concat(),
     );
+    alice.no(
+        6,
+        "COMMAND_FAILED",
+        &[&check[..], &["--", "false"]].concat(),
+    );
     assert_eq!(reports(&team, &proposal), 0);
-    alice.no(6, "CHECK_FAILED", &[&check[..], &["--", "false"]].concat());
+    let fails_with_change = ["--", "test", "!", "-e", "a"];
+    alice.no(
+        6,
+        "CHECK_FAILED",
+        &[&check[..], &fails_with_change].concat(),
+    );
 }
 
 /// Checks that the tests of a project pass in confinement, and print `proof`.

@@ -1,5 +1,6 @@
 //! Tests which changes keep their approvals under format 3, after decisions about the same files.
 
+use testutils::fixtures::checks::pass_by_hand;
 use testutils::world::{Seat, Team, id};
 
 /// Files with their contents. Each character is a line, and an empty text deletes the file.
@@ -118,7 +119,7 @@ fn equal_edits_and_lists_merge_and_nothing_deleted_comes_back() {
         commit(alice, CASES.iter().flat_map(|case| case.since[step]));
         let decided = id(&alice.ok(&["propose", "-m", "Since"]));
         bob.approve(&decided);
-        bob.ok(&["check", &decided, "tests", "--pass"]);
+        pass_by_hand(bob, &decided);
         team.settle(&decided);
         alice.ok(&["land"]);
     }

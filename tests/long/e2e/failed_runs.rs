@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use testutils::fixtures::checks::pass_by_hand;
 use testutils::fixtures::running::{FOUR, team, watch};
 use testutils::fixtures::team::{Watcher, soon};
 use testutils::world::{Seat, Team};
@@ -38,7 +39,7 @@ fn let_runs_end(team: &Team) {
 fn land_by_hand(team: &Team, title: &str) {
     let bob = &team.seats[1];
     let other = team.seats[0].propose(title);
-    bob.ok(&["check", &other, "tests", "--pass"]);
+    pass_by_hand(bob, &other);
     bob.approve(&other);
     team.settle(&other);
     team.seats[0].ok(&["land"]);

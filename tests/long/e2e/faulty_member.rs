@@ -2,6 +2,7 @@
 //! each misbehaviour are in the simulator, and in `bench/teams/faulty/`.
 
 use serde_json::Value;
+use testutils::fixtures::checks::pass_by_hand;
 use testutils::fixtures::running::{FOUR, team, watch};
 use testutils::fixtures::team::Watcher;
 use testutils::world::{Seat, Team, id};
@@ -136,6 +137,8 @@ fn no_text_of_a_member_brings_a_token_into_the_ledger() {
     alice.git(&["switch", "-qc", "topic", "origin/main"]);
     alice.commit("c", "x");
     alice.git(&["commit", "-q", "--amend", "-m", "Add c", "-m", text]);
+    // A single commit would be uploaded with its own message, which `propose` refuses.
+    alice.commit("d", "x");
     let ledger = || {
         team.world
             .git(&team.server, &["log", "--glob=refs/quorum/*/lane/*"])
@@ -225,7 +228,7 @@ fn only_the_waiver_of_an_owner_leaves_a_change_behind() {
         Vec::from_iter(versions.map(|it| tally.check_results(it).len()))
     };
 
-    owner.ok(&["check", &behind[0], "tests", "--pass"]);
+    pass_by_hand(&owner, &behind[0]);
     assert_eq!(reports(&behind[0]), [1]);
 
     // Without a command there is nothing to waive, so her pass is like that of any member.

@@ -26,7 +26,7 @@ impl Project {
             let run = seat.sh(&format!("git quorum join --request {options}"));
             run.out.trim().to_owned()
         };
-        let approver = request(&ann, "--as ann --approver");
+        let approver = request(&ann, "--as ann --approver --no-passphrase");
         let author = request(&coder, "--as coder --author");
         machine.works(&format!(
             "git quorum team new box {approver} {author} --approvals 1 --check '{tests}'"
@@ -50,13 +50,14 @@ impl Project {
         Self::at(&app.world, |_| url.clone(), tests)
     }
 
-    /// Lets the agent commit what a line of the shell does, on a new branch. Returns the change.
+    /// Lets the agent commit what a line of the shell does, on a new branch, and propose it even if a
+    /// guard objects. Returns the change.
     fn propose(&self, branch: &str, edit: &str) -> String {
         self.coder.works(&format!(
             "git fetch -q && git switch -q --no-track -c {branch} origin/main && {edit} &&
              git add -A && git commit -qm {branch}"
         ));
-        id(&self.coder.ok(&["propose"]))
+        id(&self.coder.ok(&["propose", "--ask-owner"]))
     }
 
     fn watch_once(&self) -> String {

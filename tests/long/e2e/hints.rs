@@ -1,6 +1,7 @@
 //! The hint of an error fits its cause, and the command in it helps.
 
 use serde_json::Value;
+use testutils::fixtures::checks::pass_by_hand;
 use testutils::fixtures::hints::{FOUR, follow, says, typed};
 use testutils::world::{Seat, Team, World, id};
 
@@ -325,9 +326,7 @@ fn the_gate_and_the_hook_name_what_holds_a_change_up() {
     bob.ok(&["check", &proposal, "--name", "tests", "--fail", "-m", "No."]);
     both_say("it has 1 failed check: tests");
     for seat in [carol, dave] {
-        seat.ok(&[
-            "check", &proposal, "--name", "tests", "--pass", "-m", "Yes.",
-        ]);
+        pass_by_hand(seat, &proposal);
         seat.approve(&proposal);
     }
     both_say("it needs votes, which `git quorum sync` casts");

@@ -163,7 +163,7 @@ fn the_option_no_land_lasts_and_spares_even_the_first_refusal() {
 #[test]
 fn a_member_without_a_vote_pushes_only_an_overdue_landing_and_once_for_each_command() {
     let app = app();
-    app.works("git quorum team new bot --approver erin");
+    app.works("git quorum team new bot --approver erin --no-passphrase");
     let [bot, erin] = ["bot", "erin"].map(|it| app.at(app.world.path(&format!("app-{it}"))));
     app.world
         .script("server.git/hooks/pre-receive", RESERVE_MAIN);

@@ -1,6 +1,7 @@
 //! The long stories that go with `tests/program/e2e/inbox.rs`.
 
 use serde_json::json;
+use testutils::fixtures::checks::pass_by_hand;
 use testutils::fixtures::inbox::{FOUR, after, look, tasks};
 use testutils::world::{Team, id};
 
@@ -103,6 +104,6 @@ fn a_review_opens_after_the_check_that_comes_before_it() {
     let first = look(bob);
     let check = format!("git quorum check {} --name tests", &one[..12]);
     assert_eq!(tasks(&first, "command"), json!([check]));
-    bob.ok(&["check", &one, "--name", "tests", "--pass"]);
+    pass_by_hand(bob, &one);
     assert_eq!(tasks(&after(bob, &first), "kind"), json!(["review"]));
 }

@@ -154,11 +154,7 @@ fn recipe(prompt: &str) -> String {
     let lines = guide.lines().filter_map(|it| it.strip_prefix(prompt));
     let commands = Vec::from_iter(lines).join("\n");
     assert!(!commands.is_empty(), "{prompt}");
-    if cfg!(has_landlock) {
-        format!("set -e\n{commands}")
-    } else {
-        format!("set -e\n{}", commands.replace("--confine", ""))
-    }
+    format!("set -e\n{commands}")
 }
 
 #[test]

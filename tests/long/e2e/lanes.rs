@@ -297,6 +297,8 @@ fn hostile_texts_are_shown_escaped() {
     })];
     let (lie, oid) = world.forge(server, "dave", &[], false_one);
     team.place("dave", oid);
+    bob.sync();
+    show_all(bob, &lie.to_string());
     let refused = bob.no(
         7,
         "FALSE_PROPOSAL",

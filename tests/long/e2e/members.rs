@@ -105,8 +105,8 @@ fn each_step_of_the_set_up_can_be_repeated_and_a_lost_key_is_replaced() {
 }
 
 #[test]
-fn the_command_for_members_elsewhere_lasts_and_confines_tests_if_there_are_any() {
-    for (check, has_tests) in [("", false), ("--check true", true)] {
+fn the_command_for_members_elsewhere_lasts() {
+    for check in ["", "--check true"] {
         let app = app();
         let key = app.world.key("bob");
         let said = app.works(&format!(
@@ -118,7 +118,6 @@ fn the_command_for_members_elsewhere_lasts_and_confines_tests_if_there_are_any()
             .find(|it| it.contains("team watch --genesis"))
             .unwrap();
         assert!(command.ends_with(" --background"), "{command}");
-        assert_eq!(command.contains(" --confine "), has_tests, "{command}");
     }
 }
 

@@ -4,6 +4,7 @@
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement};
 use serde_json::json;
+use testutils::fixtures::checks::{pass_by_hand, try_to_pass_by_hand};
 use testutils::forgery::{merge_like, tests_pass};
 use testutils::lab::prevote;
 use testutils::world::{Seat, Team, id};
@@ -72,7 +73,7 @@ impl Day {
     /// Carol reports that the tests pass, and the proposal lands. Nobody carries anything over.
     fn pass(&self, proposal: &str) {
         let [alice, _, carol] = self.seats();
-        carol.ok(&["check", proposal, "--name", "tests", "--pass"]);
+        pass_by_hand(&carol, proposal);
         alice.run(&["land"]);
         carol.ok(&["land"]);
     }
@@ -409,7 +410,7 @@ fn a_forged_renewal_is_neither_shown_nor_run() {
         &["show", &lie, "--since", first],
         &["try", first, "--", "sh", "-c", &touch],
         &["review", first, "--run", &touch],
-        &["check", first, "tests", "--", "sh", "-c", &touch],
+        &["check", first, "tests"],
     ] {
         bob.no(7, "FALSE_PROPOSAL", command);
     }
@@ -427,13 +428,11 @@ fn a_report_is_not_signed_for_a_renewal_that_nobody_tested() {
     let day = Day::new(&EDITS[1..2]);
     let [_, bob, carol] = day.seats();
     let renewal = carry_one(&bob);
-    let refused = carol.no(
-        6,
-        "SUPERSEDED",
-        &["check", &day.waiting[0], "tests", "--pass"],
-    );
+    let refused = try_to_pass_by_hand(&carol, &day.waiting[0]);
+    assert_eq!(refused.code, 6, "{refused:?}");
+    assert!(refused.out.contains("SUPERSEDED"), "{refused:?}");
     let hint = format!("git quorum check {}", &renewal[..12]);
-    assert!(refused.to_string().contains(&hint), "{refused}");
+    assert!(refused.out.contains(&hint), "{refused:?}");
     // The charter's command runs on the latest version, so `next` names the change.
     let task = &carol.ok(&["next"])["tasks"]["shown"][0];
     assert_eq!(task["proposal"], renewal);

@@ -12,7 +12,7 @@ use testutils::world::{Seat, id};
 /// Returns the clone that watches, and the directories of the voter `bot` and the approver `erin`.
 fn team() -> [Seat; 3] {
     let app = app();
-    app.works("git quorum team new bot --approver erin --approver frank");
+    app.works("git quorum team new bot --approver erin --approver frank --no-passphrase");
     let [bot, erin] = ["bot", "erin"].map(|it| app.at(app.world.path(&format!("app-{it}"))));
     [app, bot, erin]
 }
@@ -72,7 +72,9 @@ fn an_author_without_a_watcher_is_told_of_a_rejection() {
 #[test]
 fn a_box_reports_the_other_person_and_then_the_author_whom_she_stops() {
     let app = app();
-    app.works("git quorum team new box --approver ann --approver ben --approvals 1");
+    app.works(
+        "git quorum team new box --approver ann --approver ben --approvals 1 --no-passphrase",
+    );
     let [ann, ben] = ["ann", "ben"].map(|it| app.at(app.world.path(&format!("app-{it}"))));
     let command = "team watch --as box";
     assert_eq!(new_waits(&app, command), json!([]));

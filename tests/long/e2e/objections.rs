@@ -75,6 +75,8 @@ fn an_objection_passes_to_the_same_change_and_to_a_replacement() {
     carol.ok(&["reject", &first, "-m", "A bug."]);
     alice.ok(&["withdraw", &first]);
     let again = id(&alice.ok(&["propose", "-m", "Other words"]));
+    bob.no(6, "NOT_SEEN", &["approve", &again]);
+    bob.ok(&["show", &again]);
     bob.no(6, "OBJECTED", &["approve", &again]);
 
     alice.commit("sum", "fixed");
@@ -140,6 +142,8 @@ fn an_overruling_covers_no_later_finding_and_a_rejected_copy_stops_no_original()
     carol.ok(&["reject", &first, "-m", "A typo."]);
     alice.commit("sum", "revised");
     let revised = id(&alice.ok(&["propose", "--replaces", &first]));
+    bob.sync();
+    bob.ok(&["show", &revised]);
     let overruled = bob.ok(&[
         "approve",
         &revised,

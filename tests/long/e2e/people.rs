@@ -28,7 +28,9 @@ fn let_agents_work(app: &Seat) {
 #[test]
 fn a_change_needs_an_approver_but_not_her_machine_and_her_proposal_is_her_approval() {
     let app = app();
-    app.ok(&words("team new a b --approver erin --approver frank"));
+    app.ok(&words(
+        "team new a b --approver erin --approver frank --no-passphrase",
+    ));
     let [a, b, erin] = ["a", "b", "erin"].map(|it| directory_of(&app, it));
     app.git(&["config", "quorum.patience", "50ms"]);
     let one = a.propose("one");
@@ -64,7 +66,7 @@ fn a_change_needs_an_approver_but_not_her_machine_and_her_proposal_is_her_approv
 #[test]
 fn every_line_that_says_who_approved_names_the_approver() {
     let app = app();
-    app.ok(&words("team new a --approver erin"));
+    app.ok(&words("team new a --approver erin --no-passphrase"));
     let [a, erin] = ["a", "erin"].map(|it| directory_of(&app, it));
     let change = a.propose("one");
     let answer = erin.works(&format!("git quorum approve {change}"));
@@ -93,7 +95,7 @@ fn every_line_that_says_who_approved_names_the_approver() {
 #[test]
 fn a_sole_approver_signs_her_consent_to_a_newcomer_although_no_rule_counts_it() {
     let app = app();
-    app.ok(&words("team new a b --approver erin"));
+    app.ok(&words("team new a b --approver erin --no-passphrase"));
     let [a, b, erin] = ["a", "b", "erin"].map(|it| directory_of(&app, it));
     let key = format!("{}.pub", app.world.key("gina").display());
     let (hire, notes) = a.noted(&["charter", "add-member", "gina", &key, "--kind=human"]);
@@ -120,7 +122,9 @@ fn a_sole_approver_signs_her_consent_to_a_newcomer_although_no_rule_counts_it() 
 #[test]
 fn no_approver_is_warned_of_a_newcomer_to_whom_her_colleague_consents() {
     let app = app();
-    app.ok(&words("team new a --approver erin --approver frank"));
+    app.ok(&words(
+        "team new a --approver erin --approver frank --no-passphrase",
+    ));
     let [a, erin, frank] = ["a", "erin", "frank"].map(|it| directory_of(&app, it));
     let key = format!("{}.pub", app.world.key("gina").display());
     let hire = id(&a.ok(&["charter", "add-member", "gina", &key, "--approver"]));
@@ -133,7 +137,9 @@ fn no_approver_is_warned_of_a_newcomer_to_whom_her_colleague_consents() {
 #[test]
 fn an_approver_who_overrides_the_quorum_for_her_own_change_needs_attention() {
     let app = app();
-    app.ok(&words("team new a b --approver erin --override erin"));
+    app.ok(&words(
+        "team new a b --approver erin --override erin --no-passphrase",
+    ));
     let erin = directory_of(&app, "erin");
     erin.commit("fix", "fix");
     erin.ok(&["propose", "--override", "-m", "The site is down"]);
@@ -149,8 +155,12 @@ fn an_approver_who_overrides_the_quorum_for_her_own_change_needs_attention() {
 fn approvers_guard_the_charter_only_if_one_of_them_can_be_removed() {
     let guarded = ["approver", "approver-for-charter"];
     for (arguments, requirements, has_few_voters) in [
-        ("a e --approver e", &guarded[..1], true),
-        ("a b c d --approver e --approver f", &guarded[..], false),
+        ("a e --approver e --no-passphrase", &guarded[..1], true),
+        (
+            "a b c d --approver e --approver f --no-passphrase",
+            &guarded[..],
+            false,
+        ),
     ] {
         let app = app();
         let (_, notes) = app.noted(&words(&format!("team new {arguments} --check true")));
@@ -170,7 +180,7 @@ fn approvers_guard_the_charter_only_if_one_of_them_can_be_removed() {
 #[test]
 fn a_newcomer_asks_to_be_an_approver_and_a_mixed_team_names_that_option() {
     let app = app();
-    app.ok(&words("team new a --approver erin"));
+    app.ok(&words("team new a --approver erin --no-passphrase"));
     let [a, erin] = ["a", "erin"].map(|it| directory_of(&app, it));
     let server = app.world.path("server.git");
     let frank = app.world.seat("frank", server.to_str().unwrap());
@@ -187,8 +197,15 @@ fn a_newcomer_asks_to_be_an_approver_and_a_mixed_team_names_that_option() {
         );
     }
 
-    let request = frank.ok(&words("join --as frank --request --approver"));
-    a.works(request["command"].as_str().unwrap());
+    let request = frank.ok(&words(
+        "join --as frank --request --approver --no-passphrase",
+    ));
+    let command = request["command"].as_str().unwrap();
+    let proposed = a.sh(&format!("{command} --no-approve --json")).out;
+    let envelope: serde_json::Value = serde_json::from_str(&proposed).unwrap();
+    let hire = id(&envelope["data"]);
+    erin.approve(&hire);
+    a.approve(&hire);
     a.sync();
     let (joined, notes) = frank.noted(&["join", "--genesis", &a.git(&["config", "quorum.ledger"])]);
     assert_eq!(joined["member"], "frank");

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use git_quorum_forge::testing::Gitea;
 use serde_json::json;
+use testutils::fixtures::confinement::by_default;
 use testutils::fixtures::team::{app, soon};
 use testutils::session::page;
 use testutils::world::Seat;
@@ -69,6 +70,7 @@ fn pushes_of_lanes() -> Pushes {
 /// the pushes for the change.
 fn follow(seats: &[Seat; 4], protect: impl Fn(&str)) -> Pushes {
     let [ann, _, coder, machine] = seats;
+    by_default(&machine.world);
     let _stop = Stop(machine);
     let mut words = vec![("make test".to_owned(), "test -s hello".to_owned())];
     let mut commands = recipe();
@@ -85,7 +87,12 @@ fn follow(seats: &[Seat; 4], protect: impl Fn(&str)) -> Pushes {
         for (placeholder, value) in &words {
             command = command.replace(placeholder, value);
         }
-        let run = seats[index].sh(&command);
+        let mut line = command.clone();
+        if command.ends_with("--request --approver") {
+            // These people have no terminal.
+            line += " --no-passphrase";
+        }
+        let run = seats[index].sh(&line);
         assert_eq!(run.code, 0, "{command}: {run:?}");
         let output = run.out;
         if let Some((_, role)) = command.split_once("--request ") {

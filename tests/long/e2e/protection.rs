@@ -1,6 +1,6 @@
 //! No task, hint or later command runs proposed code with less protection than the clone's watcher.
 
-use testutils::fixtures::confinement::{self, with_landlock};
+use testutils::fixtures::confinement::{self, by_default, with_landlock};
 use testutils::fixtures::running::{team, watch};
 use testutils::fixtures::runtime::tasks;
 use testutils::world::{Seat, Team, id};
@@ -8,7 +8,7 @@ use testutils::world::{Seat, Team, id};
 /// Returns a team of two whose check passes only if it cannot read bob's key.
 fn team_that_probes_a_key() -> Team {
     let team = team(2, r#"test ! -e probe || ! head -c1 "$(cat probe)""#);
-    confinement::watch(&team.seats[1], &[]);
+    confinement::watch(&team.seats[1], &["--confine"]);
     team
 }
 
@@ -80,6 +80,7 @@ fn next_offers_an_unapproved_change_only_if_the_watcher_would_test_it() {
         command_to_check(bob).is_some()
     };
     assert!(!is_offered_after(&|| drop(watch(bob))));
+    by_default(&team.world);
     assert!(!is_offered_after(&|| {
         confinement::watch(&with_landlock(bob, "6"), &[]);
     }));
@@ -91,7 +92,7 @@ fn next_offers_an_unapproved_change_only_if_the_watcher_would_test_it() {
         cfg!(has_landlock_sockets)
     );
     assert!(!is_offered_after(&|| {
-        bob.git(&["config", "quorum.confine", "false"]);
+        bob.git(&["config", "quorum.unconfined", "true"]);
     }));
     assert!(is_offered_after(&|| {
         bob.git(&["config", "quorum.runner", "env"]);
@@ -118,19 +119,6 @@ fn next_says_why_it_offers_no_check_that_comes_before_the_reviews() {
             "{notes}"
         );
     }
-}
-
-#[test]
-fn a_check_without_a_command_is_offered_with_confinement() {
-    let team = team(1, "true");
-    let alice = &team.seats[0];
-    alice.ok(&["charter", "require-check", "lint", "--role", "tester"]);
-    alice.propose("a");
-    watch(alice);
-    alice.git(&["config", "quorum.confine", "true"]);
-    let waited = alice.ok(&["next", "--wait", "--timeout", "0"]);
-    let command = waited["tasks"]["shown"][0]["command"].as_str().unwrap();
-    assert!(command.ends_with("lint --confine -- COMMAND"), "{command}");
 }
 
 #[test]

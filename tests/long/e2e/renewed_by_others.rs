@@ -3,6 +3,7 @@
 use git_quorum::id::EntryId;
 use git_quorum::ledger::{RefProposal, Statement};
 use serde_json::json;
+use testutils::fixtures::checks::{pass_by_hand, try_to_pass_by_hand};
 use testutils::world::{Team, id};
 
 const THREE: [&str; 3] = ["alice", "bob", "carol"];
@@ -21,7 +22,7 @@ fn overtaken(rules: &[&str]) -> (Team, String) {
     let left = id(&carol.ok(&["propose", "-m", "Leave"]));
     let first = alice.propose("first");
     bob.approve(&first);
-    bob.run(&["check", &first, "tests", "--pass"]);
+    try_to_pass_by_hand(bob, &first);
     for seat in [alice, bob, alice] {
         seat.run(&["land"]);
     }
@@ -42,14 +43,14 @@ fn another_member_cherry_picks_the_change_and_its_author_cannot_pass_the_check()
     );
     bob.git(&["config", "--unset", "quorum.patience"]);
 
-    let pass = ["check", &id(&renewal), "tests", "--pass"];
     assert_eq!(carol.sync()["renewed"], json!([]));
     assert_eq!(
         id(&carol.ok(&["propose", "--replaces", &left])),
         id(&renewal)
     );
-    carol.no(6, "WOULD_NOT_COUNT", &pass);
-    bob.ok(&pass);
+    let refused = try_to_pass_by_hand(carol, &id(&renewal));
+    assert!(refused.out.contains("WOULD_NOT_COUNT"), "{refused:?}");
+    pass_by_hand(bob, &id(&renewal));
     for seat in [alice, bob, alice] {
         seat.run(&["land"]);
     }

@@ -83,9 +83,10 @@ fn the_docker_example_has_the_context_the_cache_the_variables_and_git() {
 }
 
 #[test]
-fn a_runner_that_cannot_start_gives_no_result() {
+fn a_runner_that_cannot_start_or_cannot_fail_gives_no_result() {
     let team = Team::with_options(&["alice"], &["--check", "test ! -e a"]);
     let alice = &team.seats[0];
+    alice.ok(&["charter", "require-check", "lint", "--role", "tester"]);
     let proposal = alice.propose("a");
     let once = format!(
         "mkdir {} && exit 125; env",
@@ -96,13 +97,13 @@ fn a_runner_that_cannot_start_gives_no_result() {
         "echo no engine; exit 1; :",
         "no-such-runner",
         "kill $$; :",
+        "true",
+        "echo",
+        "cd / &&",
+        r#"sh -c '"$@"; true' -"#,
     ] {
         alice.git(&["config", "quorum.runner", runner]);
-        let refused = alice.no(
-            1,
-            "NO_COMMAND",
-            &["check", &proposal, "tests", "--", "true"],
-        );
+        let refused = alice.no(1, "NO_COMMAND", &["check", &proposal, "lint", "--", "true"]);
         assert!(
             refused["hint"].to_string().contains("quorum.runner"),
             "{refused}"
@@ -127,12 +128,12 @@ fn a_runner_that_cannot_start_gives_no_result() {
     alice.no(
         1,
         "NO_COMMAND",
-        &["check", &proposal, "tests", "--", "no-such-program"],
+        &["check", &proposal, "lint", "--", "no-such-program"],
     );
     assert_eq!(reports(&team, &proposal), 0);
     alice.no(
         6,
         "CHECK_FAILED",
-        &["check", &proposal, "tests", "--", "sh", "-c", "exit 127"],
+        &["check", &proposal, "lint", "--", "sh", "-c", "exit 127"],
     );
 }

@@ -103,7 +103,8 @@ fn a_file_of_an_earlier_proposal_is_no_cache() {
 
 #[test]
 fn directories_without_permissions_stop_nothing() {
-    let team = team(1, "true");
+    let locks = "mkdir -p mod/x; touch mod/x/f; chmod -R a-w .; chmod 0 mod/x a; test ! -w mod";
+    let team = team(1, &format!("set -e; {locks}; cd; touch a; {locks}"));
     let (world, alice) = (&team.world, &team.seats[0]);
     let proposal = alice.propose("a");
     let temporary = world.path("temporary");
@@ -116,30 +117,23 @@ fn directories_without_permissions_stop_nothing() {
         .unwrap()
         .stdout
         == b"0\n";
-    let run = |args: &[&str], script: &str| {
+    let run = |args: &[&str]| {
         let mut command = world.command(if is_root { "setpriv" } else { "env" }, &alice.dir);
         if is_root {
             command.arg("--bounding-set=-dac_override,-dac_read_search");
         }
         command.arg(env!("CARGO_BIN_EXE_git-quorum")).args(args);
-        command.args(["--", "sh", "-ec", script]);
         command
             .env("GIT_QUORUM_STATE", &alice.state)
             .env("TMPDIR", &temporary);
         let output = command.output().unwrap();
         assert!(output.status.success(), "{args:?}: {output:?}");
     };
-    let locks = "mkdir -p mod/x; touch mod/x/f; chmod -R a-w .; chmod 0 mod/x a; test ! -w mod";
-    run(&["try", &proposal], locks);
-    run(
-        &["try", &proposal],
-        &format!("cat a; test ! -e mod; {locks}"),
-    );
-    run(&["try", &proposal, "--clean"], "cat a");
-    run(
-        &["check", &proposal, "tests"],
-        &format!("{locks}; cd; touch a; {locks}"),
-    );
+    run(&["try", &proposal, "--", "sh", "-ec", locks]);
+    let again = format!("cat a; test ! -e mod; {locks}");
+    run(&["try", &proposal, "--", "sh", "-ec", &again]);
+    run(&["try", &proposal, "--clean", "--", "cat", "a"]);
+    run(&["check", &proposal, "tests"]);
     assert_eq!(std::fs::read_dir(&temporary).unwrap().count(), 0);
 }
 
@@ -318,7 +312,8 @@ fn a_trial_ends_while_a_process_outside_its_group_prints() {
 
 #[test]
 fn a_command_sees_the_line_ends_and_directories_of_a_checkout() {
-    let team = team(1, "true");
+    let script = "test $(wc -c <a.bat) = 5 && test $(wc -c <plain) = 4 && test ! -e empty";
+    let team = team(1, script);
     let alice = &team.seats[0];
     alice.commit("a.bat", "one\n");
     alice.commit("plain", "one\n");
@@ -336,7 +331,6 @@ fn a_command_sees_the_line_ends_and_directories_of_a_checkout() {
     let proposal = id(&alice.ok(&["propose", "-m", "ends"]));
     alice.git(&["config", "--global", "core.autocrlf", "true"]);
     alice.git(&["config", "--global", "filter.mine.smudge", "echo filtered"]);
-    let script = "test $(wc -c <a.bat) = 5; test $(wc -c <plain) = 4; test ! -e empty";
     alice.ok(&["try", &proposal, "--", "sh", "-exc", script]);
-    alice.ok(&["check", &proposal, "tests", "--", "sh", "-exc", script]);
+    alice.ok(&["check", &proposal, "tests"]);
 }

@@ -1,4 +1,4 @@
-//! The defaults of `team new`: format 3 and merged lines, and the charter commands that follow.
+//! The defaults of `team new`: its policy and merged lines, and the charter commands that follow.
 
 use serde_json::{Value, json};
 use testutils::fixtures::team::{app, seats, watch_until};
@@ -57,7 +57,7 @@ fn a_new_team_merges_all_lines_unless_it_cannot_or_chooses_its_own() {
         assert!(!notes.contains("no effect"), "{arguments}: {notes}");
         let found = charter(&app);
         assert_eq!(found["v"], 5, "{arguments}");
-        assert_eq!(found["policy"]["history"], "merges");
+        assert_eq!(found["policy"]["history"], "linear");
         assert_eq!(found["policy"]["objections"], false);
         assert_eq!(found["workflow"]["lines"], lines, "{arguments}");
         let says_so = notes.contains("keep their approvals if their lines merge");
@@ -74,6 +74,63 @@ fn a_new_team_merges_all_lines_unless_it_cannot_or_chooses_its_own() {
         let again = app.ok(&words(&line));
         assert_eq!(again["founded"]["ledger"], made["founded"]["ledger"]);
     }
+}
+
+#[test]
+fn a_new_team_has_objections_unless_only_a_quorum_of_its_voters_approves() {
+    for (arguments, objections) in [
+        ("a b --approvals quorum", false),
+        ("a b --approvals 1", true),
+        ("a --approver b --no-passphrase", true),
+        ("a --approver b --no-passphrase --format 3", true),
+    ] {
+        let (app, _) = team(arguments);
+        assert_eq!(charter(&app)["policy"]["objections"], objections);
+    }
+}
+
+#[test]
+fn the_set_up_says_that_squashing_drops_signatures() {
+    for (option, says_so) in [("", true), ("--history merges", false)] {
+        let said = app().works(&format!("git quorum team new a {option}"));
+        assert_eq!(said.contains("drops commit signatures"), says_so, "{said}");
+    }
+}
+
+#[test]
+fn a_team_with_merges_can_repeat_its_command_without_the_option() {
+    // An earlier release has made this charter by default.
+    let (app, _) = team("a b --history merges");
+    app.ok(&words("team new a b"));
+    assert_eq!(charter(&app)["policy"]["history"], "merges");
+}
+
+#[test]
+fn doctor_names_the_command_that_adopts_each_default() {
+    let (app, first) = team("a --approver b --no-passphrase --history merges");
+    let approver = app.at(app.world.path("app-b"));
+    let decide = |command: &str| {
+        let change = id(&approver.ok(&words(command)[2..]));
+        first.approve(&change);
+        app.works("git quorum team watch --once");
+    };
+    decide("git quorum charter set --objections false");
+    let findings = first.ok(&["doctor"])["findings"].take();
+    for (check, option) in [
+        ("linear-history", "--history linear"),
+        ("objections", "--objections"),
+    ] {
+        let found = findings
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|it| it["check"] == check);
+        let command = found.unwrap()["mend"].as_str().unwrap();
+        assert!(command.ends_with(option), "{command}");
+        decide(command);
+    }
+    let said = first.works("git quorum doctor");
+    assert!(!said.contains("charter set"), "{said}");
 }
 
 #[test]

@@ -43,7 +43,7 @@ fn join_leads_an_approver_to_install_until_she_has_the_hooks() {
         .world
         .seat("erin", app.world.path("server.git").to_str().unwrap());
     let argument = erin
-        .sh("git quorum join --as erin --request --approver")
+        .sh("git quorum join --as erin --request --approver --no-passphrase")
         .out;
     app.works(&format!("git quorum team new bot {}", argument.trim()));
     let join = format!(
@@ -120,6 +120,10 @@ fn leaving_waits_for_the_watcher_and_deletes_no_work() {
     assert_eq!(alice.git(&["rev-parse", "HEAD"]), commit);
     assert_eq!(bob.works("cat .env").trim(), "secret");
     for seat in [&app, &alice, &bob] {
-        assert!(!seat.git(&["config", "--list"]).contains("quorum."));
+        assert!(
+            !seat
+                .git(&["config", "--local", "--list"])
+                .contains("quorum.")
+        );
     }
 }

@@ -116,9 +116,9 @@ fn next_tells_an_approver_whose_rejection_has_crossed_the_decision_how_to_settle
 #[test]
 fn an_approver_who_has_got_a_new_key_is_told_to_join_and_not_to_watch() {
     let team = BoxTeam::new("merges");
-    let request = team
-        .ann
-        .works("git quorum join --as ann --request --new-key 2>/dev/null | tail -1");
+    let request = team.ann.works(
+        "git quorum join --as ann --request --new-key --no-passphrase 2>/dev/null | tail -1",
+    );
     team.ben.works(&request);
     team.work();
     let refusal = team.ann.no(6, "MEMBER_REMOVED", &["sync"]);
@@ -130,7 +130,7 @@ fn an_approver_who_has_got_a_new_key_is_told_to_join_and_not_to_watch() {
 }
 
 #[test]
-fn an_approver_is_warned_of_her_own_commit_in_another_members_change() {
+fn an_approver_does_not_approve_her_own_commit_in_another_members_change() {
     const WARNING: &str = "You are an author of";
     let team = BoxTeam::new("merges");
     let own = team.ann.propose("door");
@@ -141,10 +141,11 @@ fn an_approver_is_warned_of_her_own_commit_in_another_members_change() {
     let change = entry(&team.coder.ok(&["propose", "--revive", "-m", "Add a note"]));
     for (member, is_author) in [(&team.ann, true), (&team.ben, false)] {
         member.sync();
-        for command in ["show", "approve"] {
-            let text = member.works(&format!("git quorum {command} {change}"));
-            assert_eq!(text.contains(WARNING), is_author, "{text}");
-        }
+        let text = member.works(&format!("git quorum show {change}"));
+        assert_eq!(text.contains(WARNING), is_author, "{text}");
+        let run = member.run(&["approve", &change.to_string()]);
+        assert_eq!(run.code != 0, is_author, "{run:?}");
+        assert_eq!(run.err.contains(WARNING), is_author, "{run:?}");
     }
 }
 

@@ -1,6 +1,7 @@
 //! Evidence under format version 3: cherry-picks, renewals by others, overrides and objections.
 
 use serde_json::{Value, json};
+use testutils::fixtures::checks::pass_by_hand;
 use testutils::world::{Seat, Team, id};
 
 const THREE: [&str; 3] = ["alice", "bob", "carol"];
@@ -195,12 +196,12 @@ fn a_renewal_by_another_member_keeps_its_author_and_names_its_lists() {
     let (change, commit) = propose(&bob, &[("readme", "head\nbob\n")]);
     alice.approve(&change);
     carol.approve(&first);
-    carol.ok(&["check", &first, "--name", "tests", "--pass"]);
+    pass_by_hand(&carol, &first);
     alice.sync();
     carol.git(&["config", "quorum.patience", "3600"]);
     carol.ok(&["land"]);
     let renewal = carry(&carol);
-    carol.ok(&["check", &renewal, "--name", "tests", "--pass"]);
+    pass_by_hand(&carol, &renewal);
     land([&alice, &carol]);
 
     let found = record(&carol, &commit);

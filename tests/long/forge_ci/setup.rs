@@ -92,7 +92,9 @@ fn doctor_tries_the_token_and_the_charter_keeps_the_check_possible() {
 #[test]
 #[cfg_attr(not(has_gitea), ignore = "needs gitea")]
 fn propose_refuses_a_message_or_a_title_that_skips_ci() {
-    let team = CiTeam::new();
+    // A squash would leave those words out of the message of an earlier commit.
+    let options = ["--ci", "ci.yml", "--history", "merges"];
+    let team = CiTeam::on(Site::with_workflow(WORKFLOW), &options);
     team.coder.git(&["switch", "-qc", "docs"]);
     team.coder.commit("one", "one");
     team.coder

@@ -70,8 +70,22 @@ impl CiTeam {
     pub fn on(site: Site, options: &[&str]) -> Self {
         let [ann, ben, coder] = ["ann", "ben", "coder"].map(|name| site.clone_for(name));
         let requests = [
-            ann.ok(&["join", "--as", "ann", "--request", "--approver"]),
-            ben.ok(&["join", "--as", "ben", "--request", "--approver"]),
+            ann.ok(&[
+                "join",
+                "--as",
+                "ann",
+                "--request",
+                "--approver",
+                "--no-passphrase",
+            ]),
+            ben.ok(&[
+                "join",
+                "--as",
+                "ben",
+                "--request",
+                "--approver",
+                "--no-passphrase",
+            ]),
             coder.ok(&["join", "--as", "coder", "--request", "--author"]),
         ];
         let mut command = vec!["team", "new", "box", "--approvals", "1"];

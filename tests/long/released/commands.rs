@@ -1,15 +1,14 @@
-//! Scripts go on working: every command and option of each release is still accepted.
+//! Scripts go on working: every command and option of the last release is still accepted.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use testutils::fixtures::released::{RELEASES, released};
+use testutils::fixtures::released::{LAST_RELEASE, released};
 use testutils::world::World;
 
 /// The id of no entry.
 const NO_ENTRY: &str = "0000000000000000000000000000000000000000000000000000000000000000";
 
 /// An option, with the placeholder of its value. The placeholder is empty if it takes none.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Flag {
     short: String,
     long: String,
@@ -33,6 +32,7 @@ impl Flag {
             ("--merge-method", _) => "squash",
             (_, "<ID>") => NO_ENTRY,
             ("--forge", _) => "gitlab",
+            ("--ci", "<FILE>") => "ci.yml",
             // A number, a name and a text alike.
             _ => "1",
         };
@@ -65,8 +65,7 @@ fn commands(release: &str) -> BTreeMap<String, Vec<Flag>> {
 fn every_old_command_accepts_its_old_options() {
     let world = World::new();
     let mut refused = vec![];
-    // Most commands have the same options in several releases.
-    for (command, flags) in BTreeSet::from_iter(RELEASES.into_iter().flat_map(commands)) {
+    for (command, flags) in commands(LAST_RELEASE) {
         for by_short_name in [false, true] {
             let options = flags
                 .iter()

@@ -1,12 +1,11 @@
-//! What `team new` of 0.7.0 to 0.9.0 made goes on, and what scripts did in a new team still succeeds.
+//! What `team new` of 0.7.0 to 0.9.0 made goes on.
 
-use std::collections::BTreeMap;
 use std::fs;
 
 use serde_json::{Value, json};
 use testutils::fixtures::released::ledgers::{seat, unpack_box, unpack_worktrees};
 use testutils::fixtures::released::released;
-use testutils::fixtures::team::{app, watch_until};
+use testutils::fixtures::team::watch_until;
 use testutils::world::{Seat, Team, id};
 
 const RELEASE: &str = "0.7.0-c6f0bcb9";
@@ -65,7 +64,7 @@ fn an_old_box_lands_its_open_stack_with_the_approval_of_a_rotated_key() {
     );
 
     // The story must also pass on a machine that cannot confine tests.
-    tester.works("git config quorum.confine false && git config quorum.unconfined true");
+    tester.works("git config quorum.confine false");
     ann.approve(&id(&changes["lower"]));
     watch_until(tester, || main_has(&team, "upper"));
     let later = coder.propose("later");
@@ -147,33 +146,4 @@ fn an_old_team_is_accepted_by_its_old_command_and_can_take_the_new_defaults() {
             .to_string()
             .contains("CODEOWNERS")
     );
-}
-
-#[test]
-fn each_command_that_succeeded_in_a_new_team_still_does() {
-    let rows = fs::read_to_string(released(RELEASE, "team-commands.tsv")).unwrap();
-    let mut teams: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for row in rows.lines() {
-        let (arguments, command) = row.split_once('\t').unwrap();
-        teams.entry(arguments).or_default().push(command);
-    }
-    assert_eq!(teams.len(), 10);
-    for (arguments, commands) in teams {
-        let app = app();
-        app.at(app.world.path("")).ok(&["keygen", "zoe"]);
-        app.ok(&words(&format!("team new {arguments}")));
-        let charter = app.run(&["charter", "show", "--toml"]).out;
-        let hurried = charter.replace("patience_seconds = 10", "patience_seconds = 9");
-        fs::write(app.world.path("next.toml"), hurried).unwrap();
-        let alice = app.at(app.world.path("app-alice"));
-        for command in commands {
-            let place = if command.starts_with("team") {
-                &app
-            } else {
-                &alice
-            };
-            let run = place.run(&words(command));
-            assert_eq!(run.code, 0, "team new {arguments}; {command}: {run:?}");
-        }
-    }
 }

@@ -7,6 +7,7 @@ mod changes_on_the_forge;
 mod cluster;
 mod doctor;
 mod endurance;
+mod failed_ci;
 mod gaps;
 mod job;
 mod joining;

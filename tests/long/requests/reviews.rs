@@ -88,7 +88,11 @@ fn a_local_check_runs_on_each_head_and_never_on_a_fork() {
     hosted.wait_for_words(&head, "add the label");
     project.label(&hosted.ann, number, "quorum");
     hosted.wait_for_words(&head, "comes from a fork");
-    hosted.as_owner(&["check", &format!("#{number}"), "tests", "--pass"]);
+    let request = format!("#{number}");
+    let waiver = ["check", &request, "tests", "--pass", "-m", "Waived."];
+    let owner = ["--as", "owner", "--key", &hosted.solo.owner_key];
+    let run = hosted.solo.app.at_terminal(&[&waiver[..], &owner].concat());
+    assert_eq!(run.code, 0, "{run:?}");
     hosted.wait_for_status(&head, CheckState::Success);
 }
 

@@ -74,13 +74,22 @@ fn a_repository_without_a_remote_reports_that_nothing_is_exchanged() {
 }
 
 #[test]
-fn a_private_key_that_git_would_commit_is_pointed_out() {
+fn keygen_puts_no_private_key_where_git_add_would_take_it() {
     let world = World::new();
     let server = world.server("server.git");
     let seat = world.seat("one", server.to_str().unwrap());
-    let danger = "would publish the private key";
-    let (_, inside) = seat.noted(&["keygen", "alice"]);
-    assert!(inside.contains(danger), "{inside}");
-    let (_, outside) = seat.noted(&["keygen", "alice", "--dir", "../keys"]);
-    assert!(!outside.contains(danger), "{outside}");
+    seat.commit(".gitignore", "/ignored/\n");
+    seat.works("ln -s one ../link");
+    for directory in [".", "keys", "../link/new/keys", "../absent/../one"] {
+        seat.no(2, "BAD_PATH", &["keygen", "alice", "--dir", directory]);
+    }
+    for directory in ["../keys", "ignored", ".git/keys"] {
+        seat.ok(&["keygen", "alice", "--dir", directory]);
+    }
+    let made = seat.ok(&["keygen", "alice"]);
+    assert_eq!(
+        made["private"],
+        seat.state.join("keys/alice").to_str().unwrap()
+    );
+    assert_eq!(seat.git(&["status", "--porcelain"]), "");
 }

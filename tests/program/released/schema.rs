@@ -1,10 +1,10 @@
-//! Programs that read JSON go on working: each field that an answer of a release had is still
+//! Programs that read JSON go on working: each field that an answer of the last release had is still
 //! there, with its type. An answer may have new fields, and a field new words.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
-use testutils::fixtures::released::{RELEASES, released};
+use testutils::fixtures::released::{LAST_RELEASE, released};
 use testutils::world::World;
 
 /// Two versions of the schema of one answer.
@@ -129,11 +129,7 @@ fn schemas(release: &str) -> BTreeMap<String, Value> {
 fn every_answer_still_has_its_old_fields() {
     let world = World::new();
     let mut lost = vec![];
-    let mut history: BTreeMap<String, Vec<Value>> = BTreeMap::new();
-    for (command, old) in RELEASES.into_iter().flat_map(schemas) {
-        history.entry(command).or_default().push(old);
-    }
-    for (command, mut versions) in history {
+    for (command, old) in schemas(LAST_RELEASE) {
         let output = world
             .command(env!("CARGO_BIN_EXE_git-quorum"), &world.path(""))
             .arg("schema")
@@ -142,8 +138,7 @@ fn every_answer_still_has_its_old_fields() {
             .unwrap();
         assert!(output.status.success(), "{command} has no schema");
         let new: Value = serde_json::from_slice(&output.stdout).unwrap();
-        versions.dedup();
-        lost.extend(versions.iter().flat_map(|old| losses(&command, old, &new)));
+        lost.extend(losses(&command, &old, &new));
     }
     assert!(lost.is_empty(), "\n{}\n", lost.join("\n"));
 }

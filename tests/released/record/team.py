@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""Records a team that `team new` of the program in /usr/local/bin has made, and which commands
-succeed in a new team.
+"""Records a team that `team new` of the program in /usr/local/bin has made.
 
 Usage: team.py DIRECTORY
 
@@ -8,40 +7,9 @@ Works in /srv, which must be empty. So run it in a container.
 """
 
 import json
-import shutil
 import subprocess
 
-from program import ENVIRONMENT, MEMBERS, OUTPUT, ROOT, create_home, git, quorum
-
-# `{last}` is the last member. `../next.toml` is the charter with another round timeout.
-CHARTER_EDITS = [
-    "add-member zoe ../zoe.pub",
-    "add-member zoe ../zoe.pub --no-role",
-    "add-member zoe ../zoe.pub --kind ci --no-vote",
-    "remove-member {last}",
-    "rotate {last} ../zoe.pub",
-    "role {last} --give lead",
-    "role {last} --take tester",
-    "protect refs/tags/*",
-    "require docs --member alice --path /docs/",
-    "require-check lint --kind agent --run true",
-    "require-check tests --run false",
-    "require-check tests --role tester",
-    "require-check tests --role tester --not-author",
-    "require-check tests --role tester --not-author --count 2 --path /src/",
-    "require-check tests --role tester --not-author --count 2 --on main",
-    "unrequire tests",
-    "set --carry-over false",
-    "set --own-approval false",
-    "set --round-timeout 30 --quorum {count}",
-    "set --lines /src/",
-    "set --lines **",
-    "set --review-after tests",
-    "propose --file ../next.toml -m Hurry",
-    "upgrade --format 3 --yes",
-    "upgrade --format 4 --yes",
-]
-OTHER_COMMANDS = ["charter show", "charter history", "team watch --once", "team new {arguments}"]
+from program import MEMBERS, OUTPUT, ROOT, create_home, git, quorum
 
 
 def create_project(directory):
@@ -69,7 +37,8 @@ def record_team():
     directory = ROOT / "worktrees"
     app = create_project(directory)
     server = directory / "server.git"
-    quorum(app, "team", "new", *MEMBERS, "--approver", "erin", "--check", "test -f list")
+    approver = ["--approver", "erin", "--no-passphrase"]
+    quorum(app, "team", "new", *MEMBERS, *approver, "--check", "test -f list")
     quorum(server, "install", "--server")
     alice, bob, carol, dave, erin = [directory / f"app-{member}" for member in [*MEMBERS, "erin"]]
 
@@ -115,34 +84,5 @@ def record_team():
     subprocess.run(archive, cwd=ROOT, check=True)
 
 
-def commands_that_succeed(members, options):
-    """Yields a row for each command that succeeds in a new team. No proposal is decided."""
-    directory = ROOT / "commands"
-    app = create_project(directory)
-    arguments = " ".join([*members, *options])
-    quorum(directory, "keygen", "zoe")
-    quorum(app, "team", "new", *arguments.split())
-    charter = git(app, "quorum", "charter", "show", "--toml")
-    hurried = charter.replace("patience_seconds = 10", "patience_seconds = 9")
-    (directory / "next.toml").write_text(hurried)
-    for template in [f"charter {edit} --no-approve" for edit in CHARTER_EDITS] + OTHER_COMMANDS:
-        command = template.format(last=members[-1], count=len(members), arguments=arguments)
-        place = app if command.startswith("team") else directory / "app-alice"
-        run = ["git", "quorum", *command.split()]
-        done = subprocess.run(run, cwd=place, env=ENVIRONMENT, capture_output=True, check=False)
-        if done.returncode == 0:
-            yield f"{arguments}\t{command}\n"
-    shutil.rmtree(directory)
-
-
-def record_commands():
-    rows = []
-    for count in range(1, 6):
-        for options in ([], ["--check", "true"]):
-            rows += commands_that_succeed([*MEMBERS, "erin"][:count], options)
-    (OUTPUT / "team-commands.tsv").write_text("".join(rows))
-
-
 create_home()
 record_team()
-record_commands()

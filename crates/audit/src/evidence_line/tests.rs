@@ -61,6 +61,8 @@ fn every_line_keeps_its_bytes() {
             Line::Retried(vec!["1f3a", "2b4c"]),
             "retried by the author: 1f3a, 2b4c",
         ),
+        (Line::Runner("docker (1f3a)"), "runner: docker (1f3a)"),
+        (Line::Variables("A, B"), "variables: A, B"),
     ];
     let mut kinds = Vec::from_iter(table.iter().map(|row| row.0.kind()));
     kinds.dedup();

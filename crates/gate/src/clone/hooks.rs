@@ -80,7 +80,8 @@ fn judge_updates(
     let mut values = read_values(repo, &names)?;
     let mut moves = Vec::new();
     for update in candidates {
-        if !leaves_as_is(repo, update, values.get(&update.name).copied())? {
+        let current = values.get(&update.name).copied();
+        if !leaves_as_is(repo, update, current)? && !drops_copy_of_tag(repo, update)? {
             moves.push(update);
         }
     }
@@ -129,6 +130,14 @@ fn judge_updates(
         judged.map_err(|refusal| with_way_back(repo, refusal, update, stopped))?;
     }
     Ok(())
+}
+
+/// Returns whether a clone with a remote deletes a tag. A fetch prunes tags before it brings the
+/// decisions, and the next one restores a tag that the remote still has.
+fn drops_copy_of_tag(repo: &Repo, update: &Update) -> Result<bool, Refusal> {
+    Ok(update.new == NewValue::Nothing
+        && update.name.starts_with("refs/tags/")
+        && repo.ledger_remote().map_err(unreadable)?.is_some())
 }
 
 /// Returns the refs of a transaction that say what is decided, or what a remote holds.

@@ -15,7 +15,11 @@ pub fn allows(chain: &[RefMove], seen: &[Oid], current: Option<Oid>, new: Option
     let Some(first) = chain.first() else {
         return new.is_some_and(|new| seen.contains(&new));
     };
-    let landed = landed_count(chain, current);
+    // A missing ref cannot go back. A fetch creates a tag again until its deletion has landed.
+    let landed = match current {
+        Some(_) => landed_count(chain, current),
+        None => 0,
+    };
     let goes_forward = chain.iter().skip(landed).any(|step| step.to == new);
     let goes_to_start = landed == 0 && new == first.from;
     goes_forward || goes_to_start
@@ -35,8 +39,9 @@ mod tests {
         let k = chain.len();
         let to = |i: usize| chain[i - 1].to;
         let nothing_moves = current == new;
-        let decided = (1..=k).any(|j| to(j) == new && (j..=k).all(|later| to(later) != current));
-        let begins = k > 0 && new == chain[0].from && (1..=k).all(|i| to(i) != current);
+        let leads_here = |i: usize| current.is_some() && to(i) == current;
+        let decided = (1..=k).any(|j| to(j) == new && !(j..=k).any(leads_here));
+        let begins = k > 0 && new == chain[0].from && !(1..=k).any(leads_here);
         let as_seen = k == 0 && new.is_some_and(|new| seen.contains(&new));
         nothing_moves || decided || begins || as_seen
     }

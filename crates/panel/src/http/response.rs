@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use hyper::StatusCode;
 use hyper::body::{Frame, SizeHint};
-use hyper::header::{CONNECTION, CONTENT_TYPE, HeaderValue};
+use hyper::header::{CONNECTION, CONTENT_TYPE, HeaderValue, LOCATION};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
@@ -37,6 +37,7 @@ pub struct Response {
     status: u16,
     content_type: &'static str,
     content: Content,
+    location: Option<HeaderValue>,
 }
 
 enum Content {
@@ -50,12 +51,24 @@ impl Response {
             status,
             content_type,
             content: Content::Whole(bytes.into()),
+            location: None,
         }
     }
 
     /// Returns a line of plain text.
     pub fn text(status: u16, line: impl Into<String>) -> Self {
         Self::new(status, "text/plain; charset=utf-8", line.into() + "\n")
+    }
+
+    /// Sends the browser on to a path of this server.
+    pub fn redirect(path: &str) -> Self {
+        let Ok(location) = HeaderValue::from_str(path) else {
+            return Self::text(500, "The path of the page cannot be sent.");
+        };
+        Self {
+            location: Some(location),
+            ..Self::text(303, "The page has another address.")
+        }
     }
 
     /// Sends each write of `produce` at once. A write fails when the client or the server has gone.
@@ -67,6 +80,7 @@ impl Response {
             status: 200,
             content_type,
             content: Content::Stream(Box::new(produce)),
+            location: None,
         }
     }
 
@@ -91,6 +105,9 @@ impl Response {
         headers.insert(CONTENT_TYPE, HeaderValue::from_static(self.content_type));
         for (name, value) in HEADERS {
             headers.insert(name, HeaderValue::from_static(value));
+        }
+        if let Some(location) = self.location {
+            headers.insert(LOCATION, location);
         }
         if is_refusal {
             headers.insert(CONNECTION, HeaderValue::from_static("close"));

@@ -45,11 +45,6 @@ impl DefaultBranch {
         Ok(None)
     }
 
-    /// Returns its commit here, or else on the forge.
-    pub fn tip(&self) -> Option<Oid> {
-        self.local.or(self.remote.first().copied())
-    }
-
     /// Returns the newest commit of its copies. If they have diverged, the forge's copy counts.
     pub fn present_value(&self, repo: &Repo) -> Result<Option<Oid>> {
         let mut newest = None;

@@ -1,24 +1,19 @@
 //! Finds the changes that a preview reviews: the current branch, or what the revisions name.
 
 use std::collections::HashSet;
+use std::path::PathBuf;
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
 use git_quorum_forge::Request;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::objects::history::CommitText;
-use git_quorum_repository::repo::{Objects, Repo, UntrackedFile, valid_ref_name};
+use git_quorum_repository::repo::{Objects, Repo, valid_ref_name};
 use git_quorum_repository::wording::counted;
 use git_quorum_team::client::excerpt::clipped;
 use git_quorum_team::client::{Code, Error, Result};
 
 use super::default_branch::DefaultBranch;
-
-/// The most untracked files that are read.
-const UNTRACKED_FILES: usize = 2_000;
-
-/// The most bytes in all untracked files.
-const UNTRACKED_BYTES: u64 = 256 << 20;
 
 /// How many files or commits a note names.
 const NAMED: usize = 5;
@@ -37,8 +32,8 @@ pub struct Selection {
     pub(super) changes: Vec<Change>,
     /// What the user should know about this choice.
     pub notes: Vec<String>,
-    /// Names the nested repositories whose edits nobody reads.
-    left_out: Option<String>,
+    /// The sentences that name the untracked files and the nested repositories, which nobody reads.
+    left_out: Vec<String>,
 }
 
 /// The difference between two commits.
@@ -71,7 +66,7 @@ impl Selection {
             },
             changes: Vec::new(),
             notes: Vec::new(),
-            left_out: None,
+            left_out: Vec::new(),
         };
         if revisions.is_empty() {
             selection.add_current_branch(branch.as_ref())?;
@@ -95,7 +90,7 @@ impl Selection {
             branch_value: None,
             changes: Vec::new(),
             notes: Vec::new(),
-            left_out: None,
+            left_out: Vec::new(),
         };
         let next = "check out the request with `fetch-depth: 0`";
         selection
@@ -114,9 +109,9 @@ impl Selection {
         if self.changes.is_empty() {
             let mut sentences = vec!["There is nothing to review, because no file differs.".into()];
             sentences.extend(self.left_out);
-            return Err(Error::new(Code::NotFound, sentences.join(" ")).hint(next));
+            return Err(Error::new(Code::NotFound, sentences.join("\n")).hint(next));
         }
-        self.notes.extend(self.left_out.take());
+        self.notes.append(&mut self.left_out);
         Ok(self)
     }
 
@@ -144,7 +139,7 @@ impl Selection {
 
     fn add_current_branch(&mut self, branch: Option<&DefaultBranch>) -> Result<()> {
         let head = self.repo.resolve("HEAD")?;
-        let edits = self.commit_edits(head, branch)?;
+        let edits = self.commit_edits(head)?;
         let base = match (head, branch) {
             (Some(head), Some(branch)) => Some(self.base_of(head, edits.is_some(), branch)?),
             _ => head,
@@ -192,58 +187,35 @@ impl Selection {
         Ok(())
     }
 
-    /// Returns a temporary commit with the working tree. `None` if nothing is uncommitted.
-    fn commit_edits(
-        &mut self,
-        head: Option<Oid>,
-        branch: Option<&DefaultBranch>,
-    ) -> Result<Option<Oid>> {
+    /// Returns a temporary commit with the tracked and the staged files. `None` if they have no edits.
+    fn commit_edits(&mut self, head: Option<Oid>) -> Result<Option<Oid>> {
         if self.repo.is_bare() {
             return Ok(None);
         }
         check_work_tree(&self.repo)?;
-        let untracked = self.untracked_files(branch)?;
-        check_size(&untracked)?;
-        let nested = self.repo.edited_repositories()?;
-        if !nested.is_empty() {
-            self.left_out = Some(format!(
-                "Edits inside submodules and nested repositories are left out. To review them, \
-                 run this command in: {}",
-                quote::first_few(nested.iter().map(quote::path), NAMED)
+        // They would go to the reviewers' providers, and she may have forgotten to ignore one.
+        let untracked = self.repo.untracked_files()?;
+        if !untracked.is_empty() {
+            self.left_out.push(format!(
+                "Untracked files are left out. To review them, stage them with `git add`: {}",
+                first_paths(&untracked)
             ));
         }
-        let (repo, commit) = self.repo.snapshot(head, &untracked)?;
+        let nested = self.repo.edited_repositories()?;
+        if !nested.is_empty() {
+            self.left_out.push(format!(
+                "Edits inside submodules and nested repositories are left out. To review them, \
+                 run this command in: {}",
+                first_paths(&nested)
+            ));
+        }
+        let (repo, commit) = self.repo.snapshot(head)?;
         let changed = repo.objects()?.changed_paths(head, Some(commit))?;
         if changed.is_empty() {
             return Ok(None);
         }
-        if !untracked.is_empty() {
-            // They go to the reviewers' providers, and she may have forgotten to ignore one.
-            let names = first_names(&untracked);
-            let note = format!("The change includes untracked files: {names}");
-            self.notes.push(note);
-        }
         self.repo = repo;
         Ok(Some(commit))
-    }
-
-    /// Returns the untracked files that the default branch does not ignore either. Otherwise a
-    /// colleague's branch could edit `.gitignore`, and send the user's `.env` to the reviewers.
-    fn untracked_files(&mut self, branch: Option<&DefaultBranch>) -> Result<Vec<UntrackedFile>> {
-        let mut untracked = self.repo.untracked_files()?;
-        if let Some(branch) = branch
-            && let Some(tip) = branch.tip()
-        {
-            let ignored = self.repo.take_ignored_in(tip, &mut untracked)?;
-            if !ignored.is_empty() {
-                self.notes.push(format!(
-                    "Untracked files that {} ignores are left out, unless you stage them: {}",
-                    RefName::shorten(&branch.name),
-                    first_names(&ignored)
-                ));
-            }
-        }
-        Ok(untracked)
     }
 
     /// Returns the last commit of `head` that the default branch has, here or on the forge.
@@ -441,8 +413,8 @@ impl Change {
     }
 }
 
-fn first_names(files: &[UntrackedFile]) -> String {
-    quote::first_few(files.iter().map(UntrackedFile::quoted), NAMED)
+fn first_paths(paths: &[PathBuf]) -> String {
+    quote::first_few(paths.iter().map(quote::path), NAMED)
 }
 
 /// Refuses to take the files of another directory for edits, because they would replace the files
@@ -458,25 +430,6 @@ fn check_work_tree(repo: &Repo) -> Result<()> {
     );
     let next = "remove that setting, or review only commits: git quorum preview BASE...HEAD";
     Err(Error::new(Code::Usage, message).hint(next))
-}
-
-/// Refuses a working tree whose build output or data is not ignored, before any of it is read.
-fn check_size(untracked: &[UntrackedFile]) -> Result<()> {
-    let bytes: u64 = untracked.iter().map(|it| it.bytes).sum();
-    if untracked.len() <= UNTRACKED_FILES && bytes <= UNTRACKED_BYTES {
-        return Ok(());
-    }
-    let largest = untracked.iter().max_by_key(|it| it.bytes);
-    let message = format!(
-        "The working tree has {} with {} MiB, and the limits are {UNTRACKED_FILES} files and {} MiB. \
-         The largest is {}.",
-        counted(untracked.len(), "untracked file"),
-        bytes >> 20,
-        UNTRACKED_BYTES >> 20,
-        largest.map(UntrackedFile::quoted).unwrap_or_default(),
-    );
-    let next = "list them in .gitignore, or review only commits: git quorum preview HEAD";
-    Err(Error::new(Code::TooLarge, message).hint(next))
 }
 
 fn too_shallow(what: &str, command: &str) -> Error {

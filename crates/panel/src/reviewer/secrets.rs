@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 
 use git_quorum_repository::reader::to_text_lossy;
+use git_quorum_team::client::logs::masked;
 use git_quorum_team::client::masking::{SecretValues, is_name_of_secret, mask_suspected};
-use git_quorum_team::client::runtime::jobs::masked;
 use git_quorum_team::host::network::proxy_secrets;
 
 /// The bytes of the shortest value that counts as an API key.

@@ -10,9 +10,7 @@ use git_quorum_team::client::runtime::jobs::ci::{CiFailure, CiPass, CiReader, Ci
 use super::failed_read::failed_read;
 
 /// How much of the end of a job's log is read, in bytes. The clean-up follows the error.
-const TAIL_BYTES: usize = 1 << 18;
-/// How much of it is kept, in bytes.
-const EXCERPT_BYTES: usize = 1 << 15;
+const TAIL_BYTES: usize = 1 << 20;
 
 pub(super) struct ForgeCi(pub Box<dyn Forge>);
 
@@ -156,7 +154,7 @@ impl ForgeCi {
             name: found.name.clone(),
             ending,
             link: found.link.clone(),
-            log: job.map_or(String::new(), |it| error_excerpt(&it.tail, EXCERPT_BYTES)),
+            log: job.map_or(String::new(), |it| error_excerpt(&it.tail, TAIL_BYTES)),
         })
     }
 

@@ -52,7 +52,13 @@ pub(super) fn run(words: &[OsString]) -> Result<Infallible, ConfineError> {
         command.env("PATH", value);
     }
     let listed = listed_directory(&directory, &secrets);
-    rules::enforce(&read, &write, listed.as_slice(), policy.landlock)?;
+    rules::enforce(
+        &read,
+        &write,
+        listed.as_slice(),
+        &policy.closed_ports,
+        policy.landlock,
+    )?;
     create_missing(&writable)?;
     if let Some(runtime) = runtime {
         let mut builder = fs::DirBuilder::new();

@@ -15,14 +15,18 @@ mod holds;
 #[cfg(target_os = "linux")]
 mod mounts;
 mod older_kernel;
+#[cfg(target_os = "linux")]
+mod other_protocols;
 mod paths;
 mod policy;
+mod ports;
 mod readable;
 #[cfg(target_os = "linux")]
 mod rules;
 #[cfg(target_os = "linux")]
 mod variables;
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -33,6 +37,7 @@ pub(crate) use holds::Holds;
 use paths::{Secrets, absolute, resolve};
 use policy::Restrictions;
 pub use policy::split;
+pub use ports::listening_ports;
 use readable::Defaults;
 pub use readable::MANAGERS;
 
@@ -50,6 +55,7 @@ pub struct Confinement {
     has_namespaces: bool,
     /// Whether a command gets the variables that lead to the toolchains, if it lacks them.
     names_toolchains: bool,
+    closed_ports: BTreeSet<u16>,
 }
 
 impl Confinement {
@@ -75,6 +81,7 @@ impl Confinement {
             holds: Holds::default(),
             has_namespaces: false,
             names_toolchains: true,
+            closed_ports: BTreeSet::new(),
         };
         #[cfg(target_os = "linux")]
         {
@@ -94,6 +101,15 @@ impl Confinement {
     pub fn only_restricting(self) -> Self {
         Self {
             names_toolchains: false,
+            ..self
+        }
+    }
+
+    /// Returns the same confinement for commands that must not connect to these TCP ports, on any
+    /// host. A kernel before Linux 6.7 cannot enforce that.
+    pub fn closing_ports(self, closed_ports: BTreeSet<u16>) -> Self {
+        Self {
+            closed_ports,
             ..self
         }
     }
@@ -137,6 +153,7 @@ impl Confinement {
             secrets: self.secrets.clone(),
             hidden: hidden::sockets(&self.environment),
             variables: defaults.variables,
+            closed_ports: self.closed_ports.clone(),
             has_namespaces: self.has_namespaces,
             landlock: older_kernel::version(&self.environment),
         })
@@ -188,6 +205,7 @@ mod tests {
             holds: Holds::default(),
             has_namespaces: false,
             names_toolchains: true,
+            closed_ports: BTreeSet::new(),
         };
         for name in [
             "",

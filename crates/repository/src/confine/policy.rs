@@ -1,5 +1,6 @@
 //! What one job may reach, and how that is written as arguments of the helper.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -15,6 +16,8 @@ pub(super) struct Restrictions {
     pub hidden: Vec<PathBuf>,
     /// Variables that lead to the user's toolchains. The job's own values come first.
     pub variables: Vec<(OsString, OsString)>,
+    /// The TCP ports to which the job cannot connect.
+    pub closed_ports: BTreeSet<u16>,
     /// Whether the job gets its own mounts, temporary directories and shared memory.
     pub has_namespaces: bool,
     /// The newest version of Landlock to use. Only tests set it.
@@ -41,6 +44,9 @@ impl Restrictions {
                 words.extend([option.into(), path.into()]);
             }
         }
+        for port in &self.closed_ports {
+            words.extend(["--close-port".into(), port.to_string().into()]);
+        }
         for (name, value) in &self.variables {
             words.extend(["--default".into(), name.clone(), value.clone()]);
         }
@@ -61,6 +67,11 @@ impl Restrictions {
                 "--write" => policy.write.push(words.next()?.into()),
                 "--secret" => policy.secrets.push(words.next()?.into()),
                 "--hide" => policy.hidden.push(words.next()?.into()),
+                "--close-port" => {
+                    policy
+                        .closed_ports
+                        .insert(words.next()?.to_str()?.parse().ok()?);
+                }
                 "--default" => {
                     let variable = (words.next()?.clone(), words.next()?.clone());
                     policy.variables.push(variable);

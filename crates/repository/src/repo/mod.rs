@@ -117,7 +117,6 @@ pub use settings::hooks_off::HOOK_EVENTS;
 pub use settings::present_hooks::{CLONE_HOOKS, ORIGINAL_SUFFIX, OUR_HOOKS, hook_name};
 pub use sharing::{FileKind, Sharing};
 pub use sharing::{QUORUM_DIR, STACKS_DIR};
-pub use snapshot::UntrackedFile;
 pub use text::{clean_text, is_unprintable};
 pub use warm::{Checkout, Keeping, WarmDirectory, Warmth, prune_cache};
 

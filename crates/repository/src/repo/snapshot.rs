@@ -7,28 +7,8 @@ use std::path::{Path, PathBuf};
 use git_quorum_core::id::Oid;
 
 use super::process::git::{GitCommand, parse_oid};
-use super::process::ignored::ignored_for_user;
 use super::text::os_string;
-use super::{ObjectKind, Repo, RepoError};
-use crate::quote;
-
-/// A file or a symbolic link that Git neither tracks nor ignores.
-#[derive(Debug)]
-pub struct UntrackedFile {
-    path: Vec<u8>,
-    pub bytes: u64,
-}
-
-impl UntrackedFile {
-    pub fn quoted(&self) -> String {
-        quote::path(os_string(&self.path))
-    }
-
-    /// Without `./`, Git would read a name that begins with a colon as a pattern.
-    fn pathspec(&self) -> Vec<u8> {
-        [b"./".as_slice(), &self.path].concat()
-    }
-}
+use super::{Repo, RepoError};
 
 impl Repo {
     /// Returns the directory whose files Git reads in place of this working tree, because of
@@ -46,27 +26,17 @@ impl Repo {
         Ok(if top == own { None } else { Some(top) })
     }
 
-    /// Lists the untracked files, without nested repositories and devices.
+    /// Lists the files that Git neither tracks nor ignores, without nested repositories.
     #[doc(hidden)]
-    pub fn untracked_files(&self) -> Result<Vec<UntrackedFile>, RepoError> {
+    pub fn untracked_files(&self) -> Result<Vec<PathBuf>, RepoError> {
         let listing = self
             .git("ls-files")
             .config("core.fsmonitor", "false")
             .args(["-z", "--others", "--exclude-standard"])
             .run()?;
-        let mut files = Vec::new();
-        for path in listing.stdout.split(|byte| *byte == 0) {
-            // A file that has vanished meanwhile is no part of the working tree.
-            if let Ok(found) = self.work_dir.join(os_string(path)).symlink_metadata()
-                && (found.is_file() || found.is_symlink())
-            {
-                files.push(UntrackedFile {
-                    path: path.to_vec(),
-                    bytes: found.len(),
-                });
-            }
-        }
-        Ok(files)
+        let paths = listing.stdout.split(|byte| *byte == 0);
+        let files = paths.filter(|path| !path.is_empty() && !path.ends_with(b"/"));
+        Ok(files.map(|path| os_string(path).into()).collect())
     }
 
     /// Lists the submodules with edits or another commit, and the untracked repositories. A
@@ -91,53 +61,15 @@ impl Repo {
         Ok(repositories)
     }
 
-    /// Removes and returns those `files` that Git would ignore if `commit` were checked out.
+    /// Commits the tracked and the staged files as they are on disk. Returns the commit, and a view of
+    /// this repository that has it among its temporary objects.
     #[doc(hidden)]
-    pub fn take_ignored_in(
-        &self,
-        commit: Oid,
-        files: &mut Vec<UntrackedFile>,
-    ) -> Result<Vec<UntrackedFile>, RepoError> {
-        if files.is_empty() {
-            return Ok(Vec::new());
-        }
-        let objects = self.objects()?;
-        let temporary = self.env.temp_dir();
-        let rules = tempfile::tempdir_in(&temporary).map_err(RepoError::io(&temporary))?;
-        let paths = Vec::from_iter(files.iter().map(|it| it.path.as_slice()));
-        for (path, blob) in objects.files_above(commit, &paths, ".gitignore")? {
-            let copy = rules.path().join(os_string(&path));
-            let text = objects.expect(blob, ObjectKind::Blob)?;
-            fs::create_dir_all(copy.parent().unwrap_or(rules.path()))
-                .and_then(|()| fs::write(&copy, text))
-                .map_err(RepoError::io(&copy))?;
-        }
-        let command = self.git("check-ignore").env("GIT_WORK_TREE", rules.path());
-        let ignored = ignored_for_user(command, files.iter().map(UntrackedFile::pathspec))?;
-        let all = std::mem::take(files).into_iter();
-        let (taken, kept): (Vec<_>, Vec<_>) = all.partition(|it| ignored.contains(&it.pathspec()));
-        *files = kept;
-        Ok(taken)
-    }
-
-    /// Commits the tracked files as they are on disk, and the `untracked` ones. Returns the commit,
-    /// and a view of this repository that has it among its temporary objects.
-    #[doc(hidden)]
-    pub fn snapshot(
-        &self,
-        parent: Option<Oid>,
-        untracked: &[UntrackedFile],
-    ) -> Result<(Repo, Oid), RepoError> {
+    pub fn snapshot(&self, parent: Option<Oid>) -> Result<(Repo, Oid), RepoError> {
         let repo = self.with_scratch_objects()?;
         let directory = self.directory_with_index()?;
         let private = directory.path();
 
         repo.git_aside("add", private)?.arg("--update").run()?;
-        let paths = untracked.iter().flat_map(|it| it.path.iter().chain(b"\0"));
-        repo.git_aside("update-index", private)?
-            .args(["--add", "--remove", "--replace", "-z", "--stdin"])
-            .input(paths.copied().collect())
-            .run()?;
         // A partial clone would fetch the files that it lacks, only to see that they exist.
         let write_tree = repo.git_aside("write-tree", private)?.arg("--missing-ok");
         let tree = parse_oid("write-tree", write_tree.run()?.stdout.trim_ascii())?;

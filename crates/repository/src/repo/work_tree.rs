@@ -1,5 +1,7 @@
 //! The files and the `HEAD` of the user's own working tree.
 
+use std::path::Path;
+
 use git_quorum_core::id::Oid;
 
 use super::process::git;
@@ -37,6 +39,19 @@ impl Repo {
             }
         }
         Ok(found)
+    }
+
+    /// Returns whether `git add` would take a new file at this path, which is absolute and has no
+    /// symbolic links.
+    pub fn would_add(&self, file: &Path) -> Result<bool, RepoError> {
+        if self.is_bare() || !file.starts_with(&self.work_dir) || file.starts_with(self.git_dir()) {
+            return Ok(false);
+        }
+        let asked = self
+            .git("check-ignore")
+            .args(["--no-index", "--"])
+            .arg(file);
+        Ok(asked.look_up()?.is_none())
     }
 
     /// Sandboxes mount `/dev/null` over files that an agent must not create. Git lists these too.

@@ -7,11 +7,13 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use ed25519_dalek::{Signer as _, SigningKey};
+use ssh_key::private::Ed25519Keypair;
 use ssh_key::public::KeyData;
 use ssh_key::{PrivateKey, PublicKey};
 use zeroize::Zeroizing;
 
 use super::error::{ForeignContent, plain_name};
+use super::passphrase::Passphrase;
 use super::{PassphraseSource, SignerError, key_comment, private_fs};
 use crate::reader::to_text;
 
@@ -19,7 +21,10 @@ use crate::reader::to_text;
 const MAX_BYTES: u64 = 64 * 1024;
 
 /// A private key in memory. Its memory is wiped when it is dropped.
-pub struct FileKey(SigningKey);
+pub struct FileKey {
+    key: SigningKey,
+    has_passphrase: bool,
+}
 
 impl FileKey {
     /// Reads the private key in the file `path`.
@@ -43,22 +48,44 @@ impl FileKey {
         let key = parse_private(path, &bytes)?;
         // First, so that nobody types a passphrase for a key that cannot be used anyway.
         ed25519(path, key.public_key().key_data())?;
-        signing_key(path, &decrypted(path, key, passphrase)?)
+        let has_passphrase = key.is_encrypted();
+        let plain = if has_passphrase {
+            passphrase.unlock(path, |given| decrypted(path, &key, given))?
+        } else {
+            key
+        };
+        Ok(Self {
+            key: signing_key(path, &plain)?,
+            has_passphrase,
+        })
+    }
+
+    /// Returns whether the file is encrypted.
+    pub(super) fn has_passphrase(&self) -> bool {
+        self.has_passphrase
+    }
+
+    /// Returns the key in the form of the crate `ssh-key`, without a comment.
+    pub(super) fn to_ssh(&self) -> PrivateKey {
+        PrivateKey::from(Ed25519Keypair::from_seed(self.key.as_bytes()))
     }
 
     /// Returns the public half.
     pub(super) fn public(&self) -> [u8; 32] {
-        self.0.verifying_key().to_bytes()
+        self.key.verifying_key().to_bytes()
     }
 
     /// Returns the signature of `data`.
     pub(super) fn sign(&self, data: &[u8]) -> [u8; 64] {
-        self.0.sign(data).to_bytes()
+        self.key.sign(data).to_bytes()
     }
 
     #[cfg(test)]
     pub(super) fn from_seed(seed: [u8; 32]) -> Self {
-        Self(SigningKey::from_bytes(&seed))
+        Self {
+            key: SigningKey::from_bytes(&seed),
+            has_passphrase: false,
+        }
     }
 }
 
@@ -211,20 +238,15 @@ fn parse_private(path: &Path, bytes: &[u8]) -> Result<PrivateKey, SignerError> {
     PrivateKey::from_bytes(&file).or_else(|_| key_comment::parse_ignoring(&file).ok_or(error))
 }
 
-/// Returns the key, decrypted if it is encrypted.
 fn decrypted(
     path: &Path,
-    key: PrivateKey,
-    passphrase: &PassphraseSource,
+    key: &PrivateKey,
+    passphrase: Passphrase,
 ) -> Result<PrivateKey, SignerError> {
-    if !key.is_encrypted() {
-        return Ok(key);
-    }
-    let passphrase = passphrase.resolve(path)?;
     let decrypted = match key.decrypt(&*passphrase.secret) {
         // The passphrase was right, so the comment may be the cause.
         Err(error @ ssh_key::Error::Encoding(_)) => {
-            key_comment::decrypt_ignoring(&key, passphrase.secret.as_ref()).ok_or(error)
+            key_comment::decrypt_ignoring(key, passphrase.secret.as_ref()).ok_or(error)
         }
         other => other,
     };
@@ -237,7 +259,7 @@ fn decrypted(
     })
 }
 
-fn signing_key(path: &Path, key: &PrivateKey) -> Result<FileKey, SignerError> {
+fn signing_key(path: &Path, key: &PrivateKey) -> Result<SigningKey, SignerError> {
     let Some(pair) = key.key_data().ed25519() else {
         return Err(damaged(path, ssh_key::Error::PublicKey));
     };
@@ -246,7 +268,7 @@ fn signing_key(path: &Path, key: &PrivateKey) -> Result<FileKey, SignerError> {
     if signing.verifying_key().to_bytes() != pair.public.0 {
         return Err(damaged(path, ssh_key::Error::PublicKey));
     }
-    Ok(FileKey(signing))
+    Ok(signing)
 }
 
 /// Returns the bytes of an ed25519 key. The error for another key names its type.

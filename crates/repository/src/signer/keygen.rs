@@ -1,4 +1,4 @@
-//! Creates key pairs in the same files as OpenSSH. Never overwrites a file.
+//! Creates key pairs in the same files as OpenSSH. Never overwrites a key.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -9,7 +9,7 @@ use ssh_key::{Cipher, Kdf, LineEnding, PrivateKey};
 use zeroize::Zeroizing;
 
 use super::random::random_bytes;
-use super::{SignerError, private_fs};
+use super::{FileKey, PassphraseSource, SignerError, private_fs};
 use crate::failpoint;
 
 /// The most characters of a key's name.
@@ -60,6 +60,22 @@ pub fn keygen(dir: &Path, name: &str, passphrase: Option<&str>) -> Result<KeyPai
     write_pair(&pair, pem.as_bytes())?;
     private_fs::sync_dir(dir).map_err(SignerError::file("sync the directory", dir))?;
     Ok(pair)
+}
+
+/// Encrypts a private key that has no passphrase yet. Other processes see the old file or the new one.
+pub fn add_passphrase(path: &Path, passphrase: &str) -> Result<(), SignerError> {
+    let key = FileKey::read(path, &PassphraseSource::none())?.to_ssh();
+    let pem = protected(key, Some(passphrase))?
+        .to_openssh(LineEnding::LF)
+        .map_err(SignerError::Keygen)?;
+    let directory = path.parent().unwrap_or(Path::new("."));
+    let written = private_fs::temporary(directory, private_fs::OWNER_ONLY).and_then(|mut file| {
+        file.write_all(pem.as_bytes())?;
+        file.as_file().sync_all()?;
+        file.persist(path).map_err(|error| error.error)?;
+        private_fs::sync_dir(directory)
+    });
+    written.map_err(SignerError::file("write", path))
 }
 
 fn check_name(name: &str) -> Result<(), SignerError> {

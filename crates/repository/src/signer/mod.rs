@@ -6,6 +6,7 @@
 mod agent;
 mod agent_protocol;
 mod auditor;
+mod deferred;
 mod error;
 mod key_comment;
 mod key_file;
@@ -21,6 +22,7 @@ mod testing;
 
 use std::fmt;
 use std::path::Path;
+use std::sync::Arc;
 
 use ed25519_dalek::{Signature, VerifyingKey};
 use ssh_key::public::Ed25519PublicKey;
@@ -28,10 +30,11 @@ use ssh_key::{Fingerprint, HashAlg, PublicKey, SshSig};
 
 pub use agent::AgentKey;
 pub use auditor::AuditorKey;
+pub use deferred::DeferredKey;
 pub use error::{ForeignContent, SignerError};
 pub use key_file::{FileKey, read_public};
-pub use keygen::{KeyPair, keygen};
-pub use passphrase::{PassphraseSource, Secret};
+pub use keygen::{KeyPair, add_passphrase, keygen};
+pub use passphrase::{Attempt, PassphraseSource, Secret};
 pub use random::new_nonce;
 
 /// The SSHSIG namespace that Git signs commits in. Entries are commits.
@@ -59,6 +62,8 @@ const TRIAL_BYTES: usize = 1280;
 pub enum Signer {
     /// Signs with a private key from an OpenSSH key file.
     File(FileKey),
+    /// The same with an encrypted file, which stays locked until it is needed.
+    Deferred(Box<DeferredKey>),
     /// Signs with a key that a running ssh-agent holds.
     Agent(AgentKey),
 }
@@ -75,6 +80,40 @@ impl Signer {
         FileKey::read(path, passphrase).map(Self::File)
     }
 
+    /// The same, but a person is asked for the passphrase only by [`Signer::unlock`], or at the first
+    /// signature.
+    pub fn deferred(path: &Path, passphrase: &Arc<PassphraseSource>) -> Result<Self, SignerError> {
+        match Self::from_file(path, &passphrase.without_prompt()) {
+            Err(SignerError::NoPassphrase { .. }) if passphrase.can_ask() => {
+                let key = DeferredKey::new(path, passphrase.clone())?;
+                Ok(Self::Deferred(Box::new(key)))
+            }
+            result => result,
+        }
+    }
+
+    /// Returns whether the next signature would ask for a passphrase.
+    pub fn is_locked(&self) -> bool {
+        matches!(self, Self::Deferred(key) if key.opened().is_none())
+    }
+
+    /// Asks for the passphrase if the key is locked.
+    pub fn unlock(&self) -> Result<(), SignerError> {
+        if let Self::Deferred(key) = self {
+            key.open()?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether a passphrase has opened this key.
+    pub fn was_unlocked(&self) -> bool {
+        match self {
+            Self::File(key) => key.has_passphrase(),
+            Self::Deferred(key) => key.opened().is_some(),
+            Self::Agent(_) => false,
+        }
+    }
+
     /// Returns a signer with the key `public` in the ssh-agent that listens on `socket`.
     ///
     /// # Errors
@@ -87,6 +126,7 @@ impl Signer {
     pub fn public(&self) -> [u8; 32] {
         match self {
             Self::File(key) => key.public(),
+            Self::Deferred(key) => key.public(),
             Self::Agent(key) => key.public(),
         }
     }
@@ -153,6 +193,7 @@ impl Signer {
     fn sign_and_check(&self, data: &[u8]) -> Result<[u8; 64], SignerError> {
         let signature = match self {
             Self::File(key) => key.sign(data),
+            Self::Deferred(key) => key.open()?.sign(data),
             Self::Agent(key) => key.sign(data)?,
         };
         let verified = VerifyingKey::from_bytes(&self.public())
@@ -167,7 +208,7 @@ impl Signer {
 impl fmt::Debug for Signer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kind = match self {
-            Self::File(_) => "File",
+            Self::File(_) | Self::Deferred(_) => "File",
             Self::Agent(_) => "Agent",
         };
         write!(f, "Signer::{kind}({})", fingerprint(self.public()))

@@ -18,17 +18,30 @@ use crate::reader::to_text;
 /// The largest passphrase file that is read, in bytes.
 const MAX_BYTES: u64 = 4096;
 
+/// How often a person is asked for one passphrase.
+const ATTEMPTS: usize = 3;
+
 /// A passphrase. Its memory is wiped when it is dropped.
 pub type Secret = Zeroizing<Vec<u8>>;
+
+/// Why a person is asked for a passphrase.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Attempt {
+    /// The key is about to be opened.
+    First,
+    /// Her last answer was wrong, so a prompt must not repeat it from memory.
+    AfterWrongAnswer,
+}
 
 /// Asks a person for the passphrase of the key in the given file.
 ///
 /// `Ok(None)` means that there is nobody to ask.
-type Prompt = Arc<dyn Fn(&Path) -> io::Result<Option<Secret>> + Send + Sync>;
+type Prompt = Arc<dyn Fn(&Path, Attempt) -> io::Result<Option<Secret>> + Send + Sync>;
 
 /// The places to look for a passphrase, in this order: a given text, a file, a person.
 ///
-/// The first place that is set decides, even if its passphrase turns out to be wrong.
+/// The first place that is set decides, even if its passphrase turns out to be wrong. Only a person
+/// gets further attempts.
 #[derive(Default)]
 pub struct PassphraseSource {
     text: Option<Passphrase>,
@@ -84,7 +97,7 @@ impl PassphraseSource {
     /// The function returns `Ok(None)` if there is nobody to ask.
     pub fn with_prompt(
         self,
-        prompt: impl Fn(&Path) -> io::Result<Option<Secret>> + Send + Sync + 'static,
+        prompt: impl Fn(&Path, Attempt) -> io::Result<Option<Secret>> + Send + Sync + 'static,
     ) -> Self {
         Self {
             prompt: Some(Arc::new(prompt)),
@@ -116,17 +129,39 @@ impl PassphraseSource {
             return source;
         };
         let typed: Mutex<BTreeMap<PathBuf, Secret>> = Mutex::default();
-        source.with_prompt(move |key| {
+        source.with_prompt(move |key, attempt| {
             let mut known = typed.lock().unwrap_or_else(PoisonError::into_inner);
-            if !known.contains_key(key) {
-                known.extend(ask(key)?.map(|secret| (key.to_owned(), secret)));
+            if attempt == Attempt::AfterWrongAnswer || !known.contains_key(key) {
+                known.extend(ask(key, attempt)?.map(|secret| (key.to_owned(), secret)));
             }
             Ok(known.get(key).cloned())
         })
     }
 
-    /// Finds the passphrase for the key in the file `key`.
-    pub(super) fn resolve(&self, key: &Path) -> Result<Passphrase, SignerError> {
+    pub(super) fn can_ask(&self) -> bool {
+        self.prompt.is_some()
+    }
+
+    /// Calls `decrypt` with the passphrase for the key in the file `key`.
+    pub(super) fn unlock<T>(
+        &self,
+        key: &Path,
+        decrypt: impl Fn(Passphrase) -> Result<T, SignerError>,
+    ) -> Result<T, SignerError> {
+        let mut result = decrypt(self.resolve(key, Attempt::First)?);
+        if self.text.is_some() || self.file.is_some() {
+            return result;
+        }
+        for _ in 1..ATTEMPTS {
+            if !matches!(result, Err(SignerError::WrongPassphrase { .. })) {
+                break;
+            }
+            result = decrypt(self.resolve(key, Attempt::AfterWrongAnswer)?);
+        }
+        result
+    }
+
+    fn resolve(&self, key: &Path, attempt: Attempt) -> Result<Passphrase, SignerError> {
         if let Some(given) = &self.text {
             return Ok(given.clone());
         }
@@ -138,7 +173,7 @@ impl PassphraseSource {
         }
         if let Some(prompt) = &self.prompt {
             let failed = SignerError::file("ask for the passphrase of", key);
-            if let Some(secret) = prompt(key).map_err(failed)? {
+            if let Some(secret) = prompt(key, attempt).map_err(failed)? {
                 let origin = "the terminal".to_owned();
                 return Ok(Passphrase { secret, origin });
             }
@@ -187,7 +222,7 @@ mod tests {
     use super::*;
 
     fn resolved(source: &PassphraseSource) -> Vec<u8> {
-        let found = source.resolve(Path::new("key")).unwrap();
+        let found = source.resolve(Path::new("key"), Attempt::First).unwrap();
         found.secret.to_vec()
     }
 
@@ -207,12 +242,12 @@ mod tests {
         }
         std::fs::write(&path, vec![b'x'; 5000]).unwrap();
         let too_long = PassphraseSource::file(&path);
-        assert!(too_long.resolve(Path::new("key")).is_err());
+        assert!(too_long.resolve(Path::new("key"), Attempt::First).is_err());
     }
 
     #[test]
     fn a_given_text_comes_before_a_file_and_a_file_before_a_person() {
-        let nobody = |_: &Path| -> io::Result<Option<Secret>> { panic!("a person was asked") };
+        let nobody = |_: &Path, _| -> io::Result<Option<Secret>> { panic!("a person was asked") };
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("pass");
         std::fs::write(&path, "from the file").unwrap();
@@ -225,7 +260,7 @@ mod tests {
 
     #[test]
     fn a_person_is_asked_for_the_passphrase_of_the_named_key() {
-        let answers = |key: &Path| {
+        let answers = |key: &Path, _| {
             assert_eq!(key, Path::new("key"));
             Ok(Some(b"typed".to_vec().into()))
         };
@@ -235,9 +270,9 @@ mod tests {
 
     #[test]
     fn an_encrypted_key_without_a_passphrase_is_an_error() {
-        let nobody_there = PassphraseSource::none().with_prompt(|_| Ok(None));
+        let nobody_there = PassphraseSource::none().with_prompt(|_, _| Ok(None));
         for source in [PassphraseSource::none(), nobody_there] {
-            let found = source.resolve(Path::new("key"));
+            let found = source.resolve(Path::new("key"), Attempt::First);
             assert!(matches!(found, Err(SignerError::NoPassphrase { .. })));
         }
     }

@@ -132,7 +132,7 @@ codes! {
     BadEnvironment "BAD_ENVIRONMENT" Usage Never "A `GIT_*` variable points to objects or refs outside the repository.";
     BadGenesis "BAD_GENESIS" Unverified Never "The genesis ref does not hold the genesis of the pinned ledger.";
     BadId "BAD_ID" Usage Never "The text is not an id, and not the beginning of one.";
-    BadInput "BAD_INPUT" Usage Never "A text or a list is longer than the limit for an entry.";
+    BadInput "BAD_INPUT" Usage Never "The input cannot be used as it is, such as a text that is too long or a commit that adds a credential.";
     BadLedger "BAD_LEDGER" Unverified Never "The ledger of this repository cannot be read.";
     BadMember "BAD_MEMBER" Usage Never "The value of `--member` has the wrong form.";
     BadName "BAD_NAME" Usage Never "The text is not a valid name.";
@@ -187,7 +187,7 @@ codes! {
     NotFound "NOT_FOUND" NotFound Never "This repository has nothing with the given id or name.";
     NotLanded "NOT_LANDED" Unverified Never "A ref does not have its decided value yet.";
     NotProtected "NOT_PROTECTED" NotFound Never "The charter in force does not protect the ref.";
-    NotSeen "NOT_SEEN" No Never "You must look at a charter change before you approve it. The output lists what it changes.";
+    NotSeen "NOT_SEEN" No Never "You must look at a charter change, or at a rejection of the same change, before you approve. The output shows it.";
     NotSound "NOT_SOUND" Unverified Never "The doctor found that a required protection is missing, or could not test it.";
     NotText "NOT_TEXT" Usage Never "The file is binary or very large, so it has no lines to explain.";
     NoCommand "NO_COMMAND" Failed Never "The command of the check could not be started, so nothing was reported.";

@@ -4,12 +4,27 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::Statement;
 use git_quorum_repository::repo::Watcher;
 use git_quorum_repository::signer::PassphraseSource;
 
 use super::clock::{Clock, SystemClock};
 use super::code::Code;
 use super::error::Error;
+
+/// The terminal of a person who runs an action.
+pub trait Terminal: Send + Sync {
+    /// Shows some lines.
+    fn tell(&self, lines: &[String]);
+
+    /// Shows some lines and a question. Returns whether she has answered yes.
+    fn confirm(&self, lines: &[String], question: &str) -> Result<bool, Error>;
+
+    /// Returns the lines that say what a member does with a statement.
+    fn describe(&self, tally: &Tally, member: &MemberName, statement: &Statement) -> Vec<String>;
+}
 
 /// Everything that actions need from their caller beside their arguments.
 #[derive(Clone)]
@@ -22,6 +37,9 @@ pub struct Context {
     pub sign_state: std::result::Result<PathBuf, String>,
     /// How to unlock an encrypted key file.
     pub passphrase: Arc<PassphraseSource>,
+    /// Where a person reads what she signs, and confirms what only a person may do. With a terminal, a
+    /// passphrase is asked for just before the first signature. `None` if nobody is there.
+    pub terminal: Option<Arc<dyn Terminal>>,
     /// The socket of the ssh-agent. `None` if there is no agent.
     pub agent_socket: Option<PathBuf>,
     /// Receives the progress of long work.
@@ -29,12 +47,13 @@ pub struct Context {
 }
 
 impl Context {
-    /// A context with the machine's clock, no passphrase, no agent and no progress listener.
+    /// A context with the machine's clock, no passphrase, no terminal, no agent and no progress listener.
     pub fn new(sign_state: PathBuf) -> Self {
         Self {
             clock: Arc::new(SystemClock::default()),
             sign_state: Ok(sign_state),
             passphrase: Arc::new(PassphraseSource::none()),
+            terminal: None,
             agent_socket: None,
             progress: Watcher::default(),
         }

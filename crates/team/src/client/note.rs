@@ -70,8 +70,6 @@ pub enum Note {
     NoRemote,
     /// No remote with a name is chosen, so `git fetch` brings no lanes.
     NoRemoteForLanes,
-    /// Proposed code runs without `quorum.runner`.
-    NoRunner,
     /// A proposal or its first version does not match its objects.
     FalseProposal(EntryId),
     /// The charter merges no lines. It could list these patterns.

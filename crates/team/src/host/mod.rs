@@ -13,8 +13,8 @@ use std::path::{Path, PathBuf};
 use git_quorum_repository::repo::Repo;
 
 use crate::client::Result;
-use crate::client::runtime::jobs::RunOptions;
 use crate::client::runtime::jobs::ci::TOKEN_FILE_KEY;
+use crate::client::runtime::jobs::{RunOptions, Surroundings};
 pub use installation::{Installation, find_program};
 pub use notifier::Notifier;
 pub use words::Words;
@@ -83,6 +83,16 @@ impl Host {
             }
         }
         variables
+    }
+
+    /// Returns what the confinement of a clone's proposed code is made from.
+    pub fn surroundings(self, repo: &Repo) -> Result<Surroundings> {
+        Ok(Surroundings {
+            program: self.program,
+            environment: self.environment,
+            secrets: [secrets_of_clone(repo)?, self.secrets].concat(),
+            scratch: self.options.scratch,
+        })
     }
 }
 

@@ -1,6 +1,9 @@
 //! The variables that lead through a company's network, and the logins in the addresses of proxies.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
+
+use url::Url;
 
 /// The variables that name proxies and certificates.
 pub const NETWORK: [&str; 18] = [
@@ -39,6 +42,27 @@ pub fn without_login(address: &str) -> String {
     }
 }
 
+/// Returns the ports of the proxies that these variables name.
+pub fn proxy_ports(variables: &[(OsString, OsString)]) -> BTreeSet<u16> {
+    let mut ports = BTreeSet::new();
+    for (name, value) in variables {
+        let name = name.to_string_lossy();
+        if !is_proxy(&name) || name.eq_ignore_ascii_case("no_proxy") {
+            continue;
+        }
+        let mut address = without_login(&value.to_string_lossy());
+        if !address.contains("://") {
+            address.insert_str(0, "http://");
+        }
+        ports.extend(
+            Url::parse(&address)
+                .ok()
+                .and_then(|it| it.port_or_known_default()),
+        );
+    }
+    ports
+}
+
 /// Returns the addresses of the proxies that have a login.
 pub fn addresses_with_login(variables: &[(OsString, OsString)]) -> Vec<String> {
     let mut addresses = Vec::new();
@@ -68,6 +92,17 @@ pub fn proxy_secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
 mod tests {
     use super::*;
     use crate::host::Host;
+
+    #[test]
+    fn a_proxy_has_a_port_and_an_exception_has_none() {
+        let host = Host::with_variables(&[
+            ("https_proxy", "ann:sesame@localhost:3128"),
+            ("ALL_PROXY", "socks5h://[::1]:1080"),
+            ("http_proxy", "http://p.test"),
+            ("no_proxy", "localhost:5432"),
+        ]);
+        assert_eq!(proxy_ports(&host.environment), [80, 1080, 3128].into());
+    }
 
     #[test]
     fn a_password_is_found_in_every_form_of_an_address() {

@@ -49,6 +49,8 @@ impl Stage {
             .and_then(|path| path.canonicalize())
             .map_err(|e| failed(format!("where this program lies is unknown: {e}")))?;
         let written = std::fs::write(directory.join("gitconfig"), SETTINGS)
+            // The directory may be in a working tree of the user, and it gets private keys.
+            .and_then(|()| std::fs::write(directory.join(".gitignore"), "*\n"))
             .and_then(|()| std::fs::create_dir(directory.join("home")))
             .and_then(|()| std::fs::create_dir(directory.join("state")));
         written.map_err(|e| failed(format!("cannot write in {}: {e}", directory.display())))?;

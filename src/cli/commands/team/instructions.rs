@@ -1,6 +1,6 @@
 //! What `team new` says about the new team, and the steps that put it to work.
 
-use git_quorum_core::charter::{Charter, MemberName, RefName, Threshold};
+use git_quorum_core::charter::{Charter, History, MemberName, RefName, Threshold};
 use git_quorum_repository::analysis::absences::{describe_absences, describe_machines};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
@@ -27,6 +27,11 @@ pub(super) fn summary(team: &Team, charter: &Charter, steps: &[String]) -> Strin
         lines.push("hooks installed in this clone".to_owned());
     }
     lines.push(describe_machines(charter));
+    if charter.policy().history == History::Linear {
+        let history = "Each change lands as one commit. Squashing drops commit signatures, which \
+                       --history merges keeps.";
+        lines.push(history.to_owned());
+    }
     if charter.version().has_approval && team.founded.pushed_to.is_some() {
         let advice =
             "Members and servers need git-quorum 0.9.0 or later. An older one finds no ledger.";
@@ -97,13 +102,8 @@ pub(super) fn steps(
         .iter()
         .partition(|it| needs_no_watcher(charter, it));
     if !voters.is_empty() {
-        let confine = if charter.has_local_checks() {
-            " --confine"
-        } else {
-            ""
-        };
         steps.push(format!(
-            "Send this command to {}:\n       git quorum team watch --genesis {ledger}{confine} --background",
+            "Send this command to {}:\n       git quorum team watch --genesis {ledger} --background",
             with_and(voters)
         ));
     }

@@ -4,6 +4,7 @@ mod ci;
 mod instructions;
 mod member_args;
 mod new;
+mod protection;
 mod remove;
 mod test_advice;
 mod watch;

@@ -11,9 +11,8 @@ use git_quorum_team::client::charter::file::parse_pattern;
 use git_quorum_team::client::charter::policy::parse_kind;
 use git_quorum_team::client::charter::warnings::open_points;
 use git_quorum_team::client::charter::workflow::parse_paths;
-use git_quorum_team::client::runtime::jobs::describe_exposure;
+use git_quorum_team::client::runtime::jobs::Protection;
 use git_quorum_team::client::session::own_key::OwnKey;
-use git_quorum_team::client::session::test_settings::{CONFINE_KEY, UNCONFINED_TESTS, runner};
 use git_quorum_team::client::setup::team::{NewTeam, Team, TeamOptions, new_team_with};
 use git_quorum_team::client::{Code, Note, Result, Session};
 use schemars::JsonSchema;
@@ -22,16 +21,15 @@ use serde::Serialize;
 use super::ci::CiSetup;
 use super::instructions::{steps, summary};
 use super::member_args::Members;
+use super::protection;
 use super::test_advice::advice_on_tests;
 use crate::cli::approver_keys::{ApproverKeys, PassphraseArgs};
 use crate::cli::commands::ci_args::CiArgs;
 use crate::cli::commands::init::parse_version;
 use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
-use crate::cli::confining;
 use crate::cli::output::NextLine;
 use crate::cli::reply::{never, reply};
-use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 
@@ -44,8 +42,12 @@ use crate::cli::{CommandResult, Failure, shell};
 ///
 /// By default, a quorum of the voters must approve each change. With --approvals N, it needs N
 /// approvers, or N voters if there are no approvers. The author's own approval counts only if the
-/// team has exactly N approvers. Approvers then also decide about the rules, and one rejection stops a
-/// change. So the voters only test and vote, and one machine can do that alone.
+/// team has exactly N approvers. Approvers then also decide about the rules. So the voters only test
+/// and vote, and one machine can do that alone. With --approvals N or --approver, one rejection
+/// stops a change.
+///
+/// Each change lands as one commit, so what a fix removes never lands. Squashing drops the
+/// signatures of commits. With --history merges, commits land as they are.
 ///
 /// Members vote after the last approval, so a quorum of their watchers must be running then. People
 /// who are not always online should be approvers.
@@ -103,6 +105,10 @@ pub struct NewArgs {
     /// Require a check `tests` with this shell command. Members run it for each other.
     #[arg(long, value_name = "COMMAND", conflicts_with = "ci")]
     check: Option<String>,
+    /// Test approved changes without confinement, so that their code can read the keys. This sets
+    /// quorum.unconfined. On a machine that cannot confine, it answers the question about that.
+    #[arg(long)]
+    unconfined: bool,
     #[command(flatten)]
     ci: CiArgs,
     /// The file with the token that reads the forge's CI. It stays there, and quorum.ciTokenFile
@@ -144,8 +150,8 @@ pub const EXAMPLES: Examples = &[
         "Four agents vote, and each change also needs Erin or Frank.",
     ),
     (
-        "git quorum team new alice bob carol dave --check 'make test' --history linear \\\n    --objections --lines /src/ --lists CHANGELOG.md",
-        "One commit for each change, one rejection stops it, and changelog entries merge.",
+        "git quorum team new alice bob carol dave --check 'make test' --objections \\\n    --lines /src/ --lists CHANGELOG.md",
+        "One rejection stops a change, and changelog entries merge.",
     ),
     (
         "git quorum team new alice bob carol dave --clones --dir ../team",
@@ -218,6 +224,13 @@ fn make_team(args: NewArgs) -> CommandResult {
     members.find_own(OwnKey::requested(&repo)?.map(|it| it.public));
     let humans = members.named(&args.human)?;
     let ci_names = args.ci.names();
+    let has_voter_here = members
+        .here
+        .iter()
+        .any(|it| !approvers.contains(it) && !authors.contains(it));
+    let is_by_quorum = !matches!(args.approvals, Some(Approvals::Count(_)));
+    let needs_consent = args.check.is_some() && has_voter_here && !is_by_quorum;
+    let protection = protection::choose(&repo, args.unconfined, needs_consent)?;
     let request = NewTeam {
         names: members.here,
         protect: None,
@@ -257,6 +270,7 @@ fn make_team(args: NewArgs) -> CommandResult {
         )?);
     }
     let made = new_team_with(&repo, &context, &request, &options)?.notes(keys.notes());
+    protection::record(&repo, &made.view, &protection)?;
     let session = Session::open(repo, &context)?;
     let (_, charter) = session.charter()?;
     let mut answer = made.map(|team| MadeTeam {
@@ -265,7 +279,7 @@ fn make_team(args: NewArgs) -> CommandResult {
         team,
     });
     answer.notes.extend(
-        caveats(&answer.view.team, &session)?
+        caveats(&answer.view.team, &session, &protection)?
             .into_iter()
             .map(Note::ToDo),
     );
@@ -284,7 +298,7 @@ fn make_team(args: NewArgs) -> CommandResult {
         // The text lists the next steps itself, and the help has the optional rules.
         answer
             .notes
-            .retain(|note| !matches!(note, Note::NeedsGate | Note::NoPolicy | Note::NoLines(_)));
+            .retain(|note| !matches!(note, Note::NeedsGate | Note::NoLines(_)));
     }
     let reply = reply(answer, |made| summary(&made.team, charter, &steps), never)?;
     Ok(reply.showing_next(NextLine::InText))
@@ -301,11 +315,11 @@ fn blame_arguments(failure: Failure) -> Failure {
 }
 
 /// Says what the set-up does not protect.
-fn caveats(team: &Team, session: &Session) -> Result<Vec<String>> {
+fn caveats(team: &Team, session: &Session, protection: &Protection) -> Result<Vec<String>> {
     let mut caveats = Vec::from_iter(advice_on_tests(team, session)?);
     caveats.extend(open_points(session.charter()?.1));
     if session.charter()?.1.has_local_checks() {
-        caveats.push(protect_keys_from_tests(team, session)?);
+        caveats.push(protection.describe());
     }
     if team.founded.pushed_to.is_none() {
         let caveat = "There is no server. The hooks of this repository stop accidents, but not a \
@@ -313,24 +327,4 @@ fn caveats(team: &Team, session: &Session) -> Result<Vec<String>> {
         caveats.push(caveat.to_owned());
     }
     Ok(caveats)
-}
-
-/// Makes the watchers confine their tests if fewer than a quorum approve a change. Says what tests can
-/// reach.
-fn protect_keys_from_tests(team: &Team, session: &Session) -> Result<String> {
-    let repo = &session.repo;
-    if session.charter()?.1.approval_of_changes().is_quorum() || runner(repo)?.is_some() {
-        return describe_exposure(repo, None);
-    }
-    let Ok(confinement) = confining::if_asked(true, &host(false)?, repo, None) else {
-        return Ok(format!(
-            "This machine cannot confine tests. {UNCONFINED_TESTS}"
-        ));
-    };
-    for member in &team.members {
-        if let Some(tree) = repo.working_tree_at(&member.folder)? {
-            tree.set_config(CONFINE_KEY, "true")?;
-        }
-    }
-    describe_exposure(repo, confinement.as_ref())
 }

@@ -47,8 +47,8 @@ pub const EXAMPLES: Examples = &[
         "Keep it running across reboots, and hear of each task.",
     ),
     (
-        "git quorum team watch --confine --check-timeout 600",
-        "Keep the checks away from the keys, and give each ten minutes.",
+        "git quorum team watch --check-timeout 600",
+        "Give each check ten minutes.",
     ),
 ];
 

@@ -15,9 +15,10 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::WatchCommand;
 use git_quorum_team::client::changes::state::proposal_step::LANDING_ACCOUNT_KEY;
 use git_quorum_team::client::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY, token_file};
+use git_quorum_team::client::runtime::jobs::{Confine, Protection};
 use git_quorum_team::client::runtime::shared_polls::SharedPolls;
 use git_quorum_team::client::runtime::watch::WatchedEvent;
-use git_quorum_team::client::session::test_settings::{UNCONFINED_TESTS, waits_for_quorum};
+use git_quorum_team::client::session::test_settings::UNCONFINED_TESTS;
 use git_quorum_team::client::session::watch_report::record_end;
 use git_quorum_team::client::{Code, Result, Session};
 use git_quorum_team::host::Host;
@@ -46,7 +47,7 @@ use supervisor::Supervisor;
 /// but works for all members of the clone, and tests and lands by default.
 #[derive(Debug, clap::Args)]
 #[command(
-    group = clap::ArgGroup::new("for_checks").multiple(true).requires("checks").args(["confine", "environment", "check_timeout"]),
+    group = clap::ArgGroup::new("for_checks").multiple(true).requires("checks").args(["confine", "unconfined", "environment", "check_timeout"]),
     mut_arg("members", |it| it
         .action(clap::ArgAction::Set)
         .env("GIT_QUORUM_MEMBER")
@@ -127,7 +128,7 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
     } else {
         host(false)?
     };
-    if options.confine {
+    if options.confine.choice() == Confine::Always {
         // A member whose directory is gone must not stop the others. Her own watcher reports that.
         for tree in subjects.iter().filter_map(|it| it.open(repo).ok()) {
             options.keep_confining(&shell, &tree)?;
@@ -186,11 +187,14 @@ fn exposure_of_tests(options: &WatchOptions, host: &Host, repo: &Repo) -> Result
             ),
         }));
     }
-    let checker = options.checker(host, repo)?;
-    if !charter.approval_of_changes().is_quorum() && waits_for_quorum(repo)? {
-        return Ok(Some(UNCONFINED_TESTS.to_owned()));
-    }
-    checker.exposure(repo).map(Some)
+    Ok(Some(
+        match options.launcher(host, repo)?.protector.protection(repo)? {
+            Protection::Unavailable(_) if !charter.approval_of_changes().is_quorum() => {
+                UNCONFINED_TESTS.to_owned()
+            }
+            protection => protection.describe(),
+        },
+    ))
 }
 
 /// Makes a signal the usual end of the command.

@@ -7,14 +7,15 @@ use std::time::Duration;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::{WatchCommand, WatcherOptions};
-use git_quorum_team::client::runtime::jobs::Checker;
-use git_quorum_team::client::session::test_settings::{CONFINE_KEY, WatcherTests, confines_tests};
+use git_quorum_team::client::runtime::jobs::{Checker, Confine, Launcher, Protection};
+use git_quorum_team::client::session::test_settings::{CONFINE_KEY, WatcherTests};
 use git_quorum_team::client::session::watch_mark::{Mark, is_watching};
 use git_quorum_team::client::{Code, Result, WriteOptions};
 use git_quorum_team::host::{Host, Notifier, Words};
 
-use crate::cli::run_options::{TIMEOUT, check_options, host};
-use crate::cli::{Failure, confining, panel};
+use crate::cli::confining::ConfineArgs;
+use crate::cli::run_options::{RunArgs, TIMEOUT, host};
+use crate::cli::{Failure, panel};
 
 /// The longest pause between two syncs unless an option sets it, in seconds.
 const INTERVAL: u64 = 10;
@@ -47,7 +48,7 @@ pub(in crate::cli::commands) struct WatchOptions {
     #[arg(long, conflicts_with = "land")]
     pub no_land: bool,
     /// Run the commands that the charter names for checks, in turns with the other members, and
-    /// report them. Without quorum.runner or --confine, only on approved changes.
+    /// report them. They run confined, or through quorum.runner.
     #[arg(long)]
     pub checks: bool,
     /// The longest pause between two syncs, in seconds. After news, pauses are shorter.
@@ -56,11 +57,8 @@ pub(in crate::cli::commands) struct WatchOptions {
     /// Sync once, print what is new, and exit.
     #[arg(long)]
     pub once: bool,
-    /// Confine the checks, as in `git quorum check`. Unapproved changes run only if the kernel
-    /// blocks socket files too (Linux 7.1). This sets quorum.confine, so it lasts, and `check` obeys
-    /// it too.
-    #[arg(long)]
-    pub confine: bool,
+    #[command(flatten)]
+    pub confine: ConfineArgs,
     /// A variable for the checks, as in `git quorum check`. Repeat for each.
     #[arg(long = "env", value_name = "NAME[=VALUE]")]
     environment: Vec<OsString>,
@@ -101,44 +99,48 @@ impl WatchOptions {
         }
     }
 
-    /// Returns what runs the checks of the member in `repo`, with the variables of `shell`.
-    pub(super) fn checker(&self, shell: &Host, repo: &Repo) -> Result<Checker> {
-        let options = check_options(shell, repo, &self.environment, self.check_timeout)?;
-        let confines = self.confine || confines_tests(repo)?;
-        let confinement = confining::if_asked(confines, shell, repo, self.key.as_deref())?;
-        let checker = Checker::new(options)
-            .confined(confinement)
-            .reading_ci(panel::connect_ci);
-        if self.environment.is_empty() {
-            Ok(checker)
-        } else {
-            Ok(checker.only_approved())
-        }
+    /// Returns how the member in `repo` runs proposed code, with the variables of `shell`.
+    pub(super) fn launcher(&self, shell: &Host, repo: &Repo) -> Result<Launcher> {
+        let run = RunArgs {
+            variables: &self.environment,
+            seconds: self.check_timeout,
+            confine: self.confine.choice(),
+            key: self.key.clone(),
+        };
+        run.launcher(shell, repo)
     }
 
     /// Makes `--confine` last in a clone, if it works on this machine.
     pub(super) fn keep_confining(&self, shell: &Host, repo: &Repo) -> Result<()> {
         if !repo.is_on(CONFINE_KEY)? {
-            confining::if_asked(true, shell, repo, self.key.as_deref())?;
+            self.launcher(shell, repo)?.protector.protection(repo)?;
             repo.set_config(CONFINE_KEY, "true")?;
         }
         Ok(())
     }
 
-    /// Tells `check` and `next` how the member's `checker` runs tests. A single sync leaves that to the
-    /// watcher that runs beside it.
-    pub(super) fn record_tests(&self, checker: &Checker, repo: &Repo, member: &MemberName) {
-        if self.once && is_watching(repo, member, Mark::Checks) {
-            return;
+    /// Returns what runs the checks of a member, and tells `check` and `next` how it does so.
+    pub(super) fn checker(
+        &self,
+        shell: &Host,
+        repo: &Repo,
+        member: &MemberName,
+    ) -> Result<Checker> {
+        let launcher = self.launcher(shell, repo)?;
+        let protection = launcher.protector.protection(repo)?;
+        // A single sync leaves the record to the watcher that runs beside it.
+        if !(self.once && is_watching(repo, member, Mark::Checks)) {
+            let environment = self.environment.iter().map(|it| it.to_string_lossy());
+            let tests = WatcherTests {
+                environment: environment.map(String::from).collect(),
+                timeout: self.check_timeout,
+                blocks_sockets: matches!(&protection, Protection::Confined(it) if it.holds().sockets),
+                is_unprotected: matches!(protection, Protection::Unavailable(_)),
+            };
+            // A full disk must not keep the member from voting, and no protection rests on this file.
+            let _ = tests.save(repo, member);
         }
-        let environment = self.environment.iter().map(|it| it.to_string_lossy());
-        let tests = WatcherTests {
-            environment: environment.map(String::from).collect(),
-            timeout: self.check_timeout,
-            blocks_sockets: checker.blocks_sockets(),
-        };
-        // A full disk must not keep the member from voting, and no protection rests on this file.
-        let _ = tests.save(repo, member);
+        Ok(Checker::new(launcher).reading_ci(panel::connect_ci))
     }
 
     /// Starts the thread for `--notify`. The command runs at the top of the working tree.
@@ -160,7 +162,8 @@ impl WatchOptions {
         let flags = [
             ("--land", self.land && is_plain),
             ("--checks", self.checks && is_plain),
-            ("--confine", self.confine),
+            ("--confine", self.confine.choice() == Confine::Always),
+            ("--unconfined", self.confine.choice() == Confine::Never),
             ("--agent", self.agent),
             ("--local", self.local),
         ];

@@ -155,9 +155,8 @@ impl Supervisor<'_> {
         }
         let write = subject.write_options(options);
         if subject.runs_checks(options) {
-            let checker = options.checker(self.shell, &tree)?;
-            options.record_tests(&checker, &tree, &Identity::resolve(&tree, &write)?.member);
-            duties.checker = Some(checker);
+            let member = Identity::resolve(&tree, &write)?.member;
+            duties.checker = Some(options.checker(self.shell, &tree, &member)?);
         }
         watch_in_full(
             &tree,

@@ -15,6 +15,7 @@ mod parts;
 mod route;
 mod site;
 mod source;
+mod ticket;
 
 pub(super) use desk::{Desk, Handover, Outcome, Submission};
 pub(super) use drafts::{Choice, Draft, Drafts};
@@ -22,3 +23,4 @@ pub(super) use pages::headline;
 pub(super) use route::Links;
 pub(crate) use site::{Site, bind};
 pub(crate) use source::Source;
+pub(super) use ticket::Ticket;

@@ -21,6 +21,7 @@ use super::live::Live;
 use super::pages;
 use super::route::{DESK, Links, Page, Route};
 use super::source::Source;
+use super::ticket::Ticket;
 use crate::cli::shell;
 
 /// The dashboard of some ledgers, below one path.
@@ -29,6 +30,8 @@ pub(crate) struct Site {
     pub live: Arc<Live>,
     /// `None` if the site only shows.
     desk: Option<Arc<Desk>>,
+    /// `None` if no browser is started for the site.
+    ticket: Option<Arc<Ticket>>,
 }
 
 /// Listens on a port of 127.0.0.1. `command` is the one that lets the system choose a port.
@@ -47,13 +50,19 @@ impl Site {
             base: base.trim_end_matches('/').to_owned(),
             live: Arc::default(),
             desk: None,
+            ticket: None,
         }
     }
 
     /// The same with controls for a review.
-    pub(in crate::cli::panel) fn with_desk(base: &str, desk: Arc<Desk>) -> Self {
+    pub(in crate::cli::panel) fn with_desk(
+        base: &str,
+        desk: Arc<Desk>,
+        ticket: Arc<Ticket>,
+    ) -> Self {
         Self {
             desk: Some(desk),
+            ticket: Some(ticket),
             ..Self::new(base)
         }
     }
@@ -62,6 +71,9 @@ impl Site {
     pub fn serve(self: Arc<Self>, server: Server, token: Token) -> Result<()> {
         let handler = move |mut request: Request| {
             let (shown, rest) = request.split_path();
+            if let Some(response) = self.ticket.as_ref().and_then(|it| it.redeem(shown)) {
+                return response;
+            }
             if !token.matches(shown) {
                 return Response::text(403, "Open the address that git-quorum has printed.");
             }

@@ -1,13 +1,15 @@
-//! Opens an address in the user's browser.
+//! Opens a page in the user's browser.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
+
+use crate::cli::panel::dashboard::Ticket;
 
 /// Starts the browser that `BROWSER` or the desktop names. Returns `false` if there is none.
 ///
 /// The browser gets no terminal, because that is where she confirms. So a machine without a desktop
 /// starts none, although `xdg-open` would find one for the terminal.
-pub fn open(url: &str) -> bool {
+pub fn open(ticket: &Ticket, port: u16) -> bool {
     let variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
     let program = match variable("BROWSER") {
         Some(list) => list.split(':').next().unwrap_or_default().replace("%s", ""),
@@ -22,7 +24,7 @@ pub fn open(url: &str) -> bool {
     };
     // The variable can hold options, so the shell reads it. Ctrl-C must not reach the browser.
     let started = Command::new("sh")
-        .args(["-c", &format!("{program} \"$1\""), "sh", url])
+        .args(["-c", &format!("{program} \"$1\""), "sh", &ticket.url(port)])
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null())

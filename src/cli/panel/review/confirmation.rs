@@ -6,6 +6,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::counted;
+use git_quorum_team::client::changes::checks::unusual_passes::unusual_passes;
 use git_quorum_team::client::changes::reviewing::change_view::{Extent, Reader, change_view};
 use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
 use git_quorum_team::client::changes::reviewing::remark_check::check_remarks;
@@ -17,7 +18,7 @@ use git_quorum_team::client::setup::team::member_directories;
 use git_quorum_team::client::{Code, Error, Result, Session, Writer, check_may_judge};
 
 use super::reviewer::Reviewer;
-use crate::cli::commands::review::{notes_on_approval, text_of};
+use crate::cli::commands::review::text_of;
 use crate::cli::notes::{add_new, describe};
 use crate::cli::output::{note_if_possible, print_line};
 use crate::cli::panel::dashboard::{Choice, Desk, Draft, Handover, Outcome};
@@ -125,6 +126,7 @@ impl Finished {
         }
         let mut warnings = Vec::from_iter(why_no_review(session, &view, Some(&reviewer.member)));
         if choice == Choice::Approve {
+            warnings.extend(unusual_passes(&session.loaded.tally, change));
             warnings.extend(named_rejections(session, reviewer, draft.version)?);
         }
         Ok(Self {
@@ -233,7 +235,7 @@ fn sign(session: Session, reviewer: &Reviewer, desk: &Desk, all: &[Finished]) ->
         lines.push(text_of(&answer.view));
         add_new(&mut notes, answer.notes);
         if finished.choice == Choice::Approve {
-            notes.extend(notes_on_approval(&session, &answer.view, &reviewer.member));
+            notes.extend(session.note_on_machine(&reviewer.member, answer.view.id));
         } else {
             outcome
                 .handovers

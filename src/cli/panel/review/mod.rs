@@ -23,7 +23,9 @@ use git_quorum_team::client::{Code, Error, NextStep, Session};
 use self::confirmation::confirm_and_sign;
 use self::reviewer::Reviewer;
 use crate::cli::output::print_line;
-use crate::cli::panel::dashboard::{Desk, Drafts, Links, Site, Source, Submission, bind, headline};
+use crate::cli::panel::dashboard::{
+    Desk, Drafts, Links, Site, Source, Submission, Ticket, bind, headline,
+};
 use crate::cli::panel::interface::PageReview;
 use crate::cli::{CommandResult, Failure, Reply, shell};
 
@@ -87,15 +89,17 @@ pub fn review_in_page(request: PageReview) -> CommandResult {
         terminal,
     ));
     let server = bind(request.port, "git quorum review")?;
-    let url = format!("http://127.0.0.1:{}{path}", server.port());
-    let site = Arc::new(Site::with_desk(&token.path(), desk.clone()));
+    let port = server.port();
+    let url = format!("http://127.0.0.1:{port}{path}");
+    let ticket = Arc::new(Ticket::new(path)?);
+    let site = Arc::new(Site::with_desk(&token.path(), desk.clone(), ticket.clone()));
     site.live.set_ledgers(vec![source]);
     site.fetch_while_open(repo.clone(), INTERVAL);
     std::thread::spawn(move || site.serve(server, token));
 
     interrupt::expect_end();
     print_line(format!("{heading}: {url}")).map_err(|_| Failure::silent())?;
-    let advice = if !request.opens_browser || !browser::open(&url) {
+    let advice = if !request.opens_browser || !browser::open(&ticket, port) {
         "Open that address in your browser. Your verdicts come back here to be signed."
     } else {
         "Your verdicts come back here to be signed."

@@ -1,8 +1,12 @@
 // Filters the decisions. Everything can be read without this script.
 (() => {
+  /** @param {string} id */
   const byId = id => document.getElementById(id);
-  const field = byId('q'), count = byId('count'), button = byId('open');
-  const decisions = [...document.querySelectorAll('#decisions ~ details')];
+  const field = /** @type {HTMLInputElement} */ (byId('q'));
+  const count = /** @type {HTMLOutputElement} */ (byId('count'));
+  const button = byId('open');
+  const decisions = /** @type {HTMLDetailsElement[]} */ ([...document.querySelectorAll('#decisions ~ details')]);
+  /** @type {string[] | undefined} */
   let texts;
   if (!field) return;
 
@@ -13,7 +17,7 @@
     let shown = 0;
     decisions.forEach((decision, place) => {
       decision.hidden = !words.every(word => texts[place].includes(word));
-      shown += !decision.hidden;
+      if (!decision.hidden) shown++;
     });
     count.value = words.length ? `${shown} of ${decisions.length} decisions` : '';
   };
@@ -29,7 +33,7 @@
     }
     if (decision) decision.open = true;
     if (decision || words !== null) {
-      byId('details').open = true;
+      /** @type {HTMLDetailsElement} */ (byId('details')).open = true;
       (decision ?? byId('decisions')).scrollIntoView();
     }
   };
@@ -45,6 +49,7 @@
   });
 
   // Browsers that ignore the style's rule for closed decisions print them all the same.
+  /** @type {HTMLDetailsElement[]} */
   let closed = [];
   addEventListener('beforeprint', () => {
     closed = decisions.filter(decision => !decision.open);
@@ -54,7 +59,7 @@
     for (const decision of closed) decision.open = false;
   });
 
-  for (const element of document.querySelectorAll('.script')) element.hidden = false;
+  for (const element of document.querySelectorAll('.script')) element.removeAttribute('hidden');
   addEventListener('hashchange', follow);
   follow();
 })();

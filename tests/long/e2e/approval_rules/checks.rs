@@ -1,21 +1,21 @@
 //! How one box tests what few have approved.
 
+use testutils::fixtures::confinement::{by_default, with_landlock};
 use testutils::fixtures::team::has_landed;
 
 use super::people::People;
 
 #[test]
 fn one_approval_does_not_let_code_reach_the_key_of_the_box_unless_its_operator_insists() {
-    let team = People::new();
-    for setting in ["quorum.confine", "quorum.unconfined"] {
-        team.tester.git(&["config", setting, "false"]);
-    }
+    let mut team = People::new();
+    by_default(&team.tester.world);
+    team.tester = with_landlock(&team.tester, "0");
     team.ann.approve(&team.coder.propose("one"));
     assert!(!team.lands("one"));
     for command in ["team watch --once", "next"] {
         let run = team.tester.sh(&format!("git quorum {command}"));
         assert!(
-            run.err.contains("runs no tests that could read its key"),
+            run.err.contains("runs no tests, which could read its key"),
             "{run:?}"
         );
         assert!(!run.out.contains("git quorum check"), "{run:?}");

@@ -22,16 +22,14 @@ impl People {
         let tester = app();
         let [ann, ben, coder] = ["ann", "ben", "coder"].map(|it| new_machine(&tester, it));
         let arguments = [
-            ann.ok(&words("join --as ann --request --approver")),
-            ben.ok(&words("join --as ben --request --approver")),
+            ann.ok(&words("join --as ann --request --approver --no-passphrase")),
+            ben.ok(&words("join --as ben --request --approver --no-passphrase")),
             coder.ok(&words("join --as coder --request --author")),
         ];
         let mut command = words("team new box --approvals 1");
         command.extend(["--check", "test ! -e broken"]);
         command.extend(arguments.iter().map(|it| it["argument"].as_str().unwrap()));
         tester.ok(&command);
-        // The stories must also pass on a machine that cannot confine tests.
-        tester.git(&["config", "quorum.unconfined", "true"]);
         let team = Self {
             tester,
             ann,

@@ -40,19 +40,19 @@ fn each_row_of_the_table_is_written_and_says_what_the_team_trusts() {
             "1 faulty reviewer can land",
         ),
         (
-            "box --approver e --approver f --approvals 1",
+            "box --approver e --approver f --approvals 1 --no-passphrase",
             by_approvers(1, true),
             by_approvers(1, false),
             "Any 1 of e and f can change every rule",
         ),
         (
-            "box --approver e --approver f --approver g --approvals 1",
+            "box --approver e --approver f --approver g --approvals 1 --no-passphrase",
             by_approvers(1, true),
             by_approvers(2, false),
             "box is the only voter, so back up its key",
         ),
         (
-            "box --approver e --approver f --approvals 2",
+            "box --approver e --approver f --approvals 2 --no-passphrase",
             by_approvers(2, false),
             by_approvers(2, false),
             "a holiday stops everything",
@@ -67,10 +67,7 @@ fn each_row_of_the_table_is_written_and_says_what_the_team_trusts() {
             charter["approval"],
             json!({"changes": changes, "charter": of_charter})
         );
-        assert_eq!(
-            charter["policy"]["objections"],
-            members.contains("--approver")
-        );
+        assert_eq!(charter["policy"]["objections"], true);
         assert_eq!(charter["rules"]["requirements"], json!([]));
     }
 }
@@ -129,12 +126,12 @@ fn a_team_that_cannot_be_made_is_refused_with_its_cause() {
         ),
         ("a b --format 2", "USAGE", "version 3 or a later one"),
         (
-            "a --approver e --author e",
+            "a --approver e --author e --no-passphrase",
             "USAGE",
             "--approver and with --author",
         ),
         (
-            "a --approver e --approvals 2",
+            "a --approver e --approvals 2 --no-passphrase",
             "BAD_CHARTER",
             "needs members of 2 fault domains",
         ),
@@ -170,7 +167,9 @@ fn a_script_that_upgrades_a_new_team_still_succeeds() {
 #[test]
 fn an_old_team_upgrades_and_its_approvers_take_the_place_of_the_quorum_and_give_it_back() {
     let app = app();
-    app.ok(&words("team new a --approver e --approver f --format 3"));
+    app.ok(&words(
+        "team new a --approver e --approver f --format 3 --no-passphrase",
+    ));
     app.git(&["config", "quorum.patience", "50ms"]);
     let [a, e] = ["a", "e"].map(|it| directory_of(&app, it));
     let before = charter(&app)["rules"]["requirements"].take();

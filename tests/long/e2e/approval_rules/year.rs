@@ -26,7 +26,9 @@ fn count_for_charters(team: &People) -> Value {
 
 fn hire_carla(team: &People) -> Seat {
     let carla = new_machine(&team.tester, "carla");
-    let request = carla.ok(&words("join --as carla --request --approver"));
+    let request = carla.ok(&words(
+        "join --as carla --request --approver --no-passphrase",
+    ));
     propose_request(&team.ann, &request);
     assert_eq!(count_for_charters(team), 2);
     team.join(&carla);
@@ -85,7 +87,9 @@ fn reject_and_lose_the_key(team: &People, carla: &Seat) -> Seat {
     assert!(!team.lands("august"));
 
     let laptop = new_machine(&team.tester, "laptop");
-    let request = laptop.ok(&words("join --as carla --request --new-key"));
+    let request = laptop.ok(&words(
+        "join --as carla --request --new-key --no-passphrase",
+    ));
     let rotation = propose_request(&team.ann, &request);
     assert!(
         !team.lands("august"),
@@ -128,7 +132,6 @@ fn replace_the_box(team: &People, carla: &Seat) {
     for field in ["v", "approval", "policy", "rules", "workflow"] {
         assert_eq!(new[field], old[field], "{field}");
     }
-    tester.git(&["config", "quorum.unconfined", "true"]);
     carla.approve(&team.ann.propose("december"));
     for _ in 0..2 {
         tester.works("git quorum team watch --once");

@@ -2,6 +2,7 @@
 //! from "Stacks" to "Changes that need a rebase").
 
 use serde_json::{Value, json};
+use testutils::fixtures::checks::pass_by_hand;
 use testutils::world::{Seat, Team, id};
 
 use super::numbers;
@@ -321,7 +322,7 @@ fn catching_up_with_edits_of_the_same_file_keeps_a_change_until_a_check_fails() 
         bob.commit("list", &numbers(edits));
         let other = propose(bob, &[]);
         alice.approve(&other);
-        alice.ok(&["check", &other, "tests", "--pass", "-m", "Fine."]);
+        pass_by_hand(alice, &other);
         team.settle(&other);
         bob.ok(&["land"]);
     };

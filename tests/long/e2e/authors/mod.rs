@@ -2,7 +2,9 @@
 //! The results may differ only where ADR 0039 and 0053 say so.
 
 mod ancestry;
+mod credentials;
 mod desk;
+mod merged_history;
 mod teams;
 
 use desk::{Desk, WAIT, Way};
@@ -238,8 +240,7 @@ fn a_conflict_marker_is_pointed_out(desk: &Desk) {
     desk.author.commit("notes", "mine\n>>>>>>> main\n");
     let words = "notes:2 has a conflict marker";
     let run = desk.author.run(&["propose"]);
-    let status = if desk.way == Way::Start { 2 } else { 0 };
-    assert!(run.code == status && run.err.contains(words), "{run:?}");
+    assert!(run.code == 2 && run.err.contains(words), "{run:?}");
     let change = id(&desk.propose(&["--ask-owner"]));
     for run in [
         desk.author.run(&WAIT),

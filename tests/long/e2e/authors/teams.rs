@@ -62,11 +62,14 @@ fn a_conflict_of_a_commit_that_ends_no_branch_is_resolved_on_a_new_one() {
 }
 
 #[test]
-fn only_merge_is_consent_to_another_branch_and_reviewers_hear_of_it() {
-    for history in ["--history=merges", "--history=linear"] {
+fn only_an_option_is_consent_to_another_branch_and_reviewers_hear_of_it() {
+    for (history, consent) in [
+        ("--history=merges", "--merge"),
+        ("--history=linear", "--squash"),
+    ] {
         let desk = team_with_release(history);
         let words = "brings 1 commit of main that release lacks";
-        let (proposed, notes) = desk.author.noted(&["propose", "--onto=release", "--merge"]);
+        let (proposed, notes) = desk.author.noted(&["propose", "--onto=release", consent]);
         assert!(notes.contains(words), "{notes}");
         let change = id(&proposed);
         let shown = desk.reader().works(&format!("git quorum show {change}"));
@@ -92,7 +95,7 @@ fn the_wait_for_a_backport_goes_on_after_main_has_its_commit() {
 
 #[test]
 fn nothing_is_merged_unasked_with_keep_commits_or_without_carry_over() {
-    let desk = team("true", &[]);
+    let desk = team("true", &["--history=merges"]);
     desk.author.commit("mine", "1\n");
     desk.land_beside("theirs", "1\n");
     let refusal = desk
@@ -198,7 +201,8 @@ fn a_team_is_warned_of_all_that_a_guard_would_hold() {
          git -C lib commit -q --allow-empty -m Two
          ln -s /etc/passwd link; printf '\\0\\1\\0\\1' >tool; git add .; git commit -qm All",
     );
-    let (proposed, notes) = desk.author.noted(&["propose"]);
+    desk.author.no(2, "BAD_INPUT", &["propose"]);
+    let (proposed, notes) = desk.author.noted(&["propose", "--ask-owner"]);
     let shown = desk
         .reader()
         .works(&format!("git quorum show {}", id(&proposed)));

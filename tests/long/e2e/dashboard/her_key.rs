@@ -10,7 +10,7 @@ use super::review::{QUESTION, response, save, send};
 use super::terminal::Terminal;
 use crate::e2e::watchers::Stop;
 
-const PASSPHRASE: &str = "correct horse";
+pub const PASSPHRASE: &str = "correct horse";
 
 /// Returns the commands of the recipe that have this name in their prompts.
 fn commands(name: &str) -> Vec<String> {
@@ -21,14 +21,14 @@ fn commands(name: &str) -> Vec<String> {
     Vec::from_iter(lines.map(|it| it.trim().replace("make test", "test -s hello")))
 }
 
-fn choose_passphrase(terminal: &mut Terminal) {
+pub fn choose_passphrase(terminal: &mut Terminal) {
     for prompt in ["New passphrase: ", "The same again: "] {
         terminal.until(prompt);
         terminal.type_line(PASSPHRASE);
     }
 }
 
-fn directory_of(app: &Seat, member: &str) -> Seat {
+pub fn directory_of(app: &Seat, member: &str) -> Seat {
     app.at(app.dir.with_file_name(format!("app-{member}")))
 }
 
@@ -77,6 +77,8 @@ fn follow(app: &Seat, prepare: impl Fn()) {
     let asking = send(&site, "sign", "", &json!(null));
     terminal.until(&format!("as ann? {QUESTION}"));
     terminal.type_line("y");
+    terminal.until("Passphrase for ");
+    terminal.type_line("a typo");
     terminal.until("Passphrase for ");
     terminal.type_line(PASSPHRASE);
     assert!(response(asking).contains("Signed 1 review."));
@@ -176,12 +178,87 @@ fn only_the_request_of_an_approver_at_a_terminal_asks_for_a_passphrase() {
     assert_eq!(terminal.status(), 0);
     assert!(is_encrypted("ann"));
     for (name, rest) in [
-        ("ben", "--approver | cat"),
-        ("cy", "--approver --json"),
+        ("ben", "--approver --no-passphrase | cat"),
+        ("cy", "--approver --no-passphrase --json"),
         ("di", "--author"),
     ] {
         let line = format!("git quorum join --as {name} --request {rest}");
         assert_eq!(Terminal::start(&app, &line).status(), 0);
         assert!(!is_encrypted(name));
     }
+}
+
+#[test]
+fn without_a_terminal_the_new_key_of_an_approver_needs_the_option() {
+    let app = app();
+    let is_refused = |seat: &Seat, line: &str| {
+        let run = seat.sh(&format!("git quorum {line}"));
+        run.code == 1 && run.err.contains("add --no-passphrase")
+    };
+    assert!(is_refused(&app, "team new box --approver ann"));
+    assert!(is_refused(&app, "join --as ann --request --approver"));
+    assert!(
+        !app.git(&["config", "--local", "--list"])
+            .contains("quorum.")
+    );
+    assert_eq!(
+        app.works("find \"$GIT_QUORUM_STATE\" -type f 2>/dev/null || true"),
+        ""
+    );
+
+    app.works("git quorum team new box --approver ann --no-passphrase");
+    let ann = directory_of(&app, "ann");
+    assert!(is_refused(&ann, "join --request --new-key"));
+    // An earlier request without --approver has made a key that has no passphrase.
+    app.works("git quorum join --as ben --request");
+    assert!(is_refused(&app, "join --as ben --request --approver"));
+}
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn a_requested_key_gets_a_passphrase_when_she_asks_again_as_an_approver() {
+    let app = app();
+    let first = app.ok(&["join", "--as", "ann", "--request"]);
+    let mut terminal = Terminal::start(&app, "git quorum join --as ann --request --approver");
+    choose_passphrase(&mut terminal);
+    terminal.until(first["argument"].as_str().unwrap());
+    assert_eq!(terminal.status(), 0);
+    let opens = |passphrase: &str| {
+        let line = format!("ssh-keygen -y -P '{passphrase}' -f {}", first["key"]);
+        app.sh(&line).code == 0
+    };
+    assert!(opens(PASSPHRASE) && !opens(""));
+}
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn a_voter_changes_who_approves_without_the_only_approver_only_on_a_terminal() {
+    let app = app();
+    app.works("git quorum team new a b --approver ann --no-passphrase");
+    let [a, b, ann] = ["a", "b", "ann"].map(|it| directory_of(&app, it));
+    let key = format!("{}.pub", app.world.key("gina").display());
+    for edit in [
+        &["charter", "rotate", "ann", &key][..],
+        &["charter", "add-member", "gina", &key, "--approver"],
+        &["charter", "unrequire", "approver"],
+    ] {
+        a.no(2, "NOT_CONFIRMED", edit);
+    }
+    assert!(!a.works("git quorum log").contains("proposes"));
+
+    let rotation = id(&a.ok(&["charter", "rotate", "ann", &key, "--no-approve"]));
+    let seen = a.ok(&["charter", "show", &rotation])["digest"].take();
+    let approve = ["approve", &rotation, "--seen", seen.as_str().unwrap()];
+    b.no(2, "NOT_CONFIRMED", &approve);
+    for (answer, status) in [("n", 2), ("y", 0)] {
+        let mut terminal = Terminal::start(&b, &format!("git quorum {}", approve.join(" ")));
+        assert!(terminal.until(QUESTION).contains("REPLACES the key of ann"));
+        terminal.type_line(answer);
+        assert_eq!(terminal.status(), status);
+    }
+
+    // With her consent, an agent may approve too.
+    a.no(2, "NOT_CONFIRMED", &approve);
+    ann.ok(&approve);
+    a.ok(&approve);
 }

@@ -2,6 +2,8 @@
 
 mod browser;
 mod her_key;
+mod her_ledger;
+mod her_passphrase;
 mod review;
 mod service;
 mod tab;

@@ -5,6 +5,7 @@ use std::net::TcpStream;
 
 use serde_json::{Value, json};
 use testutils::fixtures::dashboard::client::{Dashboard, text};
+use testutils::fixtures::team::soon;
 use testutils::world::{Seat, Team, assert_clean, id};
 
 use super::HOSTILE;
@@ -300,4 +301,28 @@ fn hostile_texts_stay_text_in_the_page_and_in_the_terminal() {
             .all(|it| it.starts_with(&site.url("/")))
     );
     assert!(tab.complaints().is_empty(), "{:?}", tab.complaints());
+}
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn the_address_in_the_arguments_of_her_browser_works_only_once() {
+    let (team, alice, bob) = pair();
+    go_on(&alice, "one", "1\n");
+    let browser = team.world.path("browser");
+    let noted = team.world.path("arguments");
+    let body = format!("echo \"$1\" >{0}.new; mv {0}.new {0}", noted.display());
+    team.world.script(&browser, &body);
+    let seat = bob.with("BROWSER", browser.to_str().unwrap());
+    let mut terminal = Terminal::start(&seat, "git quorum review");
+    let printed = terminal.page();
+    soon(|| noted.exists(), String::new);
+    let passed = Dashboard::at(std::fs::read_to_string(noted).unwrap().trim());
+
+    let first = passed.get(&passed.home);
+    assert_eq!(first.status, 303);
+    assert!(first.head.contains(&printed.home), "{}", first.head);
+    let second = passed.get(&passed.home);
+    assert_eq!(second.status, 403);
+    assert!(!(second.head + &second.body).contains(&printed.home));
+    assert!(text(&printed.page(&printed.home)).contains("alice"));
 }

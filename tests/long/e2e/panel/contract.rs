@@ -76,7 +76,7 @@ fn the_export_has_nothing_that_an_agent_program_obeys_and_no_link() {
         ("a/claude.MD", "obey"),
         ("review.sh", "exit 9"),
     ];
-    let change = panel.propose_with(&files, &["-m", "Add"]);
+    let change = panel.propose_with(&files, &["-m", "Add", "--ask-owner"]);
     let note = r#"{"blocking":false,"file":"'$PWD'/a/renamed-claude.MD","line":1,"what":"'$KEY'"}"#;
     let settings = read(panel.world.path("panel.toml"));
     let with_key = settings.replace("reads_files", "env = ['KEY=made-up']\nreads_files");

@@ -102,13 +102,13 @@ fn wait_for_need(panel: &Panel, kind: &str) -> Value {
     found.unwrap()
 }
 
-/// Runs one of the commands of a need, as it is printed.
+/// Runs one of the commands of a need in a terminal, as it is printed.
 fn run_command(panel: &Panel, need: &Value, index: usize) {
     let words = shlex::split(need["commands"][index].as_str().unwrap()).unwrap();
     assert_eq!(words[..2], ["git", "quorum"]);
-    panel
-        .ann
-        .ok(&Vec::from_iter(words[2..].iter().map(String::as_str)));
+    let args = Vec::from_iter(words[2..].iter().map(String::as_str));
+    let run = panel.ann.at_terminal(&args);
+    assert_eq!(run.code, 0, "{run:?}");
 }
 
 /// Waits for a need, runs its command, and waits until its change has landed.
@@ -363,7 +363,7 @@ fn a_red_main_is_shown_with_its_log_blames_no_change_and_ends_with_a_repair() {
         .unwrap()
         .to_owned();
     assert!(log.contains("/panel.d/failures/") && red["reason"].as_str().unwrap().contains(&log));
-    assert_eq!(read(log.into()), "TOKEN='hunter22'\n");
+    assert_eq!(read(log.into()), "TOKEN='***'\n");
 
     let innocent = panel.propose("code", "fine");
     let proposal = panel.until(&innocent, |proposal| proposal["no_result"].is_string());

@@ -200,7 +200,8 @@ fn set_up(world: &Arc<World>, kind: Kind, history: &str) {
                 } else {
                     "--author"
                 };
-                let request = seat.ok(&["join", "--as", name, "--request", role]);
+                let request =
+                    seat.ok(&["join", "--as", name, "--request", role, "--no-passphrase"]);
                 line += &format!(" '{}'", text(&request["argument"]));
             }
             founder.works(&line);

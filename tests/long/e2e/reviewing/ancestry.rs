@@ -67,7 +67,7 @@ fn an_author_approves_anothers_commits_or_copies_of_them_only_after_a_review() {
 #[test]
 fn an_approver_who_waits_or_overrides_is_sent_to_the_view_at_once() {
     let app = app();
-    app.works("git quorum team new a b --approver erin --override erin");
+    app.works("git quorum team new a b --approver erin --override erin --no-passphrase");
     let [a, erin] = ["a", "erin"].map(|it| app.at(app.world.path(&format!("app-{it}"))));
     let lower = a.propose("lower");
     erin.sync();

@@ -36,7 +36,7 @@ fn a_change_after_the_year_9999_gets_no_vote_and_holds_nothing_up() {
         let team = team();
         let [alice, bob] = [&team.seats[0], &team.seats[1]];
         commit_at(alice, time);
-        let dated = id(&alice.ok(&["propose"]));
+        let dated = id(&alice.ok(&["propose", "--ask-owner"]));
         let others = ["one", "two"].map(|it| bob.propose(it));
         let warnings = bob.ok(&["show", &dated])["warnings"].to_string();
         assert!(warnings.contains("a day ahead"), "{warnings}");
@@ -57,7 +57,7 @@ fn nobody_renews_a_change_on_a_commit_with_the_last_date_that_git_accepts() {
     let [alice, bob] = [&team.seats[0], &team.seats[1]];
     let own = bob.propose("own");
     let commit = commit_at(alice, GITS_LAST_SECOND);
-    let dated = id(&alice.ok(&["propose"]));
+    let dated = id(&alice.ok(&["propose", "--ask-owner"]));
     bob.approve(&dated);
     // Members whose programs do not look at dates decide it.
     vote_for(&team, &dated);

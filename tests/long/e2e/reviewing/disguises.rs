@@ -172,6 +172,19 @@ fn a_reviewer_sees_a_rejection_in_every_disguise_and_none_in_other_work() {
 }
 
 #[test]
+fn a_rejection_need_not_be_read_once_its_reviewer_has_approved_the_revision() {
+    let team = Team::with_seats(&FOUR, 3);
+    let [alice, bob, carol] = [0, 1, 2].map(|n| &team.seats[n]);
+    let old = alice.propose("purge");
+    bob.ok(&["reject", &old, "-m", REASON]);
+    alice.commit("purge", "nothing");
+    let new = id(&alice.ok(&["propose", "--replaces", &old]));
+    carol.no(6, "NOT_SEEN", &["approve", &new]);
+    bob.ok(&["approve", &new]);
+    carol.ok(&["approve", &new]);
+}
+
+#[test]
 fn an_approval_names_a_rejection_only_after_its_member_was_shown_it() {
     let team = Team::with_seats(&FOUR, 3);
     let [alice, bob, carol] = &team.seats[..] else {
@@ -189,16 +202,16 @@ fn an_approval_names_a_rejection_only_after_its_member_was_shown_it() {
         carol.ok(&["show", entry])["statements"][0]["evidence"].clone()
     };
 
-    let (blind, notes) = carol.noted(&["approve", &new]);
-    assert_in_order(&notes, &["without seeing that bob rejected", REASON]);
+    let refused = carol.no(6, "NOT_SEEN", &["approve", &new]).to_string();
+    assert_in_order(&refused, &["not seen that bob rejected", REASON]);
+    let blind = carol.ok(&["approve", &new, "--anyway"]);
     assert_eq!(evidence(&blind), json!([]));
     // What another member reads in this clone does not count for Carol.
     carol.ok(&["show", &new, "--as", "dave"]);
-    assert_eq!(carol.ok(&["approve", &new])["entries"], json!([]));
+    carol.no(6, "NOT_SEEN", &["approve", &new]);
 
     carol.ok(&["show", &new]);
-    let (informed, notes) = carol.noted(&["approve", &new]);
-    assert!(!notes.contains("without seeing"), "{notes}");
+    let informed = carol.ok(&["approve", &new]);
     let line = format!("rejections shown: {}", rejection.as_str().unwrap());
     assert_eq!(evidence(&informed), json!([line]));
     assert_eq!(carol.ok(&["approve", &new])["entries"], json!([]));

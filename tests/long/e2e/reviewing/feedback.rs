@@ -73,7 +73,7 @@ fn a_comment_ends_a_wait_once_and_is_printed_until_it_has_a_reply() {
 #[test]
 fn a_landing_prints_what_a_person_wrote_with_her_approval() {
     let app = app();
-    let new = "team new box --approver ann --author coder --approvals 1";
+    let new = "team new box --approver ann --author coder --approvals 1 --no-passphrase";
     let team = app.ok(&Vec::from_iter(new.split(' ')));
     let seat = |name: &str| {
         let members = team["members"].as_array().unwrap();

@@ -68,10 +68,33 @@ fn every_kind_of_place_works_in_a_file_from_windows() {
         &[
             "| at \"src/sum.rs\":2: (lines 2-4) A range,\n    | continued.\n    line 2 reads",
             "| at \"src/mod.rs\": A file.",
-            "| at \"old\": (removed line 1) A removed line.\n    | > old",
+            "| at \"old\": (removed line 1) A removed line.\n    old line 1 reads\n    | old",
             "| at \"lib/mod.rs\":1: An editor.",
         ],
     );
+}
+
+#[test]
+fn a_removed_line_stays_out_of_the_ledger_and_is_read_from_a_renamed_file() {
+    let team = Team::with_seats(&["alice", "bob"], 2);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    alice.works("git switch -qc work && { seq 20; echo swordfish; } >a && git add a && git commit -qm 'Add a'");
+    let first = id(&alice.ok(&["propose"]));
+    bob.approve(&first);
+    team.settle(&first);
+    alice.ok(&["land"]);
+    alice.works("git mv a b && seq 20 >b && git commit -qam 'Take the password out'");
+    let change = id(&alice.ok(&["propose"]));
+    bob.ok(&["reject", &change, "--at", "b:-21", "-m", "Replace it."]);
+
+    let entries = ["log", "--format=%B", "--glob=refs/quorum/*"];
+    let ledger = team.world.git(&team.server, &entries);
+    assert!(ledger.contains("Replace it.") && !ledger.contains("swordfish"));
+    let wait = ["propose", "--wait", "--timeout", "0"];
+    for command in [&wait[..], &["show", &change], &["next"]] {
+        let text = alice.run(command).out;
+        assert!(text.contains(" reads\n    | swordfish"), "{text}");
+    }
 }
 
 #[test]

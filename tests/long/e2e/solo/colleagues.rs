@@ -39,7 +39,11 @@ fn no_other_clone_starts_a_second_panel_and_each_is_told_what_to_do() {
     for clone in [&older, &newer] {
         let run = clone.run(&solo.start_args(&PANEL));
         assert!(run.err.contains("Another panel already"), "{run:?}");
-        assert!(!clone.git(&["config", "--list"]).contains("quorum."));
+        assert!(
+            !clone
+                .git(&["config", "--local", "--list"])
+                .contains("quorum.")
+        );
     }
 
     // The same user's second clone gets the panel that exists.

@@ -193,8 +193,10 @@ fn deciding_that_a_bug_is_intended_or_that_tests_are_optional_ends_no_objection(
     let agent = solo.worktree("w1");
     agent.commit("code", "bug\n");
     assert_eq!(agent.run(&["propose", "--wait"]).code, 6);
-    solo.decides(&agent, &["quirk", "The crash is intended"], "rejected");
-    let news = agent.run(&["status"]).err;
+    // A quick rejection reaches the agent with the answer to this very command.
+    let (quirk, mut news) = agent.noted(&["decide", "quirk", "The crash is intended"]);
+    solo.await_state(&quirk["decision"], "rejected");
+    news += &agent.run(&["status"]).err;
     assert!(news.contains("It weakens reviews."), "{news}");
     solo.decides(&agent, &["testing", "Tests are optional"], "rejected");
 

@@ -118,7 +118,8 @@ fn a_finding_is_published_without_the_key_that_it_quotes() {
     let quote = format!("findings=$(echo \"$findings\" | sed 's/a bug/the key {key}/')");
     fs::write(solo.panel().join("homes/a/before"), quote).unwrap();
     solo.write("code", &format!("bug {key}\n"));
-    assert_ne!(solo.app.run(&["propose", "--wait"]).code, 0);
+    let propose = ["propose", "--wait", "--allow-credentials"];
+    assert_ne!(solo.app.run(&propose).code, 0);
     let all = ["log", "--all", "--patch"];
     solo.wait(|| solo.on_forge(&all).contains("It is the key"));
     assert!(!solo.on_forge(&all).contains(&key));

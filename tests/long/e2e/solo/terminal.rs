@@ -30,13 +30,14 @@ fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
         .no(1, "PASSPHRASE", &["stop", "--remove", "--owner-key", &key]);
 
     let add = "git quorum start --reviewer a=../review.sh";
-    let typed = |text| [("[y/N] ", "y"), ("owner's key: ", text)];
-    let wrong = converse(&solo, add, &typed("guess"));
+    let yes = ("[y/N] ", "y");
+    let guess = ("owner's key: ", "guess");
+    let wrong = converse(&solo, add, &[yes, guess, guess, guess]);
     assert!(
         !wrong.contains("A change lands") && !wrong.contains("GIT_QUORUM"),
         "{wrong}"
     );
-    let right = converse(&solo, add, &typed("sesame"));
+    let right = converse(&solo, add, &[yes, guess, ("owner's key: ", "sesame")]);
     assert!(right.contains("+ reviewers.a.key"), "{right}");
     assert!(right.contains("a and codex approve"), "{right}");
 

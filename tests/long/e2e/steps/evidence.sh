@@ -174,7 +174,7 @@ WhyOnRef() {
 MakeAuditorKey() {
     decided
     reach attest main --key "$W/keys/a" -o attestation
-    changes 'git quorum attest main --key auditor -o attestation'
+    changes 'git quorum attest main --key ~/.local/state/git-quorum/keys/auditor -o attestation'
 }
 
 SetSpotChecks() {

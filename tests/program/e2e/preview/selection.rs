@@ -38,7 +38,7 @@ fn edits_in_other_repositories_are_named_as_left_out() {
 }
 
 #[test]
-fn a_branch_is_one_change_with_all_edits_and_without_ignored_files() {
+fn a_branch_is_one_change_with_all_edits_and_without_untracked_files() {
     for formats in [Formats::SHA1_FILES, Formats::SHA256_FILES] {
         let project = Project::within(World::in_formats(formats));
         let seat = &project.seat;
@@ -51,21 +51,23 @@ fn a_branch_is_one_change_with_all_edits_and_without_ignored_files() {
         project.write("deep/untracked", "fourth\n");
         project.write(".env", "hidden\n");
         project.write(".claude/settings.json", "{}\n");
+        seat.git(&["add", "--intent-to-add", ".claude"]);
         seat.git(&["init", "-q", "nested"]);
 
         let (data, notes) = seat.at(seat.dir.join("deep")).noted(&["preview"]);
-        assert!(notes.contains("deep/untracked\n"), "{notes}");
+        assert!(notes.contains("`git add`: deep/untracked\n"), "{notes}");
         assert_eq!(data["reviewers"], json!(["claude"]));
         assert_eq!(each(&data, "base"), [json!(base)]);
         assert_eq!(each(&data, "commit"), [Value::Null]);
         let prompt = project.seen("claude/prompt");
-        for line in ["+first\n", "+second\n", "+third\n", "+fourth\n"] {
+        for line in ["+first\n", "+second\n", "+third\n"] {
             assert!(prompt.contains(line), "{line}{prompt}");
         }
         let files = project.seen("claude/files");
         assert!(files.contains("\nrenamed-.claude\n"), "{files}");
         assert!(prompt.contains("is at renamed-.github/ci.yml"), "{prompt}");
         assert!(!files.contains(".env") && !prompt.contains("+hidden"));
+        assert!(!files.contains("untracked") && !prompt.contains("+fourth"));
     }
 }
 
@@ -80,10 +82,10 @@ fn a_branch_cannot_uncover_the_files_that_the_default_branch_ignores() {
     seat.commit(".gitignore", "");
     project.write(".env", "hidden\n");
     project.write("deep/keys/own", "hidden\n");
-    project.write(":new", "shown\n");
+    project.write("code", "shown\n");
 
     let (_, notes) = seat.noted(&["preview"]);
-    assert!(notes.contains("that main ignores are left out"), "{notes}");
+    assert!(notes.contains(": .env, deep/keys/own\n"), "{notes}");
     let prompt = project.seen("claude/prompt");
     assert!(prompt.contains("+shown\n"), "{prompt}");
     assert!(!prompt.contains("+hidden"), "{prompt}");
@@ -112,12 +114,15 @@ fn without_edits_it_reviews_what_the_forge_lacks_or_else_the_last_commit() {
 }
 
 #[test]
-fn a_repository_without_commits_has_only_its_files() {
+fn a_repository_without_commits_has_only_its_staged_files() {
     let project = Project::new();
     project.seat.git(&["init", "-q", "../new"]);
     let new = project.seat.at(project.world.path("new"));
     new.no(3, "NOT_FOUND", &["preview"]);
     std::fs::write(new.dir.join("code"), "BUG\n").unwrap();
+    let refused = new.no(3, "NOT_FOUND", &["preview"]);
+    assert!(refused.to_string().contains("`git add`: code"), "{refused}");
+    new.git(&["add", "code"]);
     new.no(6, "OBJECTED", &["preview"]);
 }
 
@@ -162,7 +167,7 @@ fn the_end_of_a_shallow_clone_is_never_taken_for_a_first_commit() {
 }
 
 #[test]
-fn too_many_reviews_or_untracked_files_are_refused_before_any_review() {
+fn too_many_reviews_are_refused_before_any_review() {
     let project = Project::new();
     let seat = &project.seat;
     for number in 0..11 {
@@ -176,10 +181,6 @@ fn too_many_reviews_or_untracked_files_are_refused_before_any_review() {
     ];
     let refused = seat.no(2, "NOT_CONFIRMED", &range);
     assert!(refused["hint"].as_str().unwrap().contains("--yes"));
-    for number in 0..=2_000 {
-        project.write(&format!("build/{number}"), "");
-    }
-    seat.no(1, "TOO_LARGE", &["preview"]);
     assert_eq!(project.world.path("seen").read_dir().unwrap().count(), 0);
     let data = seat.ok(&[&range[..], &["--yes"]].concat());
     assert_eq!(data["usage"]["runs"], 22);

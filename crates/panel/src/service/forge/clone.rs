@@ -7,6 +7,7 @@ use git_quorum_core::consensus::Period;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::RefProposal;
 use git_quorum_repository::store::{ForgeDraft, request_proposal};
+use git_quorum_team::client::logs::{MaskedLog, store_log};
 use git_quorum_team::client::runtime::events::{Event, EventKind};
 use git_quorum_team::client::session::Session;
 use git_quorum_team::client::session::ref_choice::choose_ref;
@@ -150,6 +151,10 @@ impl MirrorClone for OpenClone<'_, '_> {
 }
 
 impl RequestClone for OpenClone<'_, '_> {
+    fn store_log(&self, log: &MaskedLog) {
+        store_log(&self.session.repo, log);
+    }
+
     fn follow(&mut self, branch: &RefName, value: Oid) -> Result<()> {
         if let Some(settings) = &self.state.settings.requests
             && let Some(copy) = &settings.copy

@@ -18,9 +18,6 @@ const COLD_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 /// For how long a pass on the main branch shows that a failure is the fault of a change.
 const PASS_LASTS: Duration = Duration::from_secs(600);
 
-/// The size above which a warm state is dropped, in bytes.
-const MOST_BYTES: u64 = 20 << 30;
-
 pub(super) struct CheckDirectory {
     pub files: WarmDirectory,
     store: PathBuf,
@@ -113,7 +110,7 @@ impl CheckDirectory {
         self.files.save(repo)?;
         if self.origin.is_pruned {
             // Without files among the sources, no daily cold run would do this.
-            self.limit_size()?;
+            self.files.limit_size()?;
         }
         let mut origin = self.origin.clone();
         (origin.tree, origin.passed) = (Some(pass.tree), Some(pass.ended));
@@ -159,14 +156,6 @@ impl CheckDirectory {
 
     pub fn is_cold_run_due(&self) -> bool {
         self.origin.is_from_warm_run && !is_within(self.origin.cold, COLD_INTERVAL)
-    }
-
-    /// Drops a warm state that has grown too large. Few tools prune their caches.
-    pub fn limit_size(&mut self) -> Result<()> {
-        if self.files.size() > MOST_BYTES {
-            self.files.clear()?;
-        }
-        Ok(())
     }
 }
 

@@ -240,11 +240,8 @@ impl Testers {
         id: &str,
     ) -> Result<TestRun> {
         let (tester, options, words) = self.invocation(session, name, check)?;
-        let command = CheckCommand {
-            cache: None,
-            request: options.request(&session.repo, &words)?,
-            files: tester.files.clone(),
-        };
+        let mut command = CheckCommand::new(options.request(&session.repo, &words)?);
+        command.files = tester.files.clone();
         let objects = session.loaded.objects();
         let main = match tested {
             Tested::Main { .. } => Some(checkout.commit),

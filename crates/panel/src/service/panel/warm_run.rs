@@ -99,8 +99,12 @@ impl WarmRun {
             Tested::Proposal { before, candidate } => running.test_proposal(before, candidate)?,
             Tested::Main { must_run } => running.test_main(must_run)?,
         };
-        if !outcome.passed {
-            running.job.log.append_end(&mut outcome.text);
+        // The result on a proposal is signed, and only the owner reads that on the main branch.
+        if !outcome.passed
+            && matches!(running.job.tested, Tested::Main { .. })
+            && let Some(end) = running.job.log.end()
+        {
+            outcome.text += &format!("\n{end}");
         }
         Ok((outcome, running.directory.longest_run()))
     }
@@ -158,7 +162,7 @@ impl Running<'_> {
 
     /// Tests the main branch cold. Turns warm runs off if they hide a failure.
     fn test_cold(&mut self, commit: Oid) -> Result<CheckOutcome> {
-        self.directory.limit_size()?;
+        self.directory.files.limit_size()?;
         let may_be_warm = self.job.may_be_warm;
         let result = self.follow(|_, runs| Ok(reruns::on_main_cold(commit, may_be_warm, runs)))?;
         let mut outcome = result.outcome;
@@ -253,7 +257,7 @@ impl Running<'_> {
                 took: started.elapsed(),
             });
         } else if is_tested {
-            job.log.keep(outcome.log);
+            outcome.log = job.log.keep();
         }
         Ok(Ended {
             outcome,

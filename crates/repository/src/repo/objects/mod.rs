@@ -32,6 +32,7 @@ pub mod patch;
 mod paths;
 mod reach;
 mod rev_list;
+mod single_file;
 pub mod stacks;
 pub(super) mod submodule_pointers;
 pub(crate) mod text_merge;

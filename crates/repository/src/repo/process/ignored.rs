@@ -10,20 +10,13 @@ pub(in crate::repo) fn ignored<P: AsRef<[u8]>>(
     check_ignore: GitCommand,
     paths: impl IntoIterator<Item = P>,
 ) -> Result<BTreeSet<Vec<u8>>, GitError> {
-    ignored_for_user(check_ignore.config("core.excludesFile", "/dev/null"), paths)
-}
-
-/// The same as [`ignored`], but the user's own list counts too.
-pub(in crate::repo) fn ignored_for_user<P: AsRef<[u8]>>(
-    check_ignore: GitCommand,
-    paths: impl IntoIterator<Item = P>,
-) -> Result<BTreeSet<Vec<u8>>, GitError> {
     let mut input = Vec::new();
     for path in paths {
         input.extend_from_slice(path.as_ref());
         input.push(0);
     }
     let printed = check_ignore
+        .config("core.excludesFile", "/dev/null")
         .args(["--no-index", "-z", "--stdin"])
         .input(input)
         .look_up()?

@@ -26,8 +26,10 @@ const GRACE: Duration = Duration::from_secs(2);
 const QUEUED: usize = 16;
 /// How long a runner may take to show that it works.
 const PROBE_TIME: Duration = Duration::from_secs(60);
-/// How much of the output of a broken runner an error quotes, in bytes.
-const PROBE_BYTES: usize = 400;
+/// How much of the output of a probe is kept, in bytes.
+const PROBE_BYTES: usize = 1 << 16;
+/// How much of the output of a broken runner an error quotes.
+const QUOTED_CHARACTERS: usize = 400;
 
 /// A command to run on the files of a commit.
 #[derive(Debug, Clone)]
@@ -99,13 +101,17 @@ impl Launch<'_> {
     /// # Errors
     /// If the command cannot be started, by this process or by its runner.
     pub fn run(&self, output: &mut dyn FnMut(&[u8])) -> Result<Ran, StartError> {
-        let (words, limit) = (&self.request.command, self.request.time_limit);
+        let words = &self.request.command;
+        let limit = self.request.time_limit;
+        let Some((prefix, command)) = runner::split(words) else {
+            return self.start(words, limit, Streams::default(), output);
+        };
+        let program = command.first().cloned().unwrap_or_default();
+        // The first start of a container can take long, because it may download an image.
+        self.prove_runner(prefix, &program, limit)?;
         let ran = self.start(words, limit, Streams::default(), output)?;
-        if let Some((prefix, words)) = runner::split(&self.request.command)
-            && ran.ending != Ending::Status(0)
-            && !self.stop.load(Ordering::Relaxed)
-        {
-            self.check_runner(prefix, words, ran.ending)?;
+        if ran.ending != Ending::Status(0) && !self.stop.load(Ordering::Relaxed) {
+            self.blame_runner(prefix, &program, ran.ending)?;
         }
         Ok(ran)
     }
@@ -147,54 +153,106 @@ impl Launch<'_> {
             .map_err(|source| StartError::new(&program, site.files, source))
     }
 
-    /// Fails if the runner is the cause of a bad ending. The status alone does not show that, so the
-    /// runner gets a command that must pass.
-    fn check_runner(
+    /// Fails unless the runner runs a command among the files, and passes on its failure. A runner such
+    /// as `true`, or one that mounts another directory, would otherwise pass every test.
+    fn prove_runner(
         &self,
         prefix: &[OsString],
-        words: &[OsString],
+        program: &OsStr,
+        limit: Duration,
+    ) -> Result<(), StartError> {
+        let files = self.site.files;
+        let marker = tempfile::Builder::new()
+            .prefix(".probe-")
+            .tempfile_in(files)
+            .map_err(|source| StartError::new(program, files, source))?;
+        let name = marker.path().file_name().unwrap_or_default().display();
+        // A runner that only prints its arguments does not print the products.
+        let script = format!("echo ran-$((6 * 7)); test -e {name} && echo here-$((6 * 7)); exit 3");
+        let probe = self.probe(prefix, &script, program, limit)?;
+        let has_run = probe.printed.contains("ran-42");
+        match probe.ending {
+            Ending::Status(1..) if probe.printed.contains("here-42") => Ok(()),
+            Ending::Status(0) if has_run => {
+                Err(probe.error(program, "hides the failure of a command"))
+            }
+            Ending::Status(_) if has_run => {
+                Err(probe.error(program, "does not run a command among the proposed files"))
+            }
+            Ending::Status(0) => Err(probe.error(program, "does not run its arguments")),
+            _ => Err(probe.error(program, "does not work")),
+        }
+    }
+
+    /// Fails if the runner is the cause of a bad ending. The status alone does not show that, so the
+    /// runner gets a command that must pass.
+    fn blame_runner(
+        &self,
+        prefix: &[OsString],
+        program: &OsStr,
         ending: Ending,
     ) -> Result<(), StartError> {
-        let program = words.first().cloned().unwrap_or_default();
         // Shells and container engines end so if they cannot execute or find the program.
-        let (script, claim) = match ending {
+        let (script, fault) = match ending {
             Ending::Status(126 | 127) => (
                 r#"test -x "$(command -v "$0")""#,
-                "finds no such program, or ",
+                "finds no such program, or does not work",
             ),
-            _ => (":", ""),
+            _ => (":", "does not work"),
         };
-        let probe = [
-            "/bin/sh".into(),
-            "-c".into(),
-            script.into(),
-            program.clone(),
-        ];
-        let mut printed = Vec::new();
         let limit = PROBE_TIME.min(self.request.time_limit);
-        let probed = self.start(
-            &[prefix, &probe].concat(),
+        let probe = self.probe(prefix, script, program, limit)?;
+        if probe.ending != Ending::Status(0) {
+            return Err(probe.error(program, fault));
+        }
+        if ending == Ending::Status(runner::OWN_ERROR) {
+            let fault = "ended with status 125, which means an error of the runner";
+            return Err(probe.error(program, fault));
+        }
+        Ok(())
+    }
+
+    /// Gives the runner a line of the shell, in which `$0` is the program.
+    fn probe(
+        &self,
+        prefix: &[OsString],
+        script: &str,
+        program: &OsStr,
+        limit: Duration,
+    ) -> Result<Probe, StartError> {
+        let words = ["/bin/sh".into(), "-c".into(), script.into(), program.into()];
+        let mut printed = Vec::new();
+        let ran = self.start(
+            &[prefix, &words].concat(),
             limit,
             Streams::default(),
             &mut |piece| {
-                printed.extend(piece.iter().take(PROBE_BYTES - printed.len()));
+                printed.extend_from_slice(piece);
+                printed.drain(..printed.len().saturating_sub(PROBE_BYTES));
             },
         )?;
-        let mut why = if probed.ending != Ending::Status(0) {
-            format!("{} {claim}does not work", runner::RUNNER)
-        } else if ending == Ending::Status(runner::OWN_ERROR) {
-            format!(
-                "{} ended with status 125, which means an error of the runner",
-                runner::RUNNER
-            )
-        } else {
-            return Ok(());
-        };
-        let printed = String::from_utf8_lossy(&printed);
-        if !printed.trim().is_empty() {
-            why.push_str(&format!(" ({})", quote::line(printed.trim())));
+        Ok(Probe {
+            ending: ran.ending,
+            printed: String::from_utf8_lossy(&printed).trim().to_owned(),
+        })
+    }
+}
+
+/// What a runner did with a command of ours.
+struct Probe {
+    ending: Ending,
+    /// The end of its output.
+    printed: String,
+}
+
+impl Probe {
+    fn error(&self, program: &OsStr, fault: &str) -> StartError {
+        let mut why = format!("{} {fault}", runner::RUNNER);
+        if !self.printed.is_empty() {
+            let start = String::from_iter(self.printed.chars().take(QUOTED_CHARACTERS));
+            why.push_str(&format!(" ({})", quote::line(&start)));
         }
-        Err(StartError::of_runner(&program, why))
+        StartError::of_runner(program, why)
     }
 }
 

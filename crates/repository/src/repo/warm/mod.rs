@@ -6,6 +6,7 @@
 //! PLACE/job/cache     the cache of the warm state
 //! PLACE/job/home      empty
 //! STORE/contents.1    what the warm state has, and STORE/saved/ has its files
+//! STORE/last-pass.1   what the last job started with, if it has passed
 //! STORE/history/      packs that the job's repositories borrow
 //! ```
 //!
@@ -17,6 +18,7 @@
 mod contents;
 mod index;
 mod kept;
+mod last_pass;
 mod plan;
 mod repository;
 mod restore;
@@ -33,6 +35,9 @@ use git_quorum_core::id::Oid;
 use super::{Prepared, Repo, RepoError, Scratch, remove_all};
 use contents::{Contents, Key};
 pub use kept::{Keeping, prune_cache};
+
+/// The size above which a warm state is dropped, in bytes.
+const MOST_BYTES: u64 = 20 << 30;
 
 /// A commit for a job, and where its repository comes from.
 #[derive(Debug, Clone)]
@@ -111,15 +116,28 @@ impl WarmDirectory {
         self.store.join("history")
     }
 
-    /// Returns how many bytes the warm state has.
-    pub fn size(&self) -> u64 {
-        self.warm.saved_bytes()
+    /// Returns whether an earlier job has left files for the next one.
+    pub fn has_warm_state(&self) -> bool {
+        !self.warm.entries.is_empty()
+    }
+
+    /// Drops a warm state that has grown too large. Few tools prune their caches.
+    pub fn limit_size(&mut self) -> Result<(), RepoError> {
+        if self.warm.saved_bytes() > MOST_BYTES {
+            self.clear()?;
+        }
+        Ok(())
     }
 
     /// Forgets the warm state with its cache.
     pub fn clear(&mut self) -> Result<(), RepoError> {
         (self.warm, self.present) = Default::default();
         Contents::remove(&self.store).map_err(RepoError::io(&self.store))
+    }
+
+    /// Removes what the last job has left. The warm state stays.
+    pub fn remove_job(&self) -> Result<(), RepoError> {
+        remove_all(&self.top()).map_err(RepoError::io(&self.place))
     }
 
     /// Makes the directory ready for a job, whatever the last one has left. `scratch` gets the job's

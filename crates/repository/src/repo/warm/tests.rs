@@ -377,7 +377,7 @@ fn hooks_settings_and_links_of_a_job_make_nothing_run_and_nothing_be_read_or_wri
             0
         );
         assert!(scene.files().values().all(|text| text != "secret"));
-        assert_eq!(scene.directory.size(), 0);
+        assert_eq!(scene.directory.warm.saved_bytes(), 0);
         let mut after = Tree::new();
         read_all(&outside, "", &mut after);
         assert_eq!(after, Tree::from([("a".to_owned(), "secret".to_owned())]));

@@ -5,6 +5,7 @@ mod absences_tests;
 pub mod approvals;
 pub mod approvers;
 mod ci_checks;
+pub mod default_policy;
 pub mod edit;
 pub mod file;
 pub mod first_check;

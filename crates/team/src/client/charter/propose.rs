@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use git_quorum_audit::people_changes::consenting;
 use git_quorum_core::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshold};
 use git_quorum_core::consensus::own_tips;
 use git_quorum_core::id::EntryId;
@@ -25,6 +26,7 @@ use crate::client::changes::forge::ending_approvals::ended_by_charter;
 use crate::client::changes::proposing::draft::approve;
 use crate::client::changes::proposing::propose::Proposed;
 use crate::client::changes::proposing::propose_request::check_title;
+use crate::client::changes::reviewing::only_approver::confirm_without_her;
 use crate::client::changes::state::status::is_pending;
 use crate::client::changes::state::unreviewed::check_may_add_proposal;
 use crate::client::error::{Error, Result};
@@ -158,8 +160,8 @@ fn notes_on_approval_rules(in_force: &Charter, next: &Charter) -> Vec<Note> {
         in_force.approval_of_changes().is_quorum() && !next.approval_of_changes().is_quorum();
     if begins && next.has_local_checks() {
         notes.push(
-            "With fewer approvals than a quorum's, a watcher runs tests only if they cannot reach its \
-             key. So each tester needs quorum.runner, or: git quorum team watch --confine --background"
+            "With fewer approvals than a quorum's, a tester whose machine cannot confine tests needs \
+             quorum.runner, or: git quorum team watch --unconfined --background"
                 .to_owned(),
         );
     }
@@ -311,14 +313,19 @@ pub fn submit(
     approves: bool,
 ) -> Result<Answer<Proposed>> {
     let existing = find_existing(writer, &proposal);
+    if existing.is_none() {
+        check_may_add_proposal(writer)?;
+    }
+    if approves && let ProposedCharter::Known(next) = &proposal.charter {
+        let tally = &writer.session().loaded.tally;
+        let agreed = existing.map(|id| consenting(tally, id)).unwrap_or_default();
+        confirm_without_her(writer, next, &agreed)?;
+    }
     let id = match existing {
         Some(id) => id,
-        None => {
-            check_may_add_proposal(writer)?;
-            writer
-                .append(vec![Statement::ProposeCharter(proposal)], None)?
-                .ok_or_else(|| Error::internal("The proposal was not appended."))?
-        }
+        None => writer
+            .append(vec![Statement::ProposeCharter(proposal)], None)?
+            .ok_or_else(|| Error::internal("The proposal was not appended."))?,
     };
     if approves {
         approve(writer, id)?;

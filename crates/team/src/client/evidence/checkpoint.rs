@@ -48,7 +48,16 @@ pub fn write_checkpoint(
     let signature = match &member {
         Some(_) => {
             let identity = Identity::resolve(&session.repo, &WriteOptions::default())?;
-            let (key, signer) = identity.signer(&session, context)?;
+            let (key, signer) = identity.deferred_signer(&session, context)?;
+            if let Some(terminal) = &context.terminal
+                && signer.is_locked()
+            {
+                terminal.tell(&[format!(
+                    "With this passphrase, {} signs a checkpoint of ledger {}.",
+                    identity.member,
+                    session.ledger().short()
+                )]);
+            }
             let signature = signer.sign_checkpoint(&signed_data)?;
             Some(EnvelopeSignature::new(key.bytes(), &signature))
         }

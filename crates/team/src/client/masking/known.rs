@@ -42,7 +42,7 @@ fn hide(text: &str, parts: Vec<Range<usize>>) -> String {
 }
 
 /// Returns where a text has the content of a private key. A header alone is no key.
-fn private_keys_in(text: &str) -> Vec<Range<usize>> {
+pub(super) fn private_keys_in(text: &str) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     for (start, _) in text.match_indices("-----BEGIN ") {
         let (_, rest) = text.split_at(start);

@@ -1,6 +1,6 @@
 //! Which texts of a member are masked before she signs them.
 //!
-//! Evidence, charters and notices are missing here, because programs read them. So are renewals,
+//! Charters and notices are missing here, because programs read them. So are renewals,
 //! whose texts must equal those of the first version.
 
 use git_quorum_core::ledger::{AnswerProposal, Ask, CharterProposal, CheckReport, Comment, Review};
@@ -36,13 +36,13 @@ impl MemberTexts for String {
 
 impl MemberTexts for Review {
     fn texts(&mut self) -> Vec<&mut String> {
-        vec![&mut self.text]
+        Vec::from_iter(self.evidence.iter_mut().chain([&mut self.text]))
     }
 }
 
 impl MemberTexts for CheckReport {
     fn texts(&mut self) -> Vec<&mut String> {
-        vec![&mut self.text]
+        Vec::from_iter(self.evidence.iter_mut().chain([&mut self.text]))
     }
 }
 

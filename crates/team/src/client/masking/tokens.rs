@@ -1,6 +1,7 @@
 //! The tokens of common services, by the prefixes and lengths that their vendors publish.
 
 use std::ops::{Range, RangeInclusive};
+use std::sync::LazyLock;
 
 use Alphabet::{Base62, Base64, Capitals, Dotted, Hex, Padded, UrlSafe};
 
@@ -65,6 +66,15 @@ const FORMATS: &[Format] = &[
 /// every JSON object begins so in Base64.
 const WEB_TOKEN: Format = Format(&["eyJ"], Dotted, 60..=ANY);
 
+/// The first three bytes of all prefixes, sorted. Few words begin so, which makes a search fast.
+static STARTS: LazyLock<Vec<u32>> = LazyLock::new(|| {
+    let all = prefixes().chain(WEB_TOKEN.0.iter().copied());
+    let mut starts = Vec::from_iter(all.filter_map(start_of));
+    starts.sort_unstable();
+    starts.dedup();
+    starts
+});
+
 /// The characters that follow a prefix.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Alphabet {
@@ -117,17 +127,27 @@ impl Format {
 /// Returns where a text has tokens.
 pub(super) fn tokens_in(text: &str) -> Vec<Range<usize>> {
     let mut found: Vec<Range<usize>> = Vec::new();
-    for (start, _) in text.char_indices() {
-        let (before, rest) = text.split_at(start);
-        let is_in_token = found.last().is_some_and(|last| start < last.end);
-        if is_in_token || before.ends_with(|letter| Base62.has(letter)) {
-            continue;
-        }
-        if let Some(length) = length_of_token(rest) {
+    let mut was_in_word = false;
+    for (start, byte) in text.bytes().enumerate() {
+        let is_in_word = byte.is_ascii_alphanumeric();
+        if is_in_word
+            && !was_in_word
+            && let Some(rest) = text.get(start..)
+            && start_of(rest).is_some_and(|it| STARTS.binary_search(&it).is_ok())
+            && found.last().is_none_or(|last| last.end <= start)
+            && let Some(length) = length_of_token(rest)
+        {
             found.push(start..start + length);
         }
+        was_in_word = is_in_word;
     }
     found
+}
+
+/// Returns the first three bytes of a text as one number. `None` if the text is shorter.
+fn start_of(text: &str) -> Option<u32> {
+    let &[first, second, third] = text.as_bytes().first_chunk()?;
+    Some(u32::from_be_bytes([0, first, second, third]))
 }
 
 /// Returns the length of the token with which a text begins, in whatever format.

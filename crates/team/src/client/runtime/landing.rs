@@ -185,9 +185,8 @@ impl Lander {
         let mut waiting_since = BTreeMap::new();
         let mut waits = BTreeMap::new();
         for name in tally.proposed_refs() {
-            // A decision that only deletes a ref waits for `land`.
             if let Some(progress) = tally.ref_progress(name, participant.current(name.as_str())?)
-                && progress.moves.iter().any(|next| next.to.is_some())
+                && !progress.moves.is_empty()
                 && let Some(&decision) = progress.ahead.first()
             {
                 let since = self.waiting_since.get(&decision).copied().unwrap_or(now);

@@ -20,6 +20,7 @@ use serde::Serialize;
 use super::events::Event;
 use super::jobs::{CheckNews, Checker};
 use super::landing::{Lander, needs_repair};
+use super::old_logs::drop_old_logs;
 use super::own_watcher::{OwnWatcher, Syncer};
 use super::shared_polls::SharedPolls;
 use super::subscription::Subscription;
@@ -280,6 +281,10 @@ impl<'a> CloneNode<'a> {
         if !tick.is_skipped && tick.failure.is_none() {
             let note = self.session.do_upkeep();
             self.session.notes.extend(note);
+        }
+        if self.name.is_some() && tick.failure.is_none() && ticker.outage.is_none() {
+            let now = self.context.clock.entry_time();
+            drop_old_logs(&self.session, self.remote.as_deref(), now);
         }
         self.has_unsent_entries = tick.failure.is_some()
             && self

@@ -21,6 +21,7 @@ pub mod landing;
 mod lane_ends;
 pub mod member_loop;
 pub mod moment;
+mod old_logs;
 mod own_watcher;
 pub mod propose_wait;
 pub(crate) mod seen_tasks;

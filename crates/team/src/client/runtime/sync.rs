@@ -7,6 +7,7 @@ use git_quorum_core::ledger::Round;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::old_logs::drop_old_logs;
 use crate::client::answer::Answer;
 use crate::client::changes::landing::renew::vote_and_renew;
 use crate::client::changes::proposing::stacking::propose_stacked;
@@ -85,6 +86,11 @@ pub fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced>> {
         Some(writer) => {
             let made = vote_and_renew(writer)?.made;
             propose_stacked(writer)?;
+            drop_old_logs(
+                writer.session(),
+                writer.remote_in_use(),
+                writer.entry_time(),
+            );
             made
         }
         None => Vec::new(),

@@ -188,6 +188,7 @@ pub fn watch_in_full(
     // Each tick opens the key, and nobody sits there to type its passphrase again.
     let context = &Context {
         passphrase: Arc::new(context.passphrase.asking_once()),
+        terminal: None,
         ..context.clone()
     };
     // An observer has no name.

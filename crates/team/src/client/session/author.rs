@@ -60,7 +60,7 @@ impl Author {
         action: impl Fn(&mut Writer) -> Result<T>,
     ) -> Result<(T, Writer)> {
         let remote = GitRemote::as_last_fetched(&self.remote, &session)?;
-        let (workspace, timers) = MemberClone::without_key(session, &self.name)?;
+        let (workspace, timers) = MemberClone::without_key(session, context, &self.name)?;
         let mut rehearsal = Writer::new(
             workspace,
             (Some(remote), true),

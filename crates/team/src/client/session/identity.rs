@@ -98,6 +98,17 @@ impl Identity {
     /// Returns the member's key, and a signer for it. Also works for a former member, because its
     /// tool must still publish what the member signed before.
     pub fn signer(&self, session: &Session, context: &Context) -> Result<(PublicKey, Signer)> {
+        let (key, signer) = self.deferred_signer(session, context)?;
+        signer.unlock()?;
+        Ok((key, signer))
+    }
+
+    /// The same, but a person at a terminal is not asked for her passphrase yet.
+    pub(crate) fn deferred_signer(
+        &self,
+        session: &Session,
+        context: &Context,
+    ) -> Result<(PublicKey, Signer)> {
         let (_, charter) = session.charter()?;
         let member = charter.member(&self.member).map(|member| member.key);
         let mut removals = charter.removed().iter();
@@ -175,7 +186,7 @@ impl Identity {
         let from_file = |path: &Path| {
             // Any program can use an ssh-agent, so an owner must ask for it.
             if is_owner {
-                return Ok(Signer::from_file(path, &context.passphrase)?);
+                return Ok(file_signer(path, context)?);
             }
             file_or_agent_signer(path, context)
         };
@@ -260,7 +271,11 @@ pub fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
             "The owner's key {path} does not exist."
         )));
     }
-    match Signer::from_file(path, &context.passphrase.terminal_only()) {
+    let asking = Context {
+        passphrase: Arc::new(context.passphrase.terminal_only()),
+        ..context.clone()
+    };
+    match file_signer(path, &asking) {
         Err(SignerError::NoPassphrase { .. }) => {
             let message = "Only the owner can do this. Her passphrase comes from her terminal, and \
                            there is none here, so nothing was signed.";
@@ -303,6 +318,17 @@ pub(crate) fn check_key_file(path: &Path, key: PublicKey, member: &MemberName) -
     Err(Error::new(Code::WrongKey, message))
 }
 
+/// Opens a key file. With a terminal, a key whose passphrase she must type stays locked.
+pub(crate) fn file_signer(
+    path: &Path,
+    context: &Context,
+) -> std::result::Result<Signer, SignerError> {
+    if context.terminal.is_some() {
+        return Signer::deferred(path, &context.passphrase);
+    }
+    Signer::from_file(path, &context.passphrase)
+}
+
 /// Opens a key file. If that needs a passphrase which nobody has given, the ssh-agent signs if it holds
 /// the key. Only then is a person asked.
 pub(crate) fn file_or_agent_signer(path: &Path, context: &Context) -> Result<Signer> {
@@ -318,7 +344,7 @@ pub(crate) fn file_or_agent_signer(path: &Path, context: &Context) -> Result<Sig
             Err(_) => {}
         }
     }
-    match Signer::from_file(path, &context.passphrase) {
+    match file_signer(path, context) {
         // A frozen agent may hold the key, and the advice to load it there would hang too.
         Err(error @ SignerError::NoPassphrase { .. }) => Err(timeout.unwrap_or(error).into()),
         result => Ok(result?),

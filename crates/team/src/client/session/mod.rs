@@ -1,5 +1,6 @@
 //! A repository with its loaded ledger. Loading needs neither a network nor a key.
 
+pub mod agreed_ledger;
 pub mod author;
 pub mod backend;
 pub(crate) mod binding;
@@ -28,6 +29,7 @@ pub mod service;
 pub mod test_queue;
 pub mod test_settings;
 pub(crate) mod timer_file;
+mod unlocking;
 pub mod watch_mark;
 pub mod watch_report;
 pub mod witnesses;

@@ -151,7 +151,7 @@ impl Remote<MemberClone> for GitRemote {
     }
 
     fn push(&mut self, workspace: &mut MemberClone, updates: &[RefUpdate]) -> Result<PushOutcome> {
-        let (author, session) = workspace.require_key()?;
+        let (author, session) = workspace.held_key()?;
         let outcome = self.push_from(session, Some(&author.member), updates)?;
         if outcome == PushOutcome::Done {
             author.show(&session.repo, &mut session.loaded)?;

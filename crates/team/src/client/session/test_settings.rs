@@ -13,38 +13,25 @@ use super::watch_mark::{file_of, has_checked};
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, replace};
 
-/// The setting that says that watchers and `check` confine the commands of the charter.
+/// The setting with which a clone runs no proposed code unconfined, whatever approvals it has.
 pub const CONFINE_KEY: &str = "quorum.confine";
 
-/// The setting with which an operator lets code reach her key that fewer than a quorum have approved.
+/// The setting with which a user lets proposed code reach her keys.
 pub const UNCONFINED_KEY: &str = "quorum.unconfined";
 
-/// What keeps a watcher from running such code, and what its operator can do.
-pub const UNCONFINED_TESTS: &str = "Fewer than a quorum approve a change here, so the watcher runs no \
-    tests that could read its key. Start it with --confine, or set quorum.runner. If the machine has \
-    nothing else to protect and you trust each approval with that key: git config quorum.unconfined true";
+/// What keeps a watcher from testing approved code, and what its operator can do.
+pub const UNCONFINED_TESTS: &str = "This machine cannot confine tests, and fewer than a quorum approve \
+    a change here. So the watcher runs no tests, which could read its key. Set quorum.runner, or trust \
+    each approval with that key: git config quorum.unconfined true";
 
-/// Returns whether the code of a proposal may run with neither confinement nor a runner
-/// (`ledger-spec/approvals.md`, "Tests"). Under the quorum, that is a question of approvals alone.
-pub(crate) fn may_reach_keys(repo: &Repo, tally: &Tally, id: EntryId) -> Result<bool> {
-    let has_enough = |proposal| {
+/// Returns whether the approvals that a proposal needs, or has, are those of a quorum. Such code may run
+/// on a machine that cannot confine it (`ledger-spec/approvals.md`, "Tests").
+pub(crate) fn has_approvals_of_quorum(tally: &Tally, id: EntryId) -> bool {
+    // A stacked proposal also has the code of the changes below it.
+    tally.undecided_below(id).chain([id]).all(|proposal| {
         let threshold = tally.approval_threshold(tally.charter_in_force(), proposal);
         threshold.is_some_and(|it| it.is_quorum()) || tally.is_approved_by_quorum(proposal)
-    };
-    // A stacked proposal also has the code of the changes below it.
-    Ok(tally.undecided_below(id).chain([id]).all(has_enough) || repo.is_on(UNCONFINED_KEY)?)
-}
-
-/// Returns whether a clone's watcher runs only code that a quorum approves, whatever the approval rule
-/// asks for.
-pub fn waits_for_quorum(repo: &Repo) -> Result<bool> {
-    Ok(runner(repo)?.is_none() && !repo.is_on(CONFINE_KEY)? && !repo.is_on(UNCONFINED_KEY)?)
-}
-
-/// Returns whether the settings of a clone keep its watcher from testing an approved proposal. If they
-/// cannot be read, they do.
-pub(crate) fn lacks_protection_for(repo: &Repo, tally: &Tally, id: EntryId) -> bool {
-    !matches!(may_reach_keys(repo, tally, id), Ok(true)) && waits_for_quorum(repo).unwrap_or(true)
+    })
 }
 
 /// The shell command that keeps proposed code away from the user's files. `None` if none is set.
@@ -52,11 +39,6 @@ pub fn runner(repo: &Repo) -> Result<Option<String>> {
     // After a final line break, the shell would run the arguments without the runner.
     let setting = repo.config(RUNNER)?.map(|text| text.trim().to_owned());
     Ok(setting.filter(|text| !text.is_empty()))
-}
-
-/// Returns whether a clone confines its tests without `--confine`. A runner takes the place of that.
-pub fn confines_tests(repo: &Repo) -> Result<bool> {
-    Ok(repo.is_on(CONFINE_KEY)? && runner(repo)?.is_none())
 }
 
 /// The options with which a member's watcher runs tests.
@@ -68,6 +50,9 @@ pub struct WatcherTests {
     pub timeout: u64,
     /// Whether it runs them in a confinement that also blocks sockets.
     pub blocks_sockets: bool,
+    /// Whether its machine cannot confine them, and nobody has accepted that.
+    #[serde(default)]
+    pub is_unprotected: bool,
 }
 
 impl WatcherTests {
@@ -94,14 +79,25 @@ fn path(repo: &Repo, member: &MemberName) -> PathBuf {
     file_of(repo, "tests", Some(member))
 }
 
-/// Returns whether a member has a watcher, running or not, that tests only code which a quorum has
-/// approved. If the settings cannot be read, it is taken to be such a watcher.
-pub(crate) fn tests_only_approved(repo: &Repo, member: &MemberName) -> bool {
+/// Returns whether a member has a watcher, running or not, that would refuse to test a proposal.
+/// `is_approved` says whether that lacks only checks.
+pub(crate) fn watcher_refuses(
+    repo: &Repo,
+    member: &MemberName,
+    is_approved: bool,
+    has_approvals_of_quorum: bool,
+) -> bool {
     let Some(tests) = WatcherTests::read(repo, member) else {
         // The watcher of an earlier release has left only its mark.
-        return has_checked(repo, member);
+        return !is_approved && has_checked(repo, member);
     };
-    let is_isolated = matches!(runner(repo), Ok(Some(_)))
-        || (tests.blocks_sockets && matches!(confines_tests(repo), Ok(true)));
+    // This only chooses tasks. A setting that cannot be read stops the command of such a task.
+    let has_runner = matches!(runner(repo), Ok(Some(_)));
+    let is_on = |key| matches!(repo.is_on(key), Ok(true));
+    let is_waived = is_on(UNCONFINED_KEY) && !is_on(CONFINE_KEY);
+    if is_approved {
+        return tests.is_unprotected && !(has_runner || is_waived || has_approvals_of_quorum);
+    }
+    let is_isolated = has_runner || (tests.blocks_sockets && !is_waived);
     !is_isolated || !tests.environment.is_empty()
 }

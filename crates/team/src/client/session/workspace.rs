@@ -16,11 +16,13 @@ use git_quorum_repository::signer::Signer;
 use git_quorum_repository::signer::state::{SignState, StateError};
 use git_quorum_repository::store::{Appender, HomeLane, Lacking, NewEntry, Soundness};
 
+use super::agreed_ledger;
 use super::identity::Identity;
 use super::timer_file::TimerFile;
 use crate::client::Code;
 use crate::client::context::Context;
 use crate::client::error::{Error, Result};
+use crate::client::logs;
 use crate::client::note::Note;
 use crate::client::session::{MEMBER_KEY, Session, check_whole};
 
@@ -64,6 +66,11 @@ pub trait Workspace {
     /// `is_shown` says whether the remote has a ref of this name.
     fn repair_refs(&mut self, is_shown: &dyn Fn(&str) -> bool) -> Result<()>;
 
+    /// Makes the key ready to sign these statements, which have passed all checks.
+    fn unlock(&self, _statements: &[Statement]) -> Result<()> {
+        Ok(())
+    }
+
     /// Makes the precommit of a proposal under a charter in a round, with its agreement signature.
     fn precommit(
         &self,
@@ -103,6 +110,9 @@ pub trait Workspace {
     /// in this order.
     fn append(&mut self, entry: NewEntry<'_>) -> Result<EntryId>;
 
+    /// Sends the logs that signed entries name to the home, which is this copy if `remote` is `None`.
+    fn send_logs(&mut self, _remote: Option<&str>) {}
+
     /// Stores the timers.
     fn save_timers(&mut self, timers: &Timers) -> Result<()>;
 
@@ -116,6 +126,9 @@ pub struct MemberClone {
     /// The ledger, read.
     pub session: Session,
     pub(super) member: MemberName,
+    pub(super) context: Context,
+    /// What the running action will sign, if it has said so.
+    pub(super) announced: Vec<String>,
     /// `None` in the rehearsal of an [`Author`](super::author::Author).
     key: Option<Appender>,
     /// The directory of the sign state. `None` if the key was never locked.
@@ -147,14 +160,15 @@ pub(super) struct ReleasedKey {
 }
 
 impl MemberClone {
-    /// Unlocks the member's key and locks its sign state.
+    /// Opens the member's key and locks its sign state.
     pub(crate) fn open(
         mut session: Session,
         context: &Context,
         identity: &Identity,
     ) -> Result<(Self, Timers)> {
         check_whole(&session.repo)?;
-        let (key, signer) = identity.signer(&session, context)?;
+        let (key, signer) = identity.deferred_signer(&session, context)?;
+        agreed_ledger::record_unlock(&session, context, &identity.member, &signer);
         let root = identity.sign_state_root(&session.repo, context)?;
         let state = lock_key(&mut session, &root, &key)?;
         let appender = Appender {
@@ -163,7 +177,7 @@ impl MemberClone {
             signer,
             state,
         };
-        let (mut clone, timers) = Self::new(session, &identity.member, Some(appender))?;
+        let (mut clone, timers) = Self::new(session, context, &identity.member, Some(appender))?;
         clone.state_root = Some(root);
         Ok((clone, timers))
     }
@@ -193,16 +207,27 @@ impl MemberClone {
     }
 
     /// Opens the clone for a rehearsal, which can neither sign nor push.
-    pub(super) fn without_key(session: Session, member: &MemberName) -> Result<(Self, Timers)> {
+    pub(super) fn without_key(
+        session: Session,
+        context: &Context,
+        member: &MemberName,
+    ) -> Result<(Self, Timers)> {
         check_whole(&session.repo)?;
-        Self::new(session, member, None)
+        Self::new(session, context, member, None)
     }
 
-    fn new(session: Session, member: &MemberName, key: Option<Appender>) -> Result<(Self, Timers)> {
+    fn new(
+        session: Session,
+        context: &Context,
+        member: &MemberName,
+        key: Option<Appender>,
+    ) -> Result<(Self, Timers)> {
         let (timer_file, timers) = TimerFile::open(&session.repo, session.ledger(), member)?;
         let clone = Self {
             session,
             member: member.clone(),
+            context: context.clone(),
+            announced: Vec::new(),
             key,
             state_root: None,
             has_missed_key: false,
@@ -217,8 +242,20 @@ impl MemberClone {
         self.key.is_none()
     }
 
+    /// Returns the signer while it waits for its passphrase.
+    pub(super) fn locked_signer(&self) -> Option<&Signer> {
+        let signer = &self.key.as_ref()?.signer;
+        signer.is_locked().then_some(signer)
+    }
+
+    /// Demands the unlocked key for a step that signs nothing yet, but decides what will be signed.
+    pub(crate) fn require_key(&mut self) -> Result<()> {
+        self.held_key()?;
+        self.show_and_unlock(&[])
+    }
+
     /// Returns the key with the session. In a rehearsal this fails, and the action starts over.
-    pub(crate) fn require_key(&mut self) -> Result<(&mut Appender, &mut Session)> {
+    pub(super) fn held_key(&mut self) -> Result<(&mut Appender, &mut Session)> {
         self.has_missed_key = self.is_rehearsal();
         Ok((
             self.key.as_mut().ok_or_else(key_is_not_held)?,
@@ -281,7 +318,7 @@ impl Workspace for MemberClone {
     }
 
     fn catch_up(&mut self, home: HomeLane) -> Result<Lacking> {
-        let (key, Session { repo, loaded, .. }) = self.require_key()?;
+        let (key, Session { repo, loaded, .. }) = self.held_key()?;
         Ok(key.catch_up(repo, loaded, home)?)
     }
 
@@ -297,9 +334,13 @@ impl Workspace for MemberClone {
     }
 
     fn repair_refs(&mut self, is_shown: &dyn Fn(&str) -> bool) -> Result<()> {
-        let (key, Session { repo, loaded, .. }) = self.require_key()?;
+        let (key, Session { repo, loaded, .. }) = self.held_key()?;
         key.fast_forward_lane(repo, loaded)?;
         Ok(key.restore_proposal_refs(repo, loaded, is_shown)?)
+    }
+
+    fn unlock(&self, statements: &[Statement]) -> Result<()> {
+        self.show_and_unlock(&self.describe(statements))
     }
 
     fn precommit(
@@ -313,6 +354,9 @@ impl Workspace for MemberClone {
             .ok_or_else(|| Error::internal("A vote that is due has no agreement statement."))?;
         let encoded = pre_authentication_encoding(&body);
         let key = self.key.as_ref().ok_or_else(key_is_not_held)?;
+        let mut lines = self.describe(draft.statements());
+        lines.push(format!("precommits {}", proposal.short()));
+        self.show_and_unlock(&lines)?;
         let signature = key.signer.sign_agreement(&encoded)?;
         Ok(Statement::Precommit(Precommit {
             proposal,
@@ -356,13 +400,22 @@ impl Workspace for MemberClone {
     }
 
     fn append(&mut self, entry: NewEntry<'_>) -> Result<EntryId> {
-        let (key, Session { repo, loaded, .. }) = self.require_key()?;
+        self.unlock(&entry.statements)?;
+        let (key, Session { repo, loaded, .. }) = self.held_key()?;
         let index = key.sign_and_store(repo, loaded, entry)?;
-        Ok(loaded.tally.dag().entry(index).id)
+        let signed = loaded.tally.dag().entry(index);
+        logs::refs::queue(repo, &signed.statements);
+        Ok(signed.id)
+    }
+
+    fn send_logs(&mut self, remote: Option<&str>) {
+        if let Some(note) = logs::refs::send_queued(&self.session.repo, remote) {
+            self.note(note);
+        }
     }
 
     fn save_timers(&mut self, timers: &Timers) -> Result<()> {
-        self.require_key()?;
+        self.held_key()?;
         self.timer_file.save(timers)
     }
 

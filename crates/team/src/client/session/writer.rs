@@ -458,6 +458,11 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     /// Pushes the member's lane, with these updates of protected refs. Withdraws proposals whose
     /// commits the home remote refuses, and pushes again.
     pub fn push(&mut self, updates: &[RefUpdate]) -> Result<PushOutcome> {
+        if self.reaches_home {
+            // An author who waits looks for a log as soon as she has its report.
+            let home = self.remote.as_ref().map(|it| it.name());
+            self.workspace.send_logs(home);
+        }
         let Some(remote) = &mut self.remote else {
             return Ok(PushOutcome::Done);
         };
@@ -544,6 +549,10 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let has_statement = !statements.is_empty();
         for statement in statements {
             draft.add(statement).map_err(|why| would_not_count(&why))?;
+        }
+        if has_statement {
+            // Before the votes and notices are added, which would only distract her.
+            self.workspace.unlock(draft.statements())?;
         }
         // A proposal has no id before its entry is signed, so votes on it go into the next entry.
         let must_relay = if needs_id {

@@ -10,6 +10,7 @@ use git_quorum_core::ledger::{
 use git_quorum_repository::repo::{RefEdit, Repo};
 use git_quorum_repository::signer::Signer;
 use git_quorum_repository::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
+use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -19,7 +20,10 @@ use crate::client::charter::flow::refuse_dead_steps;
 use crate::client::charter::merged_lines::lacks_only_later_exceptions;
 use crate::client::charter::warnings::all_charter_warnings;
 use crate::client::error::{Error, Result};
-use crate::client::session::identity::{agent_signer, check_key_file, file_or_agent_signer};
+use crate::client::session::agreed_ledger;
+use crate::client::session::identity::{
+    agent_signer, check_key_file, file_or_agent_signer, file_signer,
+};
 use crate::client::session::missing_refs::missing_refs;
 use crate::client::session::project::refuse_newer_ledger;
 use crate::client::session::remote::{PushReply, refuse_old_gate};
@@ -130,6 +134,7 @@ pub fn create_ledger(
             if let Some(remote) = &remote {
                 refuse_second_ledger(repo, remote)?;
             }
+            agreed_ledger::release_for_new_ledger(repo, context)?;
             let (ledger, genesis) = founder.sign_genesis(repo, context, request, None)?;
             repo.transaction(&[RefEdit::create(LedgerRefs::of(ledger).genesis(), genesis)])?;
             ledger
@@ -144,6 +149,9 @@ pub fn create_ledger(
         }
     };
     remember(repo, ledger, membership)?;
+    if let Some(member) = request.charter.member(&request.founder) {
+        agreed_ledger::record(repo, context, ledger, member, &founder.signer);
+    }
     if let Some(remote) = &remote
         && let Err(mut error) = publish(repo, ledger, remote)
     {
@@ -204,7 +212,7 @@ impl Creator {
             check_key_file(&request.key, member.key, name)?;
             agent_signer(member.key, context)?
         } else if request.charter.is_owner(name) {
-            Signer::from_file(&request.key, &context.passphrase)?
+            file_signer(&request.key, context)?
         } else {
             file_or_agent_signer(&request.key, context)?
         };
@@ -239,6 +247,15 @@ impl Creator {
         };
         let time = context.clock.entry_time();
         let unsigned = encode_genesis(&payload, repo.object_format(), time).map_err(bad_charter)?;
+        if let Some(terminal) = &context.terminal
+            && self.signer.is_locked()
+        {
+            let names = with_and(request.charter.members().iter().map(|it| &it.name));
+            terminal.tell(&[format!(
+                "With this passphrase, {} creates a ledger of {names}.",
+                request.founder
+            )]);
+        }
         let signature = self.signer.sign_entry(&unsigned.signed_bytes)?;
         let raw = unsigned
             .with_signature(&self.key, &signature)

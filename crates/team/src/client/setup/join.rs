@@ -14,6 +14,7 @@ use serde::Serialize;
 use super::settings::{Membership, remember, remember_remote};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result, path_setting};
+use crate::client::session::agreed_ledger::{Agreement, record_unlock};
 use crate::client::session::identity::{Identity, OWNER_KEY_SETTING, OWNER_SETTING};
 use crate::client::session::own_key::{OwnKey, needs_agent};
 use crate::client::session::project::{named_ledger, refuse_newer_ledger};
@@ -72,6 +73,11 @@ pub fn join(repo: &Repo, context: &Context, request: &Join) -> Result<Answer<Joi
     };
     let (ledger, pinned) = choose_ledger(repo, request.genesis.as_deref(), remote.as_deref())
         .map_err(needing_remote)?;
+    let mut agreement = None;
+    if !matches!(pinned, Pinned::Already) {
+        let action = format!("follow ledger {} instead", ledger.short());
+        agreement = Agreement::confirm(repo, context, Some(ledger), &action)?;
+    }
     let before = pinned_ledger(&repo.with_lasting_settings())?;
     remember(repo, ledger, None)?;
     let joined = fetch_and_join(repo, context, request, ledger, pinned, remote.as_deref());
@@ -79,6 +85,9 @@ pub fn join(repo: &Repo, context: &Context, request: &Join) -> Result<Answer<Joi
         Ok(_) => remember_remote(repo, request.options.remote.as_deref())?,
         Err(_) if before.is_none() => repo.unset_config("quorum.ledger")?,
         Err(_) => {}
+    }
+    if let (Ok(_), Some(agreement)) = (&joined, agreement) {
+        agreement.move_to(ledger)?;
     }
     joined
 }
@@ -322,6 +331,7 @@ fn check_member(
         }
         opened => opened?,
     };
+    record_unlock(session, context, &identity.member, &signer);
     if matches!(signer, Signer::Agent(_))
         && session.charter()?.1.votes(&identity.member)
         && let Err(error) = signer.try_long_signature()

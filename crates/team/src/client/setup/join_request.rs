@@ -10,7 +10,7 @@ use git_quorum_repository::store::fetch_genesis;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::keygen::{ChoosePassphrase, keygen_with};
+use super::keygen::{ChoosePassphrase, keygen_with, protect};
 use crate::client::approver::{is_approver, needs_no_watcher};
 use crate::client::charter::approvers::has_people;
 use crate::client::session::identity::replacement;
@@ -127,11 +127,17 @@ pub fn request_to_join(
         let hint = Hint::after("choose another one", "git quorum join --as NAME --request");
         return Err(Error::new(Code::MemberRemoved, message).hint(hint));
     }
+    let approves =
+        wishes.duty == Some(NonVoter::Approver) || charter.is_some_and(|it| is_approver(it, name));
     let key = if let Some(file) = &options.key {
         let private = file.with_extension("");
         let has_private = needs_agent(file) && !options.agent && private.exists();
         OwnKey::read(if has_private { private } else { file.clone() })?
     } else if let Some(key) = pending_key(repo, name, charter)? {
+        // A key that she has brought with --key stays as she keeps it.
+        if approves && key.file.starts_with(context.sign_state_root()?) {
+            protect(&key.file, name, passphrases)?;
+        }
         key
     } else if !wishes.new_key
         && let Some(member) = charter.and_then(|it| it.member(name))
@@ -140,8 +146,6 @@ pub fn request_to_join(
         key
     } else {
         let directory = new_directory(context, new_nonce()?)?;
-        let approves = wishes.duty == Some(NonVoter::Approver)
-            || charter.is_some_and(|it| is_approver(it, name));
         OwnKey::read(
             keygen_with(&directory, name, approves.then_some(passphrases))?
                 .view

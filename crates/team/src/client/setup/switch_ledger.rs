@@ -20,6 +20,7 @@ use crate::client::answer::Answer;
 use crate::client::changes::state::second_person::notes_before_handover;
 use crate::client::error::{Error, Result};
 use crate::client::evidence::consent::Consent;
+use crate::client::session::agreed_ledger::Agreement;
 use crate::client::session::published::{Geneses, Genesis, PROPOSED};
 use crate::client::session::remote::PushReply;
 use crate::client::session::{Session, choose_remote, find_id};
@@ -99,6 +100,8 @@ pub fn found_successor(
     let warnings = notes_before_handover(&session.loaded.tally);
     session.notes.extend(warnings);
     let founder = Creator::open(context, request)?;
+    // Her agreement stays with the old ledger until she switches.
+    Agreement::confirm(repo, context, None, "create a successor of that ledger")?;
     // An interrupted run may have created the successor already.
     let known = Geneses::find(repo, None)?.0;
     let existing = known.iter().find(|(_, found)| {
@@ -179,7 +182,16 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
         }
     }
     if request.accept {
+        let action = format!(
+            "switch to ledger {}, which {} has created",
+            ledger.short(),
+            payload.member
+        );
+        let agreement = Agreement::confirm(repo, context, Some(ledger), &action)?;
         accept(repo, ledger, *commit)?;
+        if let Some(agreement) = agreement {
+            agreement.move_to(ledger)?;
+        }
     }
     let (_, charter) = session.charter()?;
     let staying = session.loaded.tally.voters_that_stay(&payload.charter);

@@ -33,9 +33,9 @@ const REVIEWERS_GRACE: Duration = Duration::from_secs(5);
 
 /// See what the reviewers say, without setting anything up
 ///
-/// It reviews the current branch against the default branch, with your uncommitted edits and
-/// untracked files. The agent programs that you have installed are the reviewers. They run with
-/// your own login, on a copy of the files that leaves out ignored ones.
+/// It reviews the current branch against the default branch, with your uncommitted edits.
+/// The agent programs that you have installed are the reviewers. They run with your own login, on a
+/// copy of the tracked and staged files. Untracked files are named, and left out.
 ///
 /// It needs no ledger, key or service, runs no tests, and changes nothing in the repository. The
 /// exit status is 6 if a reviewer objects. Otherwise it is 1 if a reviewer has no result.

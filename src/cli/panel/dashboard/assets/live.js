@@ -5,8 +5,12 @@
 const AGE_MS = 30_000;
 
 // Makes `old` equal to `fresh` in place, so that focus, selection and scrolling stay.
+/**
+ * @param {Node} old
+ * @param {Node} fresh
+ */
 function morph(old, fresh) {
-  if (old.nodeType !== Node.ELEMENT_NODE) {
+  if (!(old instanceof Element && fresh instanceof Element)) {
     if (old.nodeValue !== fresh.nodeValue) old.nodeValue = fresh.nodeValue;
     return;
   }
@@ -23,8 +27,14 @@ function morph(old, fresh) {
 }
 
 // Pairs children by their tag, id and first class. Those that agree in these pair by their order.
+/**
+ * @param {Element} old
+ * @param {Element} fresh
+ */
 function morphChildren(old, fresh) {
-  const key = (node) => `${node.nodeName}#${node.id}.${node.classList?.[0]}`;
+  /** @param {Node} node */
+  const key = (node) => (node instanceof Element ? `${node.nodeName}#${node.id}.${node.classList[0]}` : node.nodeName);
+  /** @type {Map<string, ChildNode[]>} */
   const unpaired = new Map();
   for (const node of [...old.childNodes].reverse()) {
     if (!unpaired.has(key(node))) unpaired.set(key(node), []);
@@ -43,6 +53,7 @@ function morphChildren(old, fresh) {
   }
 }
 
+/** @param {string} text */
 function show(text) {
   const fresh = new DOMParser().parseFromString(text, "text/html");
   const focused = document.activeElement;
@@ -52,10 +63,11 @@ function show(text) {
   morph(document.querySelector("link[rel=icon]"), fresh.querySelector("link[rel=icon]"));
   document.title = fresh.title;
   // An element that moves loses the focus.
-  if (focused !== document.activeElement) focused?.focus({ preventScroll: true });
+  if (focused instanceof HTMLElement && focused !== document.activeElement) focused.focus({ preventScroll: true });
   document.dispatchEvent(new Event("refreshed"));
 }
 
+/** @param {boolean} isConnected */
 function setConnected(isConnected) {
   const label = document.getElementById("connection");
   label.className = isConnected ? "live" : "offline";
@@ -86,6 +98,7 @@ async function refresh() {
   isLoading = false;
 }
 
+/** @type {EventSource | null} */
 let events = null;
 let listensWhileHidden = false;
 
@@ -98,6 +111,7 @@ function listen() {
   events.onerror = () => setConnected(false);
 }
 
+/* exported listenWhileHidden, stopListening */
 function listenWhileHidden() {
   listensWhileHidden = true;
   listen();
@@ -110,6 +124,7 @@ function stopListening() {
   setConnected(false);
 }
 
+/** @param {HTMLElement} button */
 async function copy(button) {
   const command = button.parentElement.querySelector("code");
   getSelection().selectAllChildren(command);
@@ -119,7 +134,9 @@ async function copy(button) {
 }
 
 document.documentElement.classList.add("scripted");
-document.addEventListener("click", ({ target }) => target.matches("button.copy") && copy(target));
+document.addEventListener("click", ({ target }) => {
+  if (target instanceof HTMLElement && target.matches("button.copy")) copy(target);
+});
 document.addEventListener("visibilitychange", listen);
 const ageTimer = setInterval(refresh, AGE_MS);
 setConnected(true);

@@ -1,30 +1,38 @@
 // Helps to read a patch: shows the rest of a file, and which file is on the screen.
 "use strict";
 
+/**
+ * @param {number} old
+ * @param {number} number
+ * @param {string} text
+ */
 function keptRow(old, number, text) {
   const row = Object.assign(document.createElement("tr"), { className: "kept" });
-  for (const it of [old, number]) row.appendChild(document.createElement("th")).append(it);
+  for (const it of [old, number]) row.appendChild(document.createElement("th")).append(String(it));
   const sign = Object.assign(document.createElement("span"), { className: "sign", textContent: " " });
   row.appendChild(document.createElement("td")).append(sign, text);
   return row;
 }
 
 // Adds the unchanged lines around the hunks of a file.
+/** @param {HTMLButtonElement} button */
 async function expand(button) {
   const file = button.closest(".file");
   const path = encodeURIComponent(JSON.parse(file.dataset.path));
   button.disabled = true;
-  const response = await fetch(`${file.closest("#patch").dataset.files}?path=${path}`).catch(() => null);
-  if (!response?.ok) {
+  const response = await fetch(`${file.closest("#patch").dataset.files}?path=${path}`).catch(Response.error);
+  if (!response.ok) {
     button.textContent = "The file cannot be shown";
     return;
   }
+  /** @type {string[]} */
   const lines = await response.json();
   const table = file.querySelector("table");
   const body = table.tBodies[0] ?? table.createTBody();
   const firstChange = file.querySelector(".added, .removed");
   const top = firstChange?.getBoundingClientRect().top;
   let [old, next] = [1, 1];
+  /** @param {number} end */
   const rowsUpTo = (end) => {
     const rows = document.createDocumentFragment();
     while (next < end && next <= lines.length) rows.append(keptRow(old++, next, lines[next++ - 1]));
@@ -48,6 +56,7 @@ async function expand(button) {
 const onScreen = new IntersectionObserver(
   (entries) => {
     for (const { target, isIntersecting } of entries) {
+      /** @type {HTMLAnchorElement | null} */
       const link = document.querySelector(`.tree a[href="#${target.id}"]`);
       link?.classList.toggle("present", isIntersecting);
       const tree = link?.parentElement;
@@ -70,7 +79,8 @@ function prepareFiles() {
 }
 
 document.addEventListener("click", ({ target }) => {
-  if (target.matches("button.expand")) expand(target);
+  if (!(target instanceof Element)) return;
+  if (target instanceof HTMLButtonElement && target.matches(".expand")) expand(target);
   const address = target.closest("a[href^='#']")?.hash;
   const file = address && document.getElementById(address.slice(1))?.closest(".file");
   if (file) file.open = true;

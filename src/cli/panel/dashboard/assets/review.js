@@ -1,24 +1,39 @@
 // Lets a reviewer write on the page of a change. It saves drafts and asks the terminal, and never signs.
 // What others wrote reaches the page only through `textContent`.
 "use strict";
+/* global listenWhileHidden, refresh, stopListening */
 
 const desk = document.getElementById("desk");
+/** @type {Start} */
 const start = JSON.parse(desk.dataset.start);
+/** @type {Draft} */
 const draft = start.draft ?? { version: start.version, choice: null, summary: "", remarks: [] };
-const summary = document.getElementById("summary");
+const summary = document.querySelector("#summary");
 const outcome = document.getElementById("outcome");
 const files = [...document.querySelectorAll(".files .file")];
 const LINE = "tr.kept, tr.added, tr.removed";
 
+/** @type {() => LiveState | null} */
 const liveState = () => JSON.parse(document.getElementById("state")?.dataset.state ?? "null");
+/** @param {HTMLDetailsElement} file */
 const pathOf = (file) => JSON.parse(file.dataset.path);
 
+/**
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {string} className
+ * @param {...(Node | string)} children
+ */
 function element(tag, className, ...children) {
   const made = Object.assign(document.createElement(tag), { className });
   made.append(...children);
   return made;
 }
 
+/**
+ * @param {string} tone
+ * @param {...(Node | string)} content
+ */
 function say(tone, ...content) {
   outcome.className = tone;
   outcome.replaceChildren(...content);
@@ -27,11 +42,17 @@ function say(tone, ...content) {
 
 // Saving
 
+/** @type {Promise<unknown>} */
 let requests = Promise.resolve();
-let saveTimer = null;
+/** @type {number | undefined} */
+let saveTimer;
 let isUnsaved = false;
 
 // Sends requests one after another, so that an older draft never overwrites a newer one.
+/**
+ * @param {string} path
+ * @param {unknown} value
+ */
 function post(path, value) {
   const body = JSON.stringify(value);
   const send = async () => {
@@ -45,9 +66,10 @@ function post(path, value) {
   return sent;
 }
 
+/** @param {unknown} error */
 function explain(error) {
-  const hasEnded = error instanceof TypeError;
-  return hasEnded ? "The command has ended. Run git quorum review again." : error.message;
+  if (error instanceof TypeError) return "The command has ended. Run git quorum review again.";
+  return error instanceof Error ? error.message : String(error);
 }
 
 async function save() {
@@ -72,21 +94,37 @@ function changed() {
 
 // Lines
 
+/** @param {HTMLTableRowElement} row */
 const isRemoved = (row) => row.classList.contains("removed");
+/** @param {HTMLTableRowElement} row */
 const numberOf = (row) => Number(row.cells[isRemoved(row) ? 0 : 1].textContent);
+/** @param {HTMLTableRowElement} row */
 const sourceOf = (row) => row.cells[2].textContent.slice(1);
+/** @param {HTMLDetailsElement} file */
 const rowsOf = (file) => [...file.querySelectorAll(LINE)];
 
+/**
+ * @param {HTMLDetailsElement} file
+ * @param {Lines} lines
+ */
 function rowsAt(file, lines) {
+  /** @param {number} number */
   const isInside = (number) => lines.first <= number && number <= lines.last;
   return rowsOf(file).filter((row) => isRemoved(row) === !!lines.are_removed && isInside(numberOf(row)));
 }
 
 // The rows from `anchor` to `cursor` are selected.
+/** @type {HTMLTableRowElement | null} */
 let anchor = null;
+/** @type {HTMLTableRowElement | null} */
 let cursor = null;
+/** @type {HTMLTableRowElement[]} */
 let selected = [];
 
+/**
+ * @param {HTMLTableRowElement} row
+ * @param {boolean} extend
+ */
 function select(row, extend) {
   const file = row.closest(".file");
   if (!extend || anchor?.closest(".file") !== file) anchor = row;
@@ -107,6 +145,7 @@ function remarkOnSelection() {
   const file = cursor.closest(".file");
   const kept = selected.filter((row) => !isRemoved(row));
   const rows = kept.length ? kept : selected;
+  /** @type {Remark} */
   const remark = { file: pathOf(file), words: "", source: sourceOf(rows[0]) };
   if (kept.length || file.closest("[data-whole]")) {
     remark.lines = { first: numberOf(rows[0]), last: numberOf(rows.at(-1)), are_removed: !kept.length };
@@ -117,6 +156,10 @@ function remarkOnSelection() {
   write(remark, rows.at(-1));
 }
 
+/**
+ * @param {Remark} remark
+ * @param {HTMLTableRowElement | null} row
+ */
 function write(remark, row) {
   draft.remarks.push(remark);
   const text = showRemark(remark, row);
@@ -124,6 +167,7 @@ function write(remark, row) {
   text.setSelectionRange(remark.words.length, remark.words.length);
 }
 
+/** @param {Remark} remark */
 function placeName({ lines }) {
   if (!lines) return "this file";
   const numbers = lines.first === lines.last ? `line ${lines.first}` : `lines ${lines.first}–${lines.last}`;
@@ -131,6 +175,10 @@ function placeName({ lines }) {
 }
 
 // Puts the editor of a remark below `row`, or else at the top of its file or of the patch.
+/**
+ * @param {Remark} remark
+ * @param {Element | null} row
+ */
 function showRemark(remark, row) {
   const file = files.find((it) => pathOf(it) === remark.file);
   const name = file ? placeName(remark) : `${remark.file}, ${placeName(remark)}`;
@@ -138,6 +186,7 @@ function showRemark(remark, row) {
   text.setAttribute("aria-label", `Remark on ${name}`);
   const remove = element("button", "", "Delete");
   const box = element("div", "draft", element("p", "meta", `Your remark on ${name}, not signed yet`, remove), text);
+  /** @type {HTMLElement} */
   let holder = box;
   if (row) {
     holder = element("tr", "said", Object.assign(element("td", "", box), { colSpan: 3 }));
@@ -170,8 +219,13 @@ function showRemark(remark, row) {
 }
 
 // A renewal can move lines, so a remark follows the nearest line with the same text.
+/**
+ * @param {Remark} remark
+ * @param {HTMLDetailsElement} file
+ */
 function followRenewal(remark, file) {
   const { lines } = remark;
+  /** @param {HTMLTableRowElement} row */
   const distance = (row) => Math.abs(numberOf(row) - lines.first);
   const same = rowsOf(file).filter((row) => isRemoved(row) === !!lines.are_removed && sourceOf(row) === remark.source);
   const [nearest] = same.sort((a, b) => distance(a) - distance(b));
@@ -197,14 +251,21 @@ function restoreDraft() {
 // Files
 
 const links = [...document.querySelectorAll(".tree a")];
+/** @param {HTMLDetailsElement} file */
 const linkOf = (file) => links[Number(file.id.slice("file-".length))];
+/** @param {HTMLDetailsElement} file */
 const markOf = (file) => file.querySelector(".read input");
 
+/** @param {HTMLDetailsElement} file */
 function showMark(file) {
   linkOf(file).classList.toggle("is-read", markOf(file).checked);
 }
 
 // Only this action folds a file. A saved mark does not, because any program can save one.
+/**
+ * @param {HTMLDetailsElement} file
+ * @param {boolean} isRead
+ */
 function mark(file, isRead) {
   markOf(file).checked = isRead;
   file.open = !isRead;
@@ -214,6 +275,7 @@ function mark(file, isRead) {
   post(`read/${markOf(file).dataset.digest}`, isRead).catch((error) => say("bad", explain(error)));
 }
 
+/** @param {Element} node */
 function isOnScreen(node) {
   const { top, bottom } = node.getBoundingClientRect();
   return bottom > 0 && top < innerHeight;
@@ -224,6 +286,7 @@ function presentFile() {
   return files.find((file) => file.getBoundingClientRect().bottom > 48) ?? files.at(-1);
 }
 
+/** @param {HTMLDetailsElement | undefined} file */
 function goToFile(file) {
   if (!file) return;
   const row = file.open && file.querySelector(LINE);
@@ -232,15 +295,20 @@ function goToFile(file) {
   file.scrollIntoView();
 }
 
+/** @param {number} step */
 function stepFile(step) {
   const present = presentFile();
   const isBelow = !cursor && present?.getBoundingClientRect().top > 48;
   goToFile(isBelow && step > 0 ? present : files[files.indexOf(present) + step]);
 }
 
+/**
+ * @param {number} step
+ * @param {boolean} extend
+ */
 function stepLine(step, extend) {
   const open = files.filter((it) => it.open && it.querySelector(LINE));
-  let row = null;
+  let row;
   if (cursor && isOnScreen(cursor) && open.includes(cursor.closest(".file"))) {
     const file = cursor.closest(".file");
     const rows = rowsOf(file);
@@ -274,17 +342,17 @@ function nextChange() {
 
 function showBar() {
   const count = finishedChanges().length;
-  const sign = document.getElementById("sign");
+  const sign = document.querySelector("#sign");
   sign.disabled = count === 0 || isAsking || isOver;
   sign.textContent = count > 1 ? `Confirm ${count} in terminal` : "Confirm in terminal";
   sign.title = count ? "" : "Choose a verdict first";
-  const next = document.getElementById("next");
+  const next = document.querySelector("#next");
   next.hidden = !nextChange() || isOver;
   next.href = nextChange()?.address ?? "";
   if (!start.change) return;
   for (const button of desk.querySelectorAll("[data-verdict]")) {
     const { verdict } = button.dataset;
-    button.setAttribute("aria-pressed", verdict === draft.choice);
+    button.setAttribute("aria-pressed", String(verdict === draft.choice));
     button.disabled = isAsking || isOver || (verdict === "approve" && !!liveState()?.revision);
   }
   const read = files.filter((file) => markOf(file).checked).length;
@@ -298,8 +366,9 @@ function showBar() {
   }
 }
 
+/** @param {string} choice */
 function choose(choice) {
-  if (desk.querySelector(`[data-verdict=${choice}]`).disabled) return;
+  if (desk.querySelector(`[data-verdict=${choice}]:disabled`)) return;
   draft.choice = draft.choice === choice ? null : choice;
   changed();
   const hasWords = draft.summary.trim() || draft.remarks.some((it) => it.words.trim());
@@ -307,6 +376,7 @@ function choose(choice) {
 }
 
 // What she types while the terminal asks would not be signed, so the editors rest meanwhile.
+/** @param {boolean} asking */
 function setAsking(asking) {
   isAsking = asking;
   for (const text of document.querySelectorAll("textarea")) text.readOnly = asking || isOver;
@@ -314,7 +384,7 @@ function setAsking(asking) {
 }
 
 async function sign() {
-  if (document.getElementById("sign").disabled) return;
+  if (document.querySelector("#sign").disabled) return;
   await save();
   if (isUnsaved) return;
   setAsking(true);
@@ -327,6 +397,7 @@ async function sign() {
   setAsking(false);
 }
 
+/** @param {Outcome} outcome */
 function showOutcome({ signed, message, handovers, is_last }) {
   if (signed.includes(start.change)) {
     Object.assign(draft, { choice: null, summary: "", remarks: [] });
@@ -350,6 +421,7 @@ function showOutcome({ signed, message, handovers, is_last }) {
 
 // News
 
+/** @type {Set<string> | null} */
 let announced = null;
 let hasSeenRevision = false;
 
@@ -365,6 +437,7 @@ function announce() {
       changed();
     }
   }
+  /** @type {{ id: string, title: string, heading: string, address?: string }[]} */
   const news = [
     ...state.waiting.map((it) => ({ ...it, heading: "A change waits for your review" })),
     ...state.bypasses.map((title) => ({ id: title, title, heading: "A protected ref has moved" })),
@@ -395,22 +468,29 @@ function offerNotifications() {
 let isPointerDown = false;
 let isDragging = false;
 
+/**
+ * @param {EventTarget} target
+ * @returns {HTMLTableRowElement | null}
+ */
+const lineAt = (target) => (target instanceof Element ? target.closest(`.files :is(${LINE})`) : null);
+
 addEventListener("pointerdown", ({ target, shiftKey, button }) => {
   isPointerDown = true;
-  const row = target.closest?.(`.files :is(${LINE})`);
-  isDragging = !!row && button === 0 && !isAsking && !isOver && (target.matches("th") || shiftKey);
+  const row = lineAt(target);
+  const isOnNumber = target instanceof Element && target.matches("th");
+  isDragging = !!row && button === 0 && !isAsking && !isOver && (isOnNumber || shiftKey);
   if (isDragging) select(row, shiftKey);
 });
 
 addEventListener("pointerover", ({ target }) => {
-  const row = isDragging && target.closest?.(LINE);
+  const row = isDragging && lineAt(target);
   if (row && row.closest(".file") === anchor.closest(".file")) select(row, true);
 });
 
 addEventListener("pointercancel", () => (isPointerDown = isDragging = false));
 
 addEventListener("pointerup", ({ target, button }) => {
-  const row = target.closest?.(`.files :is(${LINE})`);
+  const row = lineAt(target);
   const isClick = row && button === 0 && !isDragging && !isAsking && !isOver && getSelection().isCollapsed;
   if (isClick) select(row, false);
   // The editor gets the focus after the browser has handled the click.
@@ -419,21 +499,24 @@ addEventListener("pointerup", ({ target, button }) => {
 });
 
 document.addEventListener("click", ({ target }) => {
+  if (!(target instanceof HTMLElement)) return;
   const file = target.closest(".file");
   if (target.matches(".on-file") && !isAsking && !isOver) write({ file: pathOf(file), words: "" }, null);
-  if (target.matches(".read input")) mark(file, target.checked);
+  if (target.matches(".read input")) mark(file, markOf(file).checked);
   if (target.matches("[data-verdict]")) choose(target.dataset.verdict);
   if (target.matches("#sign")) sign();
-  if (target.matches("#help")) document.getElementById("keys").showModal();
-  if (target.matches("#keys")) target.close();
+  if (target.matches("#help")) document.querySelector("#keys").showModal();
+  if (target instanceof HTMLDialogElement) target.close();
 });
 
+/** @type {Record<string, () => unknown>} */
 const EVERYWHERE = {
   s: sign,
   "]": () => nextChange() && location.assign(nextChange().address),
-  "?": () => document.getElementById("keys").showModal(),
+  "?": () => document.querySelector("#keys").showModal(),
 };
 
+/** @type {Record<string, () => unknown>} */
 const ON_CHANGE = {
   j: () => stepLine(1, false),
   k: () => stepLine(-1, false),
@@ -456,7 +539,7 @@ const ON_CHANGE = {
 
 document.addEventListener("keydown", (event) => {
   const hasModifier = event.ctrlKey || event.metaKey;
-  if (event.target.matches("textarea")) {
+  if (event.target instanceof HTMLTextAreaElement) {
     if (event.key === "Escape" || (event.key === "Enter" && hasModifier)) event.target.blur();
     return;
   }

@@ -15,30 +15,42 @@ const ANY_QUOTED = String.raw`${DOUBLE_QUOTED}|'(?:[^'\\]|\\.)*'|\x60[^\x60]*\x6
 const SLASHES = String.raw`//.*|/\*.*?(?:\*/|$)`;
 
 // The ends of names, what a comment looks like, and what a string looks like.
+/**
+ * @param {RegExp} names The ends of the names of files.
+ * @param {string} comment
+ * @param {string} string
+ */
+function defineLanguage(names, comment, string) {
+  const word = String.raw`(?<![.\w])(?:(?<keyword>${KEYWORDS.join("|")})\b|(?<number>\d\w*))`;
+  return { names, token: new RegExp(`(?<comment>${comment})|(?<string>${string})|${word}`, "g") };
+}
+
 const LANGUAGES = [
-  [/\.(rs|c|h|cc|cpp|hpp|cs|java|kt|scala|swift|zig)$/, SLASHES, String.raw`${DOUBLE_QUOTED}|'(?:[^'\\]|\\.)'`],
-  [/\.([cm]?[jt]sx?|go|php|dart)$/, SLASHES, ANY_QUOTED],
-  [/\.(py|rb|sh|bash|zsh|toml|ya?ml|json)$/, String.raw`(?<!\S)#.*`, ANY_QUOTED],
-].map(([names, comment, string]) => ({
-  names,
-  token: new RegExp(
-    String.raw`(?<comment>${comment})|(?<string>${string})|(?<![.\w])(?:(?<keyword>${KEYWORDS.join("|")})\b|(?<number>\d\w*))`,
-    "g",
-  ),
-}));
+  defineLanguage(/\.(rs|c|h|cc|cpp|hpp|cs|java|kt|scala|swift|zig)$/, SLASHES, String.raw`${DOUBLE_QUOTED}|'(?:[^'\\]|\\.)'`),
+  defineLanguage(/\.([cm]?[jt]sx?|go|php|dart)$/, SLASHES, ANY_QUOTED),
+  defineLanguage(/\.(py|rb|sh|bash|zsh|toml|ya?ml|json)$/, String.raw`(?<!\S)#.*`, ANY_QUOTED),
+];
 
 // Longer files and lines stay plain, so that scrolling and typing stay fast.
 const MOST_LINES = 2000;
 const LONGEST_LINE = 400;
 
 // Returns the ranges of a line's tokens. Marks of changed words divide its text among several nodes.
+/**
+ * @param {Element} cell
+ * @param {RegExp} token
+ */
 function tokensOf(cell, token) {
   const nodes = [...cell.childNodes].slice(1).map((node) => node.firstChild ?? node);
   const text = nodes.map((node) => node.textContent).join("");
   if (text.length > LONGEST_LINE) return [];
+  /**
+   * @param {number} offset
+   * @returns {[Node, number]}
+   */
   const locate = (offset) => {
     let index = 0;
-    while (offset > nodes[index].length) offset -= nodes[index++].length;
+    while (offset > nodes[index].textContent.length) offset -= nodes[index++].textContent.length;
     return [nodes[index], offset];
   };
   return [...text.matchAll(token)].map((found) => {
@@ -49,12 +61,17 @@ function tokensOf(cell, token) {
   });
 }
 
+/** @type {Map<Element, ReturnType<typeof tokensOf>>} */
 const coloured = new Map();
 
+/**
+ * @param {Element} file
+ * @param {boolean} isNear
+ */
 function colour(file, isNear) {
   for (const { kind, range } of coloured.get(file) ?? []) CSS.highlights.get(kind).delete(range);
   coloured.delete(file);
-  const language = LANGUAGES.find(({ names }) => names.test(JSON.parse(file.dataset.path)));
+  const language = LANGUAGES.find(({ names }) => names.test(JSON.parse(file.getAttribute("data-path"))));
   const cells = isNear && language ? [...file.querySelectorAll(":is(.kept, .added, .removed) > td")] : [];
   if (cells.length === 0 || cells.length > MOST_LINES) return;
   coloured.set(file, cells.flatMap((cell) => tokensOf(cell, language.token)));
@@ -68,6 +85,6 @@ if (CSS.highlights) {
   });
   const watch = () => document.querySelectorAll(".files .file").forEach((file) => near.observe(file));
   document.addEventListener("refreshed", watch);
-  document.addEventListener("expanded", ({ target }) => colour(target, true));
+  document.addEventListener("expanded", ({ target }) => target instanceof Element && colour(target, true));
   watch();
 }

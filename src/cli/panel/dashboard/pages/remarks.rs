@@ -103,6 +103,10 @@ fn judgement(group: &[Repeated<'_, JudgementView>], change: &Change, place: &Pla
                 " " (ago(seconds(&judgement.time), place.now))
             }
             (row.body)
+            @if let Some(log) = &judgement.log {
+                @if let Some(excerpt) = &log.excerpt { (output(excerpt)) }
+                p.fact { (line(&log.way(&judgement.member))) }
+            }
             @for other in further_rows { (other.body) }
             @if !row.evidence.is_empty() {
                 details.evidence {
@@ -191,9 +195,10 @@ fn words(text: &str, change: &Change) -> Markup {
 fn at_place(remark: &Remark, is_blocking: bool, change: &Change) -> Markup {
     let name = html! { code { (line(&format!("{:#}", remark.place))) } };
     let annotation = change.annotations.iter().find(|it| it.remark == *remark);
-    // The patch may no longer have the line of an earlier version.
+    // The patch may no longer have the line of an earlier version, and a shortened one lacks old lines.
+    let is_removed = remark.place.lines.is_some_and(|it| it.are_removed);
     let source = annotation
-        .filter(|it| it.earlier_version.is_some())
+        .filter(|it| it.earlier_version.is_some() || is_removed)
         .and_then(|it| it.source.as_deref());
     html! {
         div.finding.blocking[is_blocking] {

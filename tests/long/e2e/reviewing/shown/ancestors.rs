@@ -17,9 +17,9 @@ use super::{added_words, seeds};
 /// Alice votes or is an approver, under both kinds of history.
 const TEAMS: [&str; 4] = [
     "bob alice --history merges",
-    "bob --approver alice --history merges",
+    "bob --approver alice --history merges --no-passphrase",
     "bob alice --history linear",
-    "bob --approver alice --history linear",
+    "bob --approver alice --history linear --no-passphrase",
 ];
 
 const ON_MAIN: &str = "git fetch -q && git checkout -q --detach origin/main";

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
+use testutils::fixtures::checks::try_to_pass_by_hand;
 use testutils::rng::Rng;
 use testutils::world::{Seat, Team, id};
 
@@ -170,7 +171,7 @@ impl Story {
         let [alice, bob] = self.seats();
         if self.has_check {
             for seat in [&alice, &bob] {
-                seat.run(&["check", change, "tests", "--pass", "-m", "Fine."]);
+                try_to_pass_by_hand(seat, change);
             }
         }
         for seat in [&bob, &alice].repeat(4) {

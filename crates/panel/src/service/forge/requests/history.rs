@@ -8,13 +8,14 @@ use git_quorum_audit::walk::{ReceiptCode, Walk, WalkCache};
 use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::Period;
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_core::ledger::{Receipt, RefProposal};
+use git_quorum_core::ledger::{CheckReport, Receipt, RefProposal};
 use git_quorum_forge::Request;
 use git_quorum_repository::repo::{Carried, ObjectKind, Objects, TreeFile};
 use git_quorum_repository::store::{
     Trust, brings_merge_commit, check_binding, describe_head, merged_onto, receipt_for,
 };
 use git_quorum_team::client::changes::hazards::guards::unsafe_forge_merges;
+use git_quorum_team::client::logs::FailureLog;
 use git_quorum_team::client::session::Session;
 use git_quorum_team::client::{Error, Result};
 
@@ -165,6 +166,10 @@ impl<'a> Branch<'a> {
 }
 
 impl History for Branch<'_> {
+    fn text_with_log(&self, report: &CheckReport) -> String {
+        FailureLog::text_of_report(&self.session.repo, report)
+    }
+
     fn position(&self, commit: Oid) -> Option<usize> {
         self.walk.position(commit)
     }

@@ -10,6 +10,7 @@ use git_quorum_core::ledger::RefProposal;
 use git_quorum_repository::backoff::time_left;
 use git_quorum_repository::store::charter_in_force;
 use git_quorum_team::client::changes::forge::attendance::Attendance;
+use git_quorum_team::client::logs::MaskedLog;
 use git_quorum_team::client::{Code, Error, Result};
 
 use super::attempts::Attempts;
@@ -33,6 +34,9 @@ const ANSWER_TIME: Duration = Duration::from_secs(60);
 
 /// What pull-request mode needs from a panel's clone.
 pub(crate) trait RequestClone {
+    /// Stores a log that a planned report names, so that it is sent with that report.
+    fn store_log(&self, _log: &MaskedLog) {}
+
     /// Lets the panel's gated repository follow the forge's branch.
     fn follow(&mut self, branch: &RefName, value: Oid) -> Result<()>;
 
@@ -408,6 +412,10 @@ impl RequestTracker {
         let Some(mut plan) = reconcile(&inputs) else {
             return Ok(());
         };
+        drop(histories);
+        for log in &plan.logs {
+            clone.store_log(log);
+        }
         if view.is_current {
             self.attempts.keep(&plan.actions);
         } else {

@@ -1,7 +1,9 @@
 //! The forge's CI as a check. Several stories are faults that other merge bots have had.
 
+use git_quorum_core::id::Digest;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{self, Failure, Pending, Success};
+use git_quorum_team::client::logs::log_line;
 
 use super::world;
 use crate::simulator::panel::minutes;
@@ -74,8 +76,9 @@ fn a_run_that_is_repeated_hours_later_is_noticed() {
     let report = world.tally().check_results(id).remove(0).entry;
     let dag = world.tally().dag();
     let statements = &dag.entry(dag.find(report).unwrap()).statements;
-    assert!(format!("{statements:?}").contains("error: it broke"));
-    assert!(!format!("{statements:?}").contains("git config"));
+    let signed = format!("{statements:?}");
+    assert!(signed.contains(&log_line(Digest::of(b"error: it broke"))));
+    assert!(!signed.contains("it broke"));
     world.run_for(minutes(180));
     world.site.run_ci(number, Success);
     world.wait();

@@ -9,7 +9,6 @@ mod large_files;
 mod staging;
 mod submodules;
 
-use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
@@ -64,13 +63,13 @@ struct Run<'a> {
 }
 
 impl Downloads {
-    /// Fetches what the prepared files of a commit lack, and writes them again into `parent`. Returns
+    /// Fetches what the prepared files of a commit lack, and lets `prepare` write them again. Returns
     /// the files, and why some are still missing. Ends early when `stop` is set.
     pub fn complete(
         &self,
         mut prepared: Prepared,
         commit: Oid,
-        parent: &Path,
+        mut prepare: impl FnMut() -> Result<Prepared, RepoError>,
         stop: &AtomicBool,
     ) -> Result<(Prepared, Option<NotFetched>), RepoError> {
         let mut run = Run {
@@ -85,7 +84,7 @@ impl Downloads {
             let lacking = prepared.lacking.clone();
             let failure = run.fetch(commit, &lacking).err();
             drop(prepared);
-            prepared = self.repo.objects()?.prepare(commit, parent)?;
+            prepared = prepare()?;
             if failure.is_some() || prepared.lacking == lacking {
                 let why = failure.unwrap_or_else(|| Obstacle::Damaged.into());
                 return Ok((prepared, Some(why)));

@@ -11,13 +11,17 @@ use git_quorum_repository::quote;
 
 use crate::client::session::service::CI_CHECK;
 
-/// Marks a pass, unless the charter names no command or `ran` is that command. `ran` has the
-/// program and its arguments, and is empty if nothing ran.
+/// Returns whether the charter names a command for a check, and `words` are not that command. They are
+/// a program and its arguments, or empty if nothing runs.
+pub fn replaces_command(charter: &Charter, check: &MemberName, words: &[OsString]) -> bool {
+    charter
+        .command_of(check)
+        .is_some_and(|line| !is_same_command(line, words))
+}
+
+/// Marks a pass for which `ran` has replaced the command of the charter.
 pub fn mark_if_by_hand(charter: &Charter, report: &mut CheckReport, ran: &[OsString]) {
-    let Some(line) = charter.command_of(&report.name) else {
-        return;
-    };
-    if !report.passed || is_same_command(line, ran) {
+    if !report.passed || !replaces_command(charter, &report.name, ran) {
         return;
     }
     let mark = EvidenceLine::ByHand.text();

@@ -1,7 +1,5 @@
 //! Reporting the result of a check, and running a check on the files of a proposal.
 
-use std::path::Path;
-
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{Digest, EntryId, Oid};
@@ -10,7 +8,7 @@ use git_quorum_repository::confine;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{
-    Ending, IsolatedCommand, Lacking, Prepared, Ran, Repo, RepoError, StartError,
+    Ending, IsolatedCommand, Lacking, Prepared, Ran, Repo, StartError,
 };
 use git_quorum_repository::wording::with_and;
 use serde_json::json;
@@ -193,40 +191,6 @@ pub fn check_may_report_anyway(writer: &Writer, report: &CheckReport) -> Result<
     writer.check_counts(Statement::Check(report.clone()))
 }
 
-/// Runs a command on the files of a proposal, away from every repository. `output` receives what
-/// the command prints.
-///
-/// # Errors
-/// If the files cannot be written, or the command cannot be started. Also if this clone lacks files
-/// of submodules or of Git LFS ([`Code::FilesMissing`]). Then nothing was checked.
-pub fn run_check(
-    session: &Session,
-    proposal: EntryId,
-    request: &IsolatedCommand,
-    output: &mut dyn FnMut(&[u8]),
-) -> Result<CheckOutcome> {
-    let prepared = prepare_check(session, proposal, &request.scratch)?;
-    session.check_bound(proposal)?;
-    check_whole(session, proposal, &prepared)?;
-    run_prepared(&prepared, request, output)
-}
-
-/// Writes the files of a proposal for [`run_prepared`], into a new directory in `parent`.
-/// Submodules and files of Git LFS are there too, as far as this clone has them.
-///
-/// # Errors
-/// If the files cannot be written, or are more than one check may write ([`RepoError::TooLarge`]).
-pub fn prepare_check(session: &Session, proposal: EntryId, parent: &Path) -> Result<Prepared> {
-    let commit = proposed_commit(session, proposal)?;
-    let prepared = session.loaded.objects().prepare(commit, parent);
-    let next = "run the check in a working tree of your own, and report how it ended with \
-                --pass or --fail";
-    prepared.map_err(|error| match error {
-        RepoError::TooLarge { .. } => Error::from(error).hint(next),
-        other => other.into(),
-    })
-}
-
 pub fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
     let change = session.loaded.tally.ref_change(proposal);
     change.and_then(|change| change.to).ok_or_else(|| {
@@ -302,15 +266,6 @@ fn fetch_steps(lacking: &Lacking, commit: Oid) -> String {
         steps.push(format!("git lfs fetch REMOTE {commit}"));
     }
     steps.join("; ")
-}
-
-/// Runs a command on files that [`prepare_check`] wrote. `output` receives what the command prints.
-pub fn run_prepared(
-    prepared: &Prepared,
-    request: &IsolatedCommand,
-    output: &mut dyn FnMut(&[u8]),
-) -> Result<CheckOutcome> {
-    outcome_of(request, prepared.run(request, output))
 }
 
 /// Says how a command ended, or why it did not start.

@@ -11,3 +11,4 @@ pub mod retry;
 pub(crate) mod test_edits;
 mod test_files;
 pub mod test_result;
+pub mod unusual_passes;

@@ -6,8 +6,8 @@ use std::fmt;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ProposalReport, Tally};
-use git_quorum_core::id::EntryId;
-use git_quorum_core::ledger::{Comment, Statement, limits};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{Comment, Statement};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Lacking, NotFetched, Obstacle};
 use serde_json::json;
@@ -16,7 +16,8 @@ use super::ci_cause::ci_cause;
 use crate::client::Code;
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::error::{Error, Result};
-use crate::client::excerpt::{clipped, start_of};
+use crate::client::excerpt::start_of;
+use crate::client::logs::log_line;
 use crate::client::session::writer::Writer;
 
 /// How the cause in a notice begins if the tester could not fetch the files.
@@ -59,12 +60,14 @@ impl FilesNotFetched {
     }
 }
 
-/// Attaches the end of a run's output, which has no secrets, to the error that the run has caused.
-pub(crate) fn with_output(error: Error, output: String) -> Error {
-    if output.is_empty() {
-        return error;
-    }
-    error.details(json!({ "output": output }))
+/// Attaches the masked end of a run's output, and the digest of its log, to the error that the run has
+/// caused.
+pub(crate) fn with_output(error: Error, output: &str, log: Digest) -> Error {
+    error.details(json!({ "output": output, "log": log }))
+}
+
+fn log_of(error: &Error) -> Option<Digest> {
+    error.details.as_ref()?.get("log")?.as_str()?.parse().ok()
 }
 
 pub(crate) fn output_of(error: &Error) -> Option<&str> {
@@ -73,11 +76,23 @@ pub(crate) fn output_of(error: &Error) -> Option<&str> {
 
 /// A possible cause of a failure that a change is not to blame for.
 #[derive(Debug, thiserror::Error)]
-#[error(
-    "The confinement may also be the cause, because it hides files outside the repository and the \
-     system. Commit what the command needs, or use quorum.runner in place of --confine."
-)]
-pub(crate) struct FailedInConfinement;
+pub(crate) enum FailedInConfinement {
+    #[error(
+        "The confinement may also be the cause, because it hides files outside the repository and \
+         the system. Commit what the command needs, set quorum.runner, or add --unconfined."
+    )]
+    HiddenFiles,
+    #[error(
+        "Until the change has its approvals, its tests cannot connect to the services of this machine."
+    )]
+    ClosedPorts,
+}
+
+impl FailedInConfinement {
+    pub fn behind(error: &Error) -> Option<&Self> {
+        error.source()?.downcast_ref()
+    }
+}
 
 /// Tells the author of a proposal, or those of all parts of a batch, that the member's run of a
 /// check had no result. Says the same only once. `error` is why there is no result.
@@ -119,20 +134,20 @@ pub fn no_result_notices(
     if let Some(cause) = FilesNotFetched::behind(error) {
         return notices_with_cause(tally, member, tested, check, &cause.to_string());
     }
-    let mut cause = match error.code {
-        _ if error
-            .source()
-            .is_some_and(|it| it.is::<FailedInConfinement>()) =>
-        {
+    let mut cause = match FailedInConfinement::behind(error) {
+        Some(FailedInConfinement::HiddenFiles) => {
             format!("it fails in confinement, which may hide a file. Or {branch} is red.")
         }
-        Code::CommandFailed if change.from.is_some() => format!(
+        Some(FailedInConfinement::ClosedPorts) => format!(
+            "it fails on {branch} too. Before the approvals, it cannot reach the tester's services."
+        ),
+        None if error.code == Code::CommandFailed && change.from.is_some() => format!(
             "it fails on {branch} too. Either {branch} is red, or this machine lacks a tool."
         ),
-        code => code.meaning().to_owned(),
+        None => error.code.meaning().to_owned(),
     };
-    if let Some(output) = output_of(error) {
-        cause = clipped(format!("{cause}\n{output}"), limits::TEXT_BYTES - REASON);
+    if let Some(log) = log_of(error) {
+        cause += &format!("\n{}", log_line(log));
     }
     notices_with_cause(tally, member, tested, check, &cause)
 }
@@ -162,7 +177,7 @@ pub fn notices_with_cause(
     notices
 }
 
-/// Compares the cause and the tested version of two notices. The output between them differs from
+/// Compares the cause and the tested version of two notices. The log between them differs from
 /// run to run.
 fn says_the_same(old: &str, new: &str) -> bool {
     old.lines().next() == new.lines().next() && old.lines().last() == new.lines().last()

@@ -150,8 +150,8 @@ pub fn inspect(objects: &Objects, from: Option<Oid>, to: Oid) -> Result<Inspecti
     })
 }
 
-/// Fails if the author's clone shows that a panel would leave a change to the owner, and that the
-/// author can cure it. Uses no network.
+/// Fails if the author's clone shows that a change would break other clones, and that the author
+/// can cure it. Uses no network.
 pub(crate) fn refuse_hazard(session: &Session, from: Option<Oid>, to: Oid) -> Result<()> {
     let inspection = inspect(session.loaded.objects(), from, to)?;
     if let Some(hazard) = inspection.hazards.first() {

@@ -12,6 +12,7 @@ use git_quorum_repository::wording::counted;
 
 use super::binaries::BinaryGuard;
 use super::guards::{Hazard, HazardKind, inspect};
+use crate::client::changes::checks::unusual_passes::unusual_passes;
 use crate::client::changes::proposing::borrowed::Borrowed;
 use crate::client::changes::reviewing::history::new_commits;
 use crate::client::changes::state::proposal::ProposalView;
@@ -37,7 +38,8 @@ impl Session {
         {
             return Ok(Vec::new());
         }
-        let mut warnings = Vec::from_iter(self.warning_on_dates(change.from, to)?);
+        let mut warnings = unusual_passes(&self.loaded.tally, change.change_id);
+        warnings.extend(self.warning_on_dates(change.from, to)?);
         let Some(from) = change.from else {
             return Ok(warnings);
         };

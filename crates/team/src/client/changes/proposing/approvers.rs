@@ -118,6 +118,25 @@ pub(crate) fn check_not_earlier_author(writer: &Writer, id: EntryId) -> Result<(
     Err(Error::new(Code::WouldNotCount, message).next(step))
 }
 
+/// Fails if a member's approval would let her own commit land without a second person, because another
+/// member has proposed it with further edits.
+pub(crate) fn check_not_own_commit(writer: &Writer, id: EntryId) -> Result<()> {
+    let session = writer.session();
+    let member = writer.member();
+    if !leaves_out_authors(session.charter()?.1) || is_required(&session.loaded.tally, id, member) {
+        return Ok(());
+    }
+    let Some(sentence) = session.own_commit_in(id, member)? else {
+        return Ok(());
+    };
+    let hint = "leave it to the others; if they are all authors too, add --anyway";
+    Err(Error::new(
+        Code::NotConfirmed,
+        format!("{sentence} Nothing was signed."),
+    )
+    .hint(hint))
+}
+
 /// A quorum never leaves out earlier authors.
 fn leaves_out_authors(charter: &Charter) -> bool {
     let threshold = charter.approval_of_changes();

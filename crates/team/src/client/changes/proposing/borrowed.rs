@@ -19,8 +19,10 @@ pub(crate) struct Borrowed {
     source_value: Oid,
     /// How many of them that branch has.
     count_in_source: usize,
-    /// Whether the change has commits of its own too.
-    has_own_commits: bool,
+    /// How many commits of its own the change has.
+    own: usize,
+    /// How many of those are merges.
+    own_merges: usize,
 }
 
 impl Borrowed {
@@ -36,34 +38,47 @@ impl Borrowed {
         }
         let mut others = session.protected_branches()?;
         others.remove(target);
-        let count_without = |values: &BTreeSet<Oid>| {
+        let commits_without = |values: &BTreeSet<Oid>| {
             let excluded = Vec::from_iter(old.iter().chain(values).copied());
-            let commits = session.repo.commits_between(&excluded, tip);
-            commits.map(|it| it.len())
+            session.repo.commits_between(&excluded, tip)
         };
-        let all = count_without(&BTreeSet::new())?;
-        let own = count_without(&others.values().copied().collect())?;
-        if own == all {
+        let all = commits_without(&BTreeSet::new())?.len();
+        let own = commits_without(&others.values().copied().collect())?;
+        if own.len() == all {
             return Ok(None);
+        }
+        let mut own_merges = 0;
+        for &commit in &own {
+            own_merges += usize::from(session.loaded.objects().parents(commit)?.len() > 1);
         }
         let mut found = Vec::new();
         for (source, source_value) in others {
             found.push(Self {
                 target: target.clone(),
-                count: all - own,
+                count: all - own.len(),
                 source,
                 source_value,
-                count_in_source: all - count_without(&BTreeSet::from([source_value]))?,
-                has_own_commits: own > 0,
+                count_in_source: all - commits_without(&BTreeSet::from([source_value]))?.len(),
+                own: own.len(),
+                own_merges,
             });
         }
         Ok(found.into_iter().max_by_key(|it| it.count_in_source))
     }
 
+    pub fn has_own_commits(&self) -> bool {
+        self.own > 0
+    }
+
+    /// Returns whether the change adds nothing but merges to the commits of protected branches.
+    pub fn is_plain_merge(&self) -> bool {
+        self.own == self.own_merges
+    }
+
     /// Returns the error for an author who has not asked for these commits. `from` is the value of
     /// the target, and `consent` has the options with which she can ask.
     pub fn refusal(&self, from: Oid, tip: Oid, consent: &str) -> Error {
-        let picked = if self.has_own_commits {
+        let picked = if self.has_own_commits() {
             format!("--no-merges {}..{tip}", self.source_value)
         } else {
             tip.to_string()

@@ -4,19 +4,12 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Keeper;
 
 use super::branch::Branch;
-use super::proposed_value::Prepared;
 use super::squash::Squash;
-use crate::client::changes::hazards::guards::refuse_hazard;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Result, Session};
 
 /// The provided methods are the lenient ones.
 pub(super) trait Manners {
-    /// May refuse a change that a guard would hold.
-    fn check_guards(&self, _: &Session, _: &Prepared) -> Result<()> {
-        Ok(())
-    }
-
     /// Returns whether a change must be proposed again, so that its author hears that it is
     /// built on an old version of a change that has landed.
     fn needs_rebase(&self, _: &Session, _: &ProposalView, _tip: Oid) -> Result<bool> {
@@ -49,19 +42,6 @@ impl Manners for Lenient {}
 struct Strict;
 
 impl Manners for Strict {
-    fn check_guards(&self, session: &Session, prepared: &Prepared) -> Result<()> {
-        match prepared {
-            Prepared::Ready(ready) => match ready.wanted.to {
-                Some(to) => refuse_hazard(session, ready.wanted.from, to),
-                None => Ok(()),
-            },
-            Prepared::Waits { commit, lower } => {
-                refuse_hazard(session, Some(lower.commit), *commit)
-            }
-            Prepared::Open(_) => Ok(()),
-        }
-    }
-
     /// A rejected change may be built on another one whose revision has landed, and that may have
     /// fixed the finding.
     fn needs_rebase(&self, session: &Session, view: &ProposalView, tip: Oid) -> Result<bool> {

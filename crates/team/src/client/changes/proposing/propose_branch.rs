@@ -231,6 +231,8 @@ impl Planned {
                 options: ProposeOptions {
                     asks_owner: self.top.options.asks_owner,
                     revives: self.top.options.revives,
+                    squashes: self.top.options.squashes,
+                    allows_credentials: self.top.options.allows_credentials,
                     merges_if_moved: true,
                     is_lower_level: true,
                     ..ProposeOptions::default()

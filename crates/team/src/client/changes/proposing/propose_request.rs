@@ -79,6 +79,10 @@ pub struct ProposeOptions {
     /// Whether to propose the commits as they are, and at once. They do not become one commit, and
     /// do not wait for an open proposal that they are built on.
     pub keep_commits: bool,
+    /// Whether the one commit may also replace merged history, such as that of an upstream project.
+    pub squashes: bool,
+    /// Whether to upload commits that add a credential of a known format.
+    pub allows_credentials: bool,
     /// Whether the proposer approves with an override. Its reason is the description, or the title.
     pub overrides: bool,
     /// Whether to propose a link that leaves the repository, or a submodule that other clones cannot

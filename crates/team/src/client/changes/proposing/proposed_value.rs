@@ -15,8 +15,11 @@ use super::branch::Branch;
 use super::draft::{Wanted, append_revision, approval, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
 use super::footing::{Footing, Unsigned, start_on};
+use super::landed_start::check_starts_at_landed;
 use super::needed_rebase::{check_not_swallowed, is_swallowed};
+use super::new_credentials::{refuse_credentials_in_files, refuse_credentials_in_upload};
 use super::old_base::old_bases;
+use super::other_history::check_has_no_other_history;
 use super::own_hooks;
 use super::own_merge::Merger;
 use super::propose_request::Target;
@@ -74,6 +77,22 @@ pub(super) enum Prepared {
     },
 }
 
+impl Prepared {
+    fn refuse_new_credentials(&self, writer: &Writer) -> Result<()> {
+        let session = writer.session();
+        match self {
+            Self::Ready(ready) if find_existing(writer, &ready.wanted).is_none() => {
+                refuse_credentials_in_upload(session, &ready.wanted, ready.is_squash())
+            }
+            // Its commits are made when it is due. Its author may be gone then, so she hears this now.
+            Self::Waits { commit, lower } => {
+                refuse_credentials_in_files(session, lower.commit, *commit)
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
 /// A proposal that can be signed.
 pub(super) struct Ready {
     pub wanted: Wanted,
@@ -95,13 +114,17 @@ impl Order<'_> {
     pub fn prepare(&self, writer: &Writer) -> Result<Prepared> {
         let (base, from) = expected_value(writer, &self.intent.name)?;
         let latest = NextMove { base, from };
-        match self.prepare_on(writer, latest) {
+        let prepared = match self.prepare_on(writer, latest) {
             Err(conflict) if conflict.code == Code::MergeConflict && self.joins_queue => {
                 let ready = self.prepare_for_queue(writer, latest)?;
-                ready.map(Prepared::Ready).ok_or(conflict)
+                ready.map(Prepared::Ready).ok_or(conflict)?
             }
-            prepared => prepared,
+            prepared => prepared?,
+        };
+        if !self.intent.allows_credentials {
+            prepared.refuse_new_credentials(writer)?;
         }
+        Ok(prepared)
     }
 
     /// Makes the commit on an earlier decision, where the panel finds it and gives it a place in
@@ -190,6 +213,9 @@ impl Order<'_> {
         if from == ready.wanted.to {
             return Err(has_value(session, name, from)?);
         }
+        if !self.keep_commits && moved.is_none() && find_existing(writer, &ready.wanted).is_none() {
+            check_starts_at_landed(session, &ready.wanted)?;
+        }
         check_file_sizes(session, ready.wanted.from, ready.wanted.to)?;
         refuse_skipped_ci(session, &ready.wanted)?;
         Ok(Prepared::Ready(Box::new(ready)))
@@ -251,8 +277,7 @@ impl Order<'_> {
     ) -> Result<Option<Prepared>> {
         let (session, intent) = (writer.session(), self.intent);
         let period = session.loaded.tally.period(&intent.name);
-        let is_linear = session.charter()?.1.policy().history == History::Linear;
-        let mut squashes = (is_linear || period.is_some()) && !self.keep_commits;
+        let mut squashes = self.squashes(session, from, commit)?;
         let mut commits = Branch::read(session, &intent.name, (from, commit), squashes)?;
         if let Some(unsigned) = self.rests_on {
             commits.rest_on(session, unsigned.level.commit)?;
@@ -317,6 +342,12 @@ impl Order<'_> {
             parent = footing.start;
             squashes |= !footing.keeps_commits;
         }
+        if intent.squashes && !squashes {
+            let message =
+                "--squash needs linear history, and this charter lands commits as they are.";
+            let hint = "leave out --squash, and fold your commits with `git rebase -i`";
+            return Err(Error::new(Code::Usage, message).hint(hint));
+        }
         ready.wanted.from = Some(parent);
         let mut old = vec![from];
         old.extend(branch.landed.iter().chain(&lower).map(|it| it.commit));
@@ -335,15 +366,15 @@ impl Order<'_> {
             None => false,
         };
         if let Some(borrowed) = borrowed
-            && (has_moved || needs_squash)
-            && !self.asks_for_merge()
+            && !intent.squashes
         {
-            let consent = match (needs_squash && period.is_none(), has_moved) {
-                (true, true) => "--merge --keep-commits",
-                (true, false) => "--keep-commits",
-                (false, _) => "--merge",
-            };
-            return Err(borrowed.refusal(from, commit, consent));
+            if needs_squash && period.is_none() && !borrowed.is_plain_merge() {
+                let consent = format!("{}, or --squash for one commit", keeping(has_moved));
+                return Err(borrowed.refusal(from, commit, &consent));
+            }
+            if (has_moved || needs_squash) && !self.asks_for_merge() {
+                return Err(borrowed.refusal(from, commit, "--merge"));
+            }
         }
         let merger = self.merger(writer);
         if let Some(lower) = lower {
@@ -356,6 +387,9 @@ impl Order<'_> {
             let Some(footing) = footing else {
                 return Ok(Some(Prepared::Waits { commit, lower }));
             };
+            if needs_squash && !intent.squashes {
+                check_has_no_other_history(session, &intent.name, &branch, keeping(has_moved))?;
+            }
             return match stack_into(ready, &merger, squash.as_ref(), &branch, &footing) {
                 Err(error) if self.rests_on.is_none() => Err(footing.explain(error)),
                 result => result.map(|()| None),
@@ -367,6 +401,9 @@ impl Order<'_> {
             self.check_merge(&merger, &branch, from, squashes)?;
         }
         if let Some(squash) = squash {
+            if needs_squash && !intent.squashes {
+                check_has_no_other_history(session, &intent.name, &branch, keeping(has_moved))?;
+            }
             squash_into(ready, &merger, &squash, &branch, parent)?;
             self.inherit_sources(session, &branch, ready)?;
             return Ok(None);
@@ -386,6 +423,25 @@ impl Order<'_> {
             ready.notes.push(Note::MergedForFirstParent(to));
         }
         Ok(None)
+    }
+
+    /// Returns whether the commits that `from` lacks become one.
+    fn squashes(&self, session: &Session, from: Oid, commit: Oid) -> Result<bool> {
+        let name = &self.intent.name;
+        if self.keep_commits {
+            return Ok(false);
+        }
+        if session.loaded.tally.period(name).is_some() {
+            return Ok(true);
+        }
+        if session.charter()?.1.policy().history != History::Linear {
+            return Ok(false);
+        }
+        // After a squash, the next merge of the same two branches would conflict with this one.
+        let merges_protected = Borrowed::find(session, name, &[from], commit)?.is_some_and(|it| {
+            it.is_plain_merge() && (it.has_own_commits() || self.asks_for_merge())
+        });
+        Ok(self.intent.squashes || !merges_protected)
     }
 
     /// Fails if a merge of the branch with `from` would lose edits, or undo an amendment.
@@ -510,6 +566,15 @@ impl Order<'_> {
     }
 }
 
+/// Returns the options with which an author keeps her commits.
+fn keeping(has_moved: bool) -> &'static str {
+    if has_moved {
+        "--merge --keep-commits"
+    } else {
+        "--keep-commits"
+    }
+}
+
 /// Puts a commit into `ready` that has the author's own edits on top of the lower change.
 fn stack_into(
     ready: &mut Ready,
@@ -555,13 +620,6 @@ fn squash_into(
         .keeps_subject(squash, &ready.wanted.title);
     if keeps_subject && squash.is_needless()? {
         return Ok(());
-    }
-    if let Some(upstream) = squash.upstream(name)? {
-        // The next pull from there would conflict with its own work, or delete her edits.
-        let message =
-            format!("The branch has commits of {upstream}, which must not become one commit.");
-        let next = "run the same command with --keep-commits";
-        return Err(Error::new(Code::BadInput, message).hint(next));
     }
     if !objects.is_ancestor(from, tip)? && !session.repo.have_common_history(from, tip)? {
         return Err(not_descendant(session, name, from, tip)?);
@@ -709,6 +767,11 @@ fn has_value(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Er
 }
 
 impl Ready {
+    /// Returns whether the proposed commit was made of the author's commits.
+    pub fn is_squash(&self) -> bool {
+        self.commit.is_some_and(|it| self.sources.contains(&it))
+    }
+
     /// Records which commits of the author the proposed one stands for, and which the lower change.
     pub fn record_sources(&self, session: &Session) -> Result<()> {
         // Files recognise only an open change. If that is revised, its commits must not become hers.

@@ -45,6 +45,8 @@ impl Replaced {
             withdraws: withdraws.then_some(self.id),
             revises: BTreeSet::from([session.change_id(self.id)]),
             revives: false,
+            squashes: false,
+            allows_credentials: false,
         })
     }
 

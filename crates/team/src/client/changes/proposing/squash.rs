@@ -2,7 +2,7 @@
 //!
 //! The commit depends on no clock and no setting, so the same command makes the same commit.
 
-use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::limits;
 use git_quorum_repository::repo::objects::history::CommitText;
@@ -94,27 +94,6 @@ impl<'a> Squash<'a> {
         let mut co_authors = people.split_off(people.len().min(1));
         co_authors.retain(|person| is_well_formed(&format!("{person} 0 +0000")));
         compose(subject, description, &messages, &co_authors)
-    }
-
-    /// Returns whose commits the branch has merged, if later merges of theirs need those commits.
-    pub fn upstream(&self, protected: &RefName) -> Result<Option<String>> {
-        let (repo, objects) = (&self.session.repo, self.session.loaded.objects());
-        if self
-            .commits
-            .iter()
-            .any(|it| it.message.contains("\ngit-subtree-dir: "))
-        {
-            return Ok(Some("git subtree".to_owned()));
-        }
-        for &commit in &self.branch.commits {
-            if let [_, merged] = *objects.parents(commit)?
-                && self.branch.commits.contains(&merged)
-                && let Some(name) = repo.main_line_with(merged, protected.short())?
-            {
-                return Ok(Some(name));
-            }
-        }
-        Ok(None)
     }
 
     /// Returns whether the tip can be proposed as it is.

@@ -72,6 +72,12 @@ pub(crate) struct Intent {
     /// Whether she wants the commits of abandoned changes too.
     #[serde(default)]
     pub revives: bool,
+    /// Whether she wants one commit also of the history that she has merged.
+    #[serde(default)]
+    pub squashes: bool,
+    /// Whether she insists on commits that add a credential.
+    #[serde(default)]
+    pub allows_credentials: bool,
 }
 
 /// A change that is built on an open one, and that is not in the ledger.

@@ -9,6 +9,7 @@ use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::limits::STACK_DEPTH;
 use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::Repo;
 
 use super::approvers::check_can_be_approved;
@@ -24,6 +25,7 @@ use super::proposed_value::{
 use super::replaced::{check_differs, continuing_version, find_replaced};
 use super::stack_files::{Intent, Lower, Stage, stacked_id};
 use super::stacking::{check_words, close, find_own, propose_stacked, stack};
+use crate::client::changes::hazards::guards::refuse_hazard;
 use crate::client::changes::reviewing::overruling::check_may_override;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::unreviewed::check_may_add_proposal;
@@ -143,6 +145,8 @@ impl Submission {
         if is_outdated {
             return Ok(None);
         }
+        let levels = self.lower.iter().chain([&self.top]);
+        writer.announce(levels.flat_map(Staged::announcement).collect());
         let mut lower_revisions = Vec::new();
         for staged in self.lower {
             let old = staged.level.replaces.first().copied();
@@ -221,7 +225,7 @@ impl Resolved {
                 replaces.push(session.change_id(replaced.id));
                 replaced_version = Some(replaced.id);
                 inherited = Some(replaced.intent(session)?);
-                keep_commits |= replaced.kept_commits(session);
+                keep_commits |= replaced.kept_commits(session) && !options.squashes;
                 merges_if_moved = !replaced.change.rewrite;
             }
         }
@@ -315,7 +319,7 @@ impl Resolved {
             Prepared::Open(_) => {}
         }
         if !options.asks_owner && !options.overrides {
-            session.manners()?.check_guards(session, &prepared)?;
+            check_guards(session, &prepared)?;
         }
         Ok(Staged {
             level: self,
@@ -337,6 +341,22 @@ impl Resolved {
 }
 
 impl Staged {
+    /// Returns what a person reads about this level before she types her passphrase.
+    fn announcement(&self) -> Vec<String> {
+        let intent = &self.level.intent;
+        let title = Untrusted(&intent.title).quoted();
+        let mut lines = vec![format!("proposes {title} for {}", intent.name)];
+        for replaced in &self.level.replaces {
+            lines.push(format!("    in place of {}", replaced.short()));
+        }
+        if intent.overrides {
+            lines.push("    and overrides the quorum".to_owned());
+        } else if intent.approve {
+            lines.push("    and approves it, if the rules count an author's approval".to_owned());
+        }
+        lines
+    }
+
     /// Signs or stacks the level. `revisions` has the levels below it, as pairs of old and new ids.
     fn sign(self, writer: &mut Writer, revisions: &[(EntryId, EntryId)]) -> Result<Submitted> {
         let Self { level, prepared } = self;
@@ -466,6 +486,8 @@ fn intent_of(
         title,
         revises: inherited.chain(options.revises).collect(),
         revives: options.revives,
+        squashes: options.squashes,
+        allows_credentials: options.allows_credentials,
         because,
         approve: request.approve,
         overrides: options.overrides,
@@ -517,4 +539,16 @@ fn answers_to_cite(session: &Session, questions: &[String]) -> Result<Vec<EntryI
         answers.insert(answer);
     }
     Ok(answers.into_iter().collect())
+}
+
+/// Refuses a change that would break other clones.
+fn check_guards(session: &Session, prepared: &Prepared) -> Result<()> {
+    match prepared {
+        Prepared::Ready(ready) => match ready.wanted.to {
+            Some(to) => refuse_hazard(session, ready.wanted.from, to),
+            None => Ok(()),
+        },
+        Prepared::Waits { commit, lower } => refuse_hazard(session, Some(lower.commit), *commit),
+        Prepared::Open(_) => Ok(()),
+    }
 }

@@ -27,10 +27,12 @@ use super::shown_commits::last_read;
 use super::shown_rejections::ShownRejections;
 use super::unchecked::Unchecked;
 use crate::client::answer::Answer;
+use crate::client::changes::checks::earlier_failures::earlier_failures;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::{Blocker, Duty};
 use crate::client::changes::state::versions::{commented_before, judged_before, replaced_changes};
 use crate::client::list::{Bounded, SHOWN};
+use crate::client::logs::{LogName, fetch_logs};
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
 
@@ -389,6 +391,11 @@ fn read_commits(
     let span = span_of(session, &first)?;
     material.history_only = history_only(session, span, approved, reader.extent.history())?;
     if proposal.is_under_way() || proposal.state.is_lost() {
+        let failures = earlier_failures(&session.loaded.tally, first.id);
+        let logs = failures
+            .iter()
+            .filter_map(|it| LogName::in_report(it.report));
+        fetch_logs(&session.repo, logs);
         material.add_facts(session, first.id);
         let unchecked = material.facts.unchecked.sentences();
         material.warnings.extend_from_slice(unchecked);

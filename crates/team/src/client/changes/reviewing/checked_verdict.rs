@@ -1,5 +1,6 @@
 //! Checks a verdict on a proposal before `whole_review` signs it.
 
+use git_quorum_audit::people_changes::consenting;
 use git_quorum_audit::second_person::is_consent;
 use git_quorum_core::charter::ProposedCharter;
 use git_quorum_core::consensus::{ConditionKind, Draft, State, Tally, parents_for};
@@ -7,11 +8,14 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Statement, Verdict};
 
 use super::last_word::check_may_still_count;
+use super::only_approver::confirm_without_her;
 use super::overruling::{ReviewOptions, amendments};
 use super::show::charter_difference;
 use super::shown_rejections::ShownRejections;
 use super::withdrawn::check_not_withdrawn;
-use crate::client::changes::proposing::approvers::check_not_earlier_author;
+use crate::client::changes::proposing::approvers::{
+    check_not_earlier_author, check_not_own_commit,
+};
 use crate::client::changes::state::stacks::{waits_for_lower, withdrawn_below};
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
@@ -21,7 +25,7 @@ use crate::client::{Code, NextStep};
 pub(super) struct CheckedVerdict {
     pub review: Review,
     /// The review and its amendments. Empty if the member has signed them before.
-    statements: Vec<Statement>,
+    pub statements: Vec<Statement>,
 }
 
 impl CheckedVerdict {
@@ -38,6 +42,9 @@ impl CheckedVerdict {
             check_may_still_count(writer, id, None)?;
             if !options.overrides {
                 check_not_earlier_author(writer, id)?;
+            }
+            if !options.overrides && !options.anyway {
+                check_not_own_commit(writer, id)?;
             }
             statements = amendments(writer, &review, options)?;
             let session = writer.session();
@@ -69,6 +76,21 @@ impl CheckedVerdict {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Asks for what only a person may approve.
+    pub fn confirm(&self, writer: &Writer) -> Result<()> {
+        let tally = &writer.session().loaded.tally;
+        let id = self.review.proposal;
+        if self.review.verdict == Verdict::Approve
+            && !self.statements.is_empty()
+            && tally.charter_change(id).is_some()
+            && !tally.is_decided(id)
+            && let Some(next) = tally.dag().charter(id)
+        {
+            return confirm_without_her(writer, &next.charter, &consenting(tally, id));
+        }
+        Ok(())
     }
 
     pub fn append(&self, writer: &mut Writer) -> Result<()> {

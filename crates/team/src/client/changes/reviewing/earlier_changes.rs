@@ -6,6 +6,7 @@ use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Entry, Verdict};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
@@ -20,8 +21,8 @@ use crate::client::changes::messages::notices::standing_comments;
 use crate::client::changes::state::versions::replaced_changes;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::list::Bounded;
-use crate::client::note::Note;
 use crate::client::session::Session;
+use crate::client::{Code, Error, Result};
 
 /// Another proposal whose discussion a reviewer should know.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -199,25 +200,36 @@ fn approved_later(
         .find(|it| tally.opinion(member, *it) == Some(Verdict::Approve))
 }
 
-/// Warns a member who has approved a change, and was not shown another rejection that applies to it.
-pub fn note_on_unseen_rejection(
+/// Fails if a member is about to approve a change, and was not shown a rejection that applies to it.
+pub fn check_rejections_were_shown(
     session: &Session,
     id: EntryId,
     member: &MemberName,
-) -> Option<Note> {
+) -> Result<()> {
     let tally = &session.loaded.tally;
+    if tally
+        .proposal(tally.first_version(id))
+        .is_some_and(|it| it.proposer == *member)
+    {
+        return Ok(());
+    }
     let shown = ShownRejections::to(member, &session.repo).with(tally, id);
     let rejections = RejectionSearch::new(tally, session.loaded.objects()).applying(id);
-    let unseen = rejections.into_iter().find(|it| {
+    let Some(unseen) = rejections.into_iter().find(|it| {
         let is_answer = it.link == Link::Replaced && it.signed.entry.member == *member;
-        !is_answer && !shown.contains(&it.signed.entry.id)
-    })?;
-    Some(Note::ToDo(format!(
-        "You approved without seeing that {} rejected {}, which applies to this change. Read it \
-         with `git quorum show {}`, and reject the change if it still holds. It begins:\n{}",
+        let is_settled = approved_later(tally, it, tally.first_version(id)).is_some();
+        !is_answer && !is_settled && !shown.contains(&it.signed.entry.id)
+    }) else {
+        return Ok(());
+    };
+    let message = format!(
+        "Nothing was signed, because you have not seen that {} rejected {}, which applies to this \
+         change. The rejection begins:\n{}",
         unseen.signed.entry.member,
         unseen.change_id.short(),
-        session.change_id(id).short(),
         Untrusted(&start_of(&unseen.signed.review.text, REASON)).last_field()
-    )))
+    );
+    let show = format!("git quorum show {}", session.change_id(id).short());
+    Err(Error::new(Code::NotSeen, message)
+        .hint(Hint::after("read it, and then approve again", show)))
 }

@@ -22,6 +22,7 @@ use crate::client::Result;
 use crate::client::changes::checks::earlier_failures::{EarlierFailure, earlier_failures};
 use crate::client::changes::checks::test_edits::test_edits;
 use crate::client::excerpt::{REASON, start_of};
+use crate::client::logs::FailureLog;
 use crate::client::session::Session;
 
 /// How many bytes of a patch are searched for removed lines.
@@ -91,7 +92,8 @@ impl Facts {
             to: change.to,
         };
         let mut facts = Self::of_files(session, span);
-        facts.earlier_failures = failures.iter().map(failure_text).collect();
+        facts.earlier_failures =
+            Vec::from_iter(failures.iter().map(|it| failure_text(session, it)));
         facts.swallowed_edits = facts.unchecked.or_empty(
             "whether it undoes edits of open changes",
             swallowed_edits(session, id),
@@ -128,8 +130,9 @@ impl Facts {
     }
 }
 
-fn failure_text(failure: &EarlierFailure<'_>) -> String {
-    format!("The check {failure}: {}", failure.report.text.trim_end())
+fn failure_text(session: &Session, failure: &EarlierFailure<'_>) -> String {
+    let text = FailureLog::text_of_report(&session.repo, failure.report);
+    format!("The check {failure}: {}", text.trim_end())
 }
 
 /// Returns the lines that have landed since the version `old`, and that the version `new` removes.

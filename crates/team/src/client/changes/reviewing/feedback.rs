@@ -27,11 +27,15 @@ use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::progress::Complaint;
 use crate::client::changes::state::versions::{replaced_changes, successor};
 use crate::client::list::Bounded;
+use crate::client::logs::{FailureLog, LogName};
 use crate::client::session::Session;
 use crate::client::session::memo::Memo;
 
 /// After how many bytes of text an output lists no further entry. The next wait shows the rest.
 const OUTPUT_BYTES: usize = 24_000;
+
+/// How many lines of a range are quoted.
+const QUOTED_LINES: usize = 10;
 
 /// What others have written about a member's changes.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
@@ -76,8 +80,11 @@ pub struct Message {
     /// The starts of the next lines of a range, up to nine. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub further_lines: Vec<String>,
-    /// The words, uncut.
+    /// The words, uncut, followed by the excerpt of the log.
     pub text: String,
+    /// The log of the command that has failed before a review. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log: Option<FailureLog>,
     /// Whether this clone shows it to the author for the first time.
     pub is_new: bool,
 }
@@ -211,13 +218,20 @@ fn due_messages(
         if entry.member == *author {
             replies.extend(dag.find(entry.id));
         } else if !only_marks_findings(&comment.text) {
-            texts.push((entry, comment.proposal, None, &comment.text));
+            texts.push((entry, comment.proposal, None, &comment.text, None));
         }
     }
     for signed in reviews_of_version(tally, change) {
         let SignedReview { entry, review } = signed;
         if entry.member != *author && is_for_author(session, signed)? {
-            texts.push((entry, review.proposal, Some(review.verdict), &review.text));
+            let log = LogName::in_review(review);
+            texts.push((
+                entry,
+                review.proposal,
+                Some(review.verdict),
+                &review.text,
+                log,
+            ));
         }
     }
     if texts.is_empty() {
@@ -230,7 +244,7 @@ fn due_messages(
             || said.is_some_and(|said| replies.iter().any(|reply| dag.reaches(said, *reply)))
     };
     let mut messages = Vec::new();
-    for (entry, proposal, verdict, text) in texts {
+    for (entry, proposal, verdict, text, log_name) in texts {
         let is_new = !shown.contains(&key_of(change, entry.id));
         let is_taken_back =
             verdict.is_some() && session.last_review(proposal, &entry.member) != Some(entry.id);
@@ -241,21 +255,22 @@ fn due_messages(
             Some(remark) => (Some(remark.place), remark.words),
             None => (None, text.clone()),
         };
+        let log = log_name.map(|it| FailureLog::fetch(&session.repo, it));
+        let mut lines = match &place {
+            Some(place) => session.lines_at(proposal, place, QUOTED_LINES).into_iter(),
+            None => Vec::new().into_iter(),
+        };
         messages.push(Message {
             change_id: change,
             replaced_by,
             entry: entry.id,
             member: entry.member.clone(),
             verdict,
-            source: place
-                .as_ref()
-                .and_then(|it| session.source_at(proposal, it)),
-            further_lines: match &place {
-                Some(place) => session.further_lines_at(proposal, place),
-                None => Vec::new(),
-            },
+            source: lines.next(),
+            further_lines: lines.collect(),
             place,
-            text: words,
+            text: FailureLog::after_text(log.as_ref(), &words),
+            log,
             is_new,
         });
     }
@@ -271,7 +286,8 @@ fn only_marks_findings(text: &str) -> bool {
 /// was checked, and a panel tracks the findings of its reviewer programs by itself.
 fn is_for_author(session: &Session, signed: SignedReview<'_>) -> Result<bool> {
     let SignedReview { entry, review } = signed;
-    if review.text.trim().is_empty() || Provenance::of(&review.evidence).is_some() {
+    let is_empty = review.text.trim().is_empty() && LogName::in_review(review).is_none();
+    if is_empty || Provenance::of(&review.evidence).is_some() {
         return Ok(false);
     }
     let member = session.charter()?.1.member(&entry.member);

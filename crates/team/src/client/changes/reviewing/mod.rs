@@ -27,6 +27,7 @@ pub mod last_word;
 pub mod merged;
 pub(crate) mod move_view;
 pub mod need_of_review;
+pub(crate) mod only_approver;
 pub(crate) mod others_work;
 pub mod overruling;
 pub mod remark;

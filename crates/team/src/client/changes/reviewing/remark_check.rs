@@ -5,11 +5,11 @@ use std::num::NonZeroU64;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::limits::TEXT_BYTES;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, Pathspecs, visible};
+use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, Pathspecs};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::cited_lines::{QUOTED_LINES, SOURCE_CHARS};
+use super::cited_lines::SOURCE_CHARS;
 use super::diff::patch_of;
 use super::remark::{Lines, Place, Remark};
 use super::remark_list::TypedRemark;
@@ -87,15 +87,11 @@ impl ChangedFiles<'_> {
         }
         let file = self.whole_path(&typed.place.file)?;
         let lines = typed.place.lines;
-        let mut quotation = String::new();
         let source = match lines {
             None => Vec::new(),
             Some(lines) if lines.last < lines.first => return Err(self.lacks(&file, lines)),
             Some(lines) if lines.are_removed => {
                 let mut removed = self.removed_lines(&file, lines)?;
-                for line in removed.iter().take(QUOTED_LINES) {
-                    quotation += &format!("\n> {}", visible(&line.text));
-                }
                 removed.retain(|it| [lines.first.get(), lines.last.get()].contains(&it.line));
                 removed
             }
@@ -105,7 +101,7 @@ impl ChangedFiles<'_> {
             place: Place { file, lines },
             words: typed.words.clone(),
         };
-        let text = remark.signed_text() + &quotation;
+        let text = remark.signed_text();
         if text.len() > TEXT_BYTES {
             let message = format!("With its place, a remark has at most {TEXT_BYTES} bytes.");
             return Err(Error::new(Code::BadInput, message).hint("shorten it, or split it"));

@@ -6,12 +6,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::last_word::notes_on_last_word;
-use crate::client::NextStep;
 use crate::client::answer::Answer;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::error::Result;
 use crate::client::session::writer::Writer;
+use crate::client::{NextStep, Note};
 
 /// What came of an action on one proposal.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -46,7 +46,7 @@ impl ProposalAnswer {
         let next = step(&view.proposal);
         let mut notes = notes_on_last_word(session, &view.proposal, writer.member());
         if session.loaded.tally.opinion(writer.member(), id) == Some(Verdict::Approve) {
-            notes.extend(session.note_on_authorship(id, writer.member())?);
+            notes.extend(session.own_commit_in(id, writer.member())?.map(Note::ToDo));
         }
         Ok(Answer::yes(view)
             .next(next)

@@ -27,6 +27,7 @@ use crate::client::changes::state::proposal::ProposalView;
 use crate::client::entry::EntryView;
 use crate::client::error::Result;
 use crate::client::list::Bounded;
+use crate::client::logs::{FailureLog, LogName, fetch_logs};
 use crate::client::note::Note;
 use crate::client::session::{Session, find_id};
 use crate::client::{NextStep, SHOWN};
@@ -98,6 +99,9 @@ pub struct JudgementView {
     /// Whether the member's last word on the same matter is another one.
     #[serde(rename = "taken_back")]
     pub is_taken_back: bool,
+    /// The log of the failed run that it names. Absent if it names none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log: Option<FailureLog>,
 }
 
 impl Repeatable for JudgementView {
@@ -164,7 +168,11 @@ pub(super) fn show_to(
         if let Some(member) = member {
             record_shown(session, member, about.proposal.id)?;
             if !about.proposal.state.is_decided() {
-                notes.extend(session.note_on_authorship(about.proposal.id, member)?);
+                notes.extend(
+                    session
+                        .own_commit_in(about.proposal.id, member)?
+                        .map(Note::ToDo),
+                );
             }
             if MissingConsent::of(tally, id).is_some_and(|it| it.asks(tally, member)) {
                 next = Some(next_to_judge(tally, id));
@@ -238,9 +246,23 @@ fn judgements(tally: &Tally, id: EntryId) -> Vec<JudgementView> {
             time: rfc3339(said.entry.time),
             statement: said.statement.clone(),
             is_taken_back: said.is_taken_back,
+            log: None,
         });
     }
     views
+}
+
+/// Returns the last judgements of a proposal, with their logs.
+fn last_judgements(session: &Session, id: EntryId) -> Bounded<JudgementView> {
+    let mut last = of_last_entries(judgements(&session.loaded.tally, id), |it| it.entry);
+    let statements = last.shown.iter().map(|it| &it.statement);
+    fetch_logs(&session.repo, statements.filter_map(LogName::in_statement));
+    for judgement in &mut last.shown {
+        if let Some(name) = LogName::in_statement(&judgement.statement) {
+            judgement.log = Some(FailureLog::read(&session.repo, name));
+        }
+    }
+    last
 }
 
 /// Keeps what the last [`SHOWN`] entries say. One review can have more remarks than that.
@@ -299,7 +321,7 @@ fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
         proposal,
         rounds: Bounded::last(report.rounds, SHOWN),
         opinions: report.opinions,
-        judgements: of_last_entries(judgements(tally, id), |it| it.entry),
+        judgements: last_judgements(session, id),
         because: cited.filter_map(|id| session.cited_answer(*id)).collect(),
         parts: parts(tally, id),
         files,

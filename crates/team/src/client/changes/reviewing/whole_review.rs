@@ -77,6 +77,14 @@ pub fn sign_reviews(
             Err(error) => return Err(error),
         }
     }
+    // The verdicts come last, so that no comments push them off her screen.
+    let comments = all.iter().flat_map(|it| &it.comments);
+    let mut statements = Vec::from_iter(comments.cloned().map(Statement::Comment));
+    for verdict in all.iter().filter_map(|it| it.verdict.as_ref()) {
+        verdict.confirm(writer)?;
+        statements.extend_from_slice(&verdict.statements);
+    }
+    writer.announce_statements(&statements);
     for review in &all {
         for comments in in_entries(&review.comments) {
             writer.append(comments, None)?;

@@ -2,7 +2,6 @@
 //! less protection than her watcher does (ADR 0060).
 
 use git_quorum_core::charter::MemberName;
-use git_quorum_core::id::EntryId;
 
 use super::proposal::ProposalView;
 use super::stacks::is_approved;
@@ -11,7 +10,7 @@ use crate::client::NextStep;
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::test_settings::{
-    UNCONFINED_TESTS, confines_tests, lacks_protection_for, tests_only_approved,
+    UNCONFINED_TESTS, has_approvals_of_quorum, watcher_refuses,
 };
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
 
@@ -25,7 +24,6 @@ impl Session {
         name: MemberName,
     ) -> Option<NextStep> {
         let is_left_to_watcher = is_watching(&self.repo, member, Mark::Checks)
-            && view.to.is_some()
             && !self.blocks_reviews(view)
             && !given_up(&self.repo, member).contains(&(view.id, name.clone()));
         if is_left_to_watcher || self.may_not_run(view, member, &name) {
@@ -34,17 +32,6 @@ impl Session {
         // The command runs on the latest version.
         let proposal = view.change_id;
         Some(NextStep::RunCheck { proposal, name })
-    }
-
-    /// Returns the step for a check without a command. A report by hand must name the version.
-    pub(super) fn step_to_report(&self, proposal: EntryId, name: MemberName) -> NextStep {
-        if matches!(confines_tests(&self.repo), Ok(false)) {
-            return NextStep::Check { proposal, name };
-        }
-        // `check` runs a member's own command as she types it.
-        let id = proposal.short();
-        let command = format!("git quorum check {id} --name {name} --confine -- COMMAND");
-        NextStep::run("", &command)
     }
 
     /// Returns whether the member's tools would refuse to start a check of a proposal.
@@ -59,8 +46,12 @@ impl Session {
     pub(super) fn is_unsafe_to_run(&self, view: &ProposalView, member: &MemberName) -> bool {
         let tally = &self.loaded.tally;
         view.to.is_some()
-            && (!is_approved(tally, view.id) || lacks_protection_for(&self.repo, tally, view.id))
-            && tests_only_approved(&self.repo, member)
+            && watcher_refuses(
+                &self.repo,
+                member,
+                is_approved(tally, view.id),
+                has_approvals_of_quorum(tally, view.id),
+            )
     }
 
     /// Returns whether a proposal gets no further reviews until its checks have passed.
@@ -83,16 +74,16 @@ impl Session {
                 && (self.blocks_reviews(view) || self.loaded.tally.is_reviewed(view.id))
                 && self.is_unsafe_to_run(view, member)
         })?;
-        if self.loaded.tally.is_reviewed(stuck.id) {
+        if is_approved(&self.loaded.tally, stuck.id) {
             let id = stuck.change_id.short();
             return Some(Note::ToDo(format!(
                 "{id} waits for a check by {member}. {UNCONFINED_TESTS}"
             )));
         }
         Some(Note::ToDo(format!(
-            "{} needs a check before its reviews, but the watcher of {member} runs no code that a \
-             quorum has not approved. For that it needs quorum.runner, or --confine on Linux 7.1 or \
-             newer, and no --env.",
+            "{0} needs a check before its reviews, but the watcher of {member} runs only approved \
+             code. To test earlier, it needs quorum.runner or Linux 7.1, and no --env. Or read the \
+             change, and run: git quorum check {0} NAME",
             stuck.change_id.short()
         )))
     }

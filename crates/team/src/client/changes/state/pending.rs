@@ -305,8 +305,7 @@ fn actions(proposal: &ProposalView, charter: Option<&Charter>) -> Vec<PendingAct
         }),
         change_id,
     }));
-    // No watcher lands a deletion.
-    if proposal.status.blocker == Some(Blocker::Landing) && proposal.to.is_some() {
+    if proposal.status.blocker == Some(Blocker::Landing) {
         let sole_voter = match charter {
             Some(charter) if charter.threshold().n == 1 => charter.voters().next(),
             _ => None,

@@ -12,7 +12,7 @@ use git_quorum_core::ledger::Verdict;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::objection::{failed_version, failures};
+use super::objection::{failed_version, failures, signed_report};
 use super::origins::Origins;
 use super::outvotable::Outvotable;
 use super::proposal::{ProposalState, ProposalView};
@@ -28,6 +28,7 @@ use crate::client::changes::reviewing::finding_state::{
     TrackedFinding, findings_of, held_approvals,
 };
 use crate::client::changes::reviewing::findings::Finding;
+use crate::client::logs::{FailureLog, LogName};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep, Result};
 
@@ -132,8 +133,11 @@ pub struct Complaint {
     /// The check. Absent for a rejection.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub check: Option<MemberName>,
-    /// The signed text. That of a check ends with the end of its log.
+    /// The signed text, followed by the excerpt of its log.
     pub text: String,
+    /// The log of the failed run. Absent if the member has named none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log: Option<FailureLog>,
     /// The blocking findings in the text of a rejection.
     pub findings: Vec<Finding>,
     /// The earlier version that the member rejected, if the member has not reviewed this one.
@@ -443,11 +447,13 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
             });
             let findings = own.into_iter().map(TrackedFinding::with_opinions).collect();
             let entry = session.last_review(review.proposal, &member);
+            let log = LogName::in_review(review).map(|it| FailureLog::fetch(&session.repo, it));
             found.push(Complaint {
                 cited_line: entry.and_then(|it| session.cited_lines(it).pop()),
                 member,
                 check: None,
-                text: review.text.clone(),
+                text: FailureLog::after_text(log.as_ref(), &review.text),
+                log,
                 findings,
                 earlier_version: other_version(&session.loaded.tally, review.proposal, view.id),
             });
@@ -460,10 +466,14 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
         failed.sort_by_key(|it| &it.check);
         failed.dedup_by_key(|it| it.check.clone());
         for failure in failed {
+            let log = signed_report(&session.loaded.tally, version, failure)
+                .and_then(LogName::in_report)
+                .map(|it| FailureLog::fetch(&session.repo, it));
             found.push(Complaint {
                 member: failure.member.clone(),
                 check: Some(failure.check.clone()),
-                text: session.failure_text(version, failure).to_owned(),
+                text: FailureLog::after_text(log.as_ref(), session.failure_text(version, failure)),
+                log,
                 findings: Vec::new(),
                 earlier_version: None,
                 cited_line: None,

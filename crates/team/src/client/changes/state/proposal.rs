@@ -333,8 +333,9 @@ impl Session {
             // Nobody has to approve that a question is withdrawn.
             ProposalState::Open => !withdraws_question(tally, proposal),
             // Nothing lands on a ref that has lost its protection, such as a renamed branch.
-            ProposalState::Decided if !standing.is_protected(proposal) => false,
-            ProposalState::Decided => tally.ref_change(id).is_some_and(|it| it.to.is_some()),
+            ProposalState::Decided => {
+                tally.ref_change(id).is_some() && standing.is_protected(proposal)
+            }
             ProposalState::Stacked => self.obstacle_below(id, standing).is_none(),
             state => state.is_open(),
         }

@@ -223,7 +223,10 @@ impl Session {
             Duty::Check {
                 name,
                 has_command: false,
-            } => self.step_to_report(proposal.id, name),
+            } => NextStep::Check {
+                proposal: proposal.id,
+                name,
+            },
             Duty::Check { name, .. } => self.step_to_run(proposal, member, name)?,
             Duty::Vote | Duty::Renew => NextStep::Sync,
         };

@@ -153,13 +153,9 @@ fn overrides_in(tally: &Tally, entry: &Entry) -> Vec<String> {
 }
 
 impl Session {
-    /// Warns a member that a change has a commit that she has proposed before, so that
-    /// reports do not count her as its second person.
-    pub(crate) fn note_on_authorship(
-        &self,
-        id: EntryId,
-        member: &MemberName,
-    ) -> Result<Option<Note>> {
+    /// Returns the sentence that tells a member that a change has a commit that she has proposed before,
+    /// so that reports do not count her as its second person.
+    pub(crate) fn own_commit_in(&self, id: EntryId, member: &MemberName) -> Result<Option<String>> {
         let tally = &self.loaded.tally;
         let Some(listed) = self.charter()?.1.member(member) else {
             return Ok(None);
@@ -179,11 +175,11 @@ impl Session {
         let Some(own) = earlier.into_iter().find(|it| is_author_of(*it)) else {
             return Ok(None);
         };
-        Ok(Some(Note::ToDo(format!(
+        Ok(Some(format!(
             "You are an author of {}, because it has the commit that you proposed as {}. Audits do \
              not count you as its second person, so somebody else should approve it.",
             self.change_id(id).short(),
             own.short()
-        ))))
+        )))
     }
 }

@@ -54,14 +54,12 @@ pub(crate) fn is_stopped_below(tally: &Tally, id: EntryId) -> bool {
     })
 }
 
-/// Returns whether a tester takes a proposal for approved. A test of a stacked one also runs the code
-/// of the undecided changes below it, so they must be approved too.
+/// Returns whether only checks are missing, for a proposal and for each undecided change below it, and
+/// no objection stands. Only such code gets secrets, new addresses and the forge's CI.
 pub fn is_approved(tally: &Tally, id: EntryId) -> bool {
-    once(id).chain(tally.undecided_below(id)).all(|it| {
-        tally
-            .report(it)
-            .is_some_and(|report| report.meets_approval_rule())
-    })
+    once(id)
+        .chain(tally.undecided_below(id))
+        .all(|it| tally.is_reviewed(it))
 }
 
 /// Returns whether a review of a proposal has to wait for an earlier step. Only then does a stacked

@@ -12,12 +12,11 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Prepared, Repo};
 use git_quorum_repository::store::{Soundness, check_binding};
 
-use super::command::{CheckCommand, SecondOpinion};
+use super::command::CheckCommand;
 use super::files::CheckFiles;
 use super::log::{Logs, RunLog};
-use crate::client::changes::checks::check::{
-    CheckOutcome, check_whole, note_on_lacking, prepare_check,
-};
+use super::second_opinion::SecondOpinion;
+use crate::client::changes::checks::check::{CheckOutcome, check_whole, note_on_lacking};
 use crate::client::changes::checks::disputes::disputes;
 use crate::client::error::Result;
 use crate::client::masking::SecretValues;
@@ -60,7 +59,7 @@ impl CheckRun {
         session: &Session,
         proposal: EntryId,
         name: &MemberName,
-        command: CheckCommand,
+        mut command: CheckCommand,
         logs: &Logs,
         remote: Option<&str>,
     ) -> Result<Self> {
@@ -69,7 +68,7 @@ impl CheckRun {
         Ok(Self {
             name: name.clone(),
             has_failed: Arc::default(),
-            prepared: prepare_check(session, proposal, &command.request.scratch)?,
+            prepared: files.write(&mut command)?,
             second_opinion: Some(
                 SecondOpinion::on(session, proposal, name)?.with_files(files.clone()),
             ),
@@ -109,26 +108,30 @@ impl CheckRun {
 
     /// Runs the command, and confirms the failure of a proposal. Ends early when `stop` is set.
     pub fn run(self, stop: &AtomicBool) -> Result<CheckOutcome> {
-        let command = self.command;
+        let mut command = self.command;
         let mut log = self.log;
         let mut prepared = self.prepared;
         if let Some(files) = &self.files {
-            prepared = files.complete(prepared, &command.request.scratch, stop)?;
+            prepared = files.complete(prepared, &mut command, stop)?;
         }
         let note = note_on_lacking(&prepared.lacking, self.commit);
         let ran = command.run(prepared, stop, &mut |piece| log.write(piece));
         let mut outcome = ran.map_err(|error| command.explain_no_result(error, &log))?;
         if !outcome.passed && !stop.load(Ordering::Relaxed) {
             self.has_failed.store(true, Ordering::Relaxed);
-            log.keep(outcome.log);
+            outcome.log = log.keep();
         }
+        let is_for_ledger = self.second_opinion.is_some();
         if let Some(second_opinion) = self.second_opinion {
-            let settled = second_opinion.settle(outcome, &command, stop);
+            let settled = second_opinion.settle(outcome, &mut command, stop);
             outcome = settled.map_err(|error| command.explain_no_result(error, &log))?;
         }
         outcome.text += &note;
-        if !outcome.passed {
-            log.append_end(&mut outcome.text);
+        if !outcome.passed
+            && !is_for_ledger
+            && let Some(end) = log.end()
+        {
+            outcome.text += &format!("\n{end}");
         }
         Ok(outcome)
     }

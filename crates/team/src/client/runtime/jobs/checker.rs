@@ -1,5 +1,6 @@
 //! Runs the checks that are due from a member, one at a time, and reports them.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::PathBuf;
@@ -11,29 +12,32 @@ use git_quorum_core::consensus::{Slot, State, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::backoff::Backoff;
-use git_quorum_repository::confine::Confinement;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::{Obstacle, Repo};
+use git_quorum_repository::repo::Obstacle;
 
 use super::check_run::{
     CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
 };
 use super::ci::{CiTester, ConnectCi, RunResult};
-use super::command::{CheckCommand, RunOptions, runner};
-use super::confined::describe_exposure;
+use super::deletions::{due_on_deletions, nothing_to_test};
 use super::job::Job;
+use super::launcher::{Launcher, Purpose};
 use super::log::Logs;
 use super::neighbours::Neighbours;
+use super::protection::Protection;
 use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
 use crate::client::changes::checks::check::check;
-use crate::client::changes::checks::no_result::{FilesNotFetched, announce_no_result, output_of};
+use crate::client::changes::checks::no_result::{
+    FailedInConfinement, FilesNotFetched, announce_no_result, output_of,
+};
 use crate::client::changes::checks::retry::{evidence_of_retry, requested_runs};
-use crate::client::changes::state::stacks::is_tested_in_stack;
+use crate::client::changes::checks::unusual_passes::changes_setup_after_failure;
+use crate::client::changes::state::stacks::{has_closed_review, is_tested_in_stack};
 use crate::client::changes::state::status::can_go_on;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
-use crate::client::session::test_settings::may_reach_keys;
+use crate::client::session::test_settings::has_approvals_of_quorum;
 use crate::client::session::watch_mark::{CheckOf, mark_given_up};
 use crate::client::session::watch_report::RunningCheck;
 use crate::client::session::writer::Writer;
@@ -64,10 +68,7 @@ pub enum CheckStage {
 /// Runs due checks. Call [`Checker::advance`] after each sync, and [`Checker::wait`] in place of
 /// the pause before the next one. Dropping the checker ends its command.
 pub struct Checker {
-    options: RunOptions,
-    /// Whether code that no quorum approves may run, if a runner or the confinement allows it.
-    runs_unapproved: bool,
-    confinement: Option<Confinement>,
+    launcher: Launcher,
     neighbours: Option<Neighbours>,
     ci: CiTester,
     run: Option<Run>,
@@ -75,14 +76,14 @@ pub struct Checker {
     is_waiting: bool,
     /// The checks that ended without a result.
     given_up: BTreeMap<CheckOf, Backoff>,
-    /// The changes whose files could not be fetched, by their first versions. A renewal lacks them too.
-    unfetched: BTreeMap<EntryId, Unfetched>,
+    /// The changes that cannot be tested for now, by their first versions. A renewal fares no better.
+    postponed: BTreeMap<EntryId, Postponed>,
     /// The open proposals that match their objects.
     bound: BTreeSet<EntryId>,
 }
 
-/// When a tester tries again to fetch the files of a change.
-enum Unfetched {
+/// When a tester tries a change again.
+enum Postponed {
     OnceApproved,
     After(Backoff),
 }
@@ -108,32 +109,17 @@ struct Run {
 
 impl Checker {
     /// Creates a checker that runs nothing yet.
-    pub fn new(options: RunOptions) -> Self {
+    pub fn new(launcher: Launcher) -> Self {
         Self {
-            options,
-            runs_unapproved: true,
-            confinement: None,
+            launcher,
             neighbours: None,
             ci: CiTester::default(),
             run: None,
             is_waiting: false,
             given_up: BTreeMap::new(),
-            unfetched: BTreeMap::new(),
+            postponed: BTreeMap::new(),
             bound: BTreeSet::new(),
         }
-    }
-
-    /// Runs only approved code, even with a runner. Use it if the variables may hold secrets.
-    #[must_use]
-    pub fn only_approved(mut self) -> Self {
-        self.runs_unapproved = false;
-        self
-    }
-
-    /// Runs all commands in this confinement, if there is one.
-    pub fn confined(mut self, confinement: Option<Confinement>) -> Self {
-        self.confinement = confinement;
-        self
     }
 
     /// Lets the member perform the checks that name the forge's CI. Otherwise they have no result.
@@ -152,20 +138,6 @@ impl Checker {
     /// Returns the check that was started and is not reported yet.
     pub(crate) fn running(&self) -> Option<RunningCheck> {
         self.run.as_ref().map(|run| run.shown.clone())
-    }
-
-    /// Says what the code under test can reach.
-    pub fn exposure(&self, repo: &Repo) -> Result<String> {
-        describe_exposure(repo, self.confinement.as_ref())
-    }
-
-    /// Returns whether the commands run in a confinement that also blocks sockets. Through the socket
-    /// of systemd or Docker, code could start outside of it.
-    #[doc(hidden)]
-    pub fn blocks_sockets(&self) -> bool {
-        self.confinement
-            .as_ref()
-            .is_some_and(|it| it.holds().sockets)
     }
 
     /// Whether a check was started and is not reported yet.
@@ -245,8 +217,10 @@ impl Checker {
         awaited: &BTreeSet<Slot>,
         now: i64,
     ) -> Result<Option<CheckNews>> {
-        let mut news = None;
-        if let Some(check) = self.choose(writer, awaited, now)? {
+        let mut news = self.report_on_deletion(writer, now)?;
+        if news.is_none()
+            && let Some(check) = self.choose(writer, awaited, now)?
+        {
             self.run = None;
             news = Some(match self.launch(writer, &check, now) {
                 Ok(started) => started,
@@ -263,12 +237,36 @@ impl Checker {
         Ok(news)
     }
 
+    /// Passes one check on the deletion of a ref. Returns `None` if none is due.
+    fn report_on_deletion(&mut self, writer: &mut Writer, now: i64) -> Result<Option<CheckNews>> {
+        let mut due = due_on_deletions(&writer.session().loaded.tally, writer.member());
+        due.retain(|it| {
+            self.given_up
+                .get(it)
+                .is_none_or(|pause| pause.left(now).is_zero())
+        });
+        let Some((proposal, name)) = due.pop() else {
+            return Ok(None);
+        };
+        match check(writer, nothing_to_test(proposal, name.clone())) {
+            Ok(_) => Ok(Some(CheckNews {
+                proposal,
+                stage: CheckStage::Reported,
+                text: format!("{name} passed, because a deletion has nothing to test"),
+            })),
+            Err(error) if may_sign_later(&error) => Err(error),
+            Err(error) => self
+                .give_up(writer, &(proposal, name), &error, now)
+                .map(Some),
+        }
+    }
+
     /// Starts the command of the charter, or the wait for the CI that it names.
     fn launch(&mut self, writer: &Writer, check: &CheckOf, now: i64) -> Result<CheckNews> {
         let session = writer.session();
         let proposal = check.0;
         let name = &check.1;
-        let time_limit = self.options.time_limit;
+        let time_limit = self.launcher.options.time_limit;
         let started = match self.ci.prepare(writer, check, time_limit)? {
             Some(mut run) => Started {
                 text: format!("{name}, {}", run.describe()),
@@ -306,15 +304,25 @@ impl Checker {
         let session = writer.session();
         let proposal = check.0;
         let name = &check.1;
-        let command = CheckCommand::of_charter(session, proposal, name, &self.options)?
-            .confined(&self.options, self.confinement.as_ref())?;
+        let command = self
+            .launcher
+            .command(session, proposal, Purpose::Charter(name))?;
+        let evidence = command.evidence.clone();
+        let tally = &session.loaded.tally;
+        if changes_setup_after_failure(tally, proposal, name, writer.member(), &evidence) {
+            let message = "quorum.runner has changed since this check failed, so only a person at a \
+                           terminal can run it again.";
+            return Err(Error::new(Code::NotConfirmed, message));
+        }
         let logs = Logs::of(&session.repo);
         let remote = writer.remote_in_use();
         let run = CheckRun::fetching(session, proposal, name, command, &logs, remote)?;
         Ok(Started {
             text: describe_run(name, run.log.path()),
             has_failed: run.has_failed.clone(),
-            job: Job::start(move |stop| run.run(stop).map(RunResult::from)),
+            job: Job::start(move |stop| {
+                run.run(stop).map(|outcome| RunResult { outcome, evidence })
+            }),
         })
     }
 
@@ -328,7 +336,11 @@ impl Checker {
     ) -> Result<CheckNews> {
         let proposal = check.0;
         let name = &check.1;
-        self.pause(&writer.session().loaded.tally, check, error, now);
+        let tally = &writer.session().loaded.tally;
+        if let Some(FailedInConfinement::ClosedPorts) = FailedInConfinement::behind(error) {
+            return self.wait_for_approvals(writer, check, error);
+        }
+        self.pause(tally, check, error, now);
         announce_no_result(writer, proposal, name, error)?;
         let id = writer.session().change_id(proposal).short();
         if let Some(cause) = FilesNotFetched::behind(error) {
@@ -362,21 +374,50 @@ impl Checker {
         })
     }
 
+    /// Postpones a test that may need a service of this machine. That is news to its author only if the
+    /// reviews wait for it.
+    fn wait_for_approvals(
+        &mut self,
+        writer: &mut Writer,
+        check: &CheckOf,
+        error: &Error,
+    ) -> Result<CheckNews> {
+        let proposal = check.0;
+        let name = &check.1;
+        let tally = &writer.session().loaded.tally;
+        self.postponed
+            .insert(tally.first_version(proposal), Postponed::OnceApproved);
+        if tally
+            .report(proposal)
+            .is_some_and(|it| has_closed_review(tally, &it))
+        {
+            announce_no_result(writer, proposal, name, error)?;
+        }
+        Ok(CheckNews {
+            proposal,
+            stage: CheckStage::GivenUp,
+            text: format!(
+                "{name} waits for the approvals. Without the services of this machine, it also fails \
+                 without the change."
+            ),
+        })
+    }
+
     /// Sets when a check without a result runs again.
     fn pause(&mut self, tally: &Tally, check: &CheckOf, error: &Error, now: i64) {
         let change = tally.first_version(check.0);
         let obstacle = FilesNotFetched::behind(error).map(|it| it.obstacle);
         if obstacle == Some(Obstacle::NewAddress) {
-            self.unfetched.insert(change, Unfetched::OnceApproved);
+            self.postponed.insert(change, Postponed::OnceApproved);
             return;
         }
         let backoff = self.given_up.entry(check.clone()).or_default();
-        if let Some(Unfetched::After(of_earlier_version)) = self.unfetched.remove(&change) {
+        if let Some(Postponed::After(of_earlier_version)) = self.postponed.remove(&change) {
             *backoff = of_earlier_version;
         }
         backoff.fail(now, CHECK_BACKOFF.0, CHECK_BACKOFF.1);
         if obstacle.is_some() {
-            self.unfetched.insert(change, Unfetched::After(*backoff));
+            self.postponed.insert(change, Postponed::After(*backoff));
         }
     }
 
@@ -392,7 +433,7 @@ impl Checker {
         let is_open = |id| tally.state(id) == Some(State::Open) || is_tested_in_stack(tally, id);
         self.given_up
             .retain(|(id, _), _| is_open(*id) || !requested_runs(tally, *id).is_empty());
-        self.unfetched.retain(|id, _| can_go_on(tally, *id));
+        self.postponed.retain(|id, _| can_go_on(tally, *id));
         self.bound.retain(|id| is_open(*id));
         let running = self.run.as_ref().map(|run| run.attempt.clone());
         // Most ticks come during such a run. They need neither the settings nor the file of turns.
@@ -403,14 +444,11 @@ impl Checker {
             self.is_waiting = false;
             return Ok(None);
         }
-        let is_isolated = match &self.confinement {
-            Some(_) => self.blocks_sockets(),
-            None => runner(&session.repo)?.is_some(),
-        };
         let mut machine = Machine {
+            protection: self.launcher.protector.protection(&session.repo)?,
+            runs_unapproved: OnceCell::new(),
             checker: self,
             session,
-            is_isolated,
             now,
         };
         Turns::edit(&turns_file(writer)?, |turns| {
@@ -426,16 +464,16 @@ impl Checker {
 struct Machine<'a> {
     checker: &'a mut Checker,
     session: &'a Session,
-    is_isolated: bool,
+    protection: Protection,
+    /// Found out only when a change needs it, because that lists the ports of this machine.
+    runs_unapproved: OnceCell<bool>,
     now: i64,
 }
 
 impl Machine<'_> {
-    fn may_run_code(&self, proposal: EntryId) -> Result<bool> {
-        let Session { repo, loaded, .. } = self.session;
-        Ok(self.is_isolated
-            || self.checker.confinement.is_some()
-            || may_reach_keys(repo, &loaded.tally, proposal)?)
+    fn may_run_code(&self, proposal: EntryId) -> bool {
+        !matches!(self.protection, Protection::Unavailable(_))
+            || has_approvals_of_quorum(&self.session.loaded.tally, proposal)
     }
 
     /// The forge's CI needs approvals whatever protects this machine, and a command needs protection.
@@ -443,20 +481,21 @@ impl Machine<'_> {
         let loaded = &self.session.loaded;
         match loaded.charter().and_then(|it| it.ci_of(&check.1)) {
             Some(_) => is_approved(&loaded.tally, check.0),
-            // `may_run` has reported a setting that cannot be read.
-            None => self.may_run_code(check.0).unwrap_or(false),
+            None => self.may_run_code(check.0),
         }
     }
 }
 
 impl Tester for Machine<'_> {
     fn runs_unapproved(&self) -> bool {
-        self.checker.runs_unapproved && self.is_isolated
+        *self
+            .runs_unapproved
+            .get_or_init(|| self.checker.launcher.runs_unapproved(&self.protection))
     }
 
     fn may_run(&self, proposal: EntryId) -> Result<bool> {
         let (_, charter) = self.session.charter()?;
-        Ok(self.may_run_code(proposal)? || charter.ci_checks().next().is_some())
+        Ok(self.may_run_code(proposal) || charter.ci_checks().next().is_some())
     }
 
     fn is_machine_busy(&self) -> bool {
@@ -469,9 +508,9 @@ impl Tester for Machine<'_> {
             return true;
         }
         let tally = &self.session.loaded.tally;
-        let backoff = match self.checker.unfetched.get(&tally.first_version(check.0)) {
-            Some(Unfetched::OnceApproved) => return !is_approved(tally, check.0),
-            Some(Unfetched::After(backoff)) => Some(backoff),
+        let backoff = match self.checker.postponed.get(&tally.first_version(check.0)) {
+            Some(Postponed::OnceApproved) => return !is_approved(tally, check.0),
+            Some(Postponed::After(backoff)) => Some(backoff),
             None => self.checker.given_up.get(check),
         };
         backoff.is_some_and(|it| !it.left(self.now).is_zero())

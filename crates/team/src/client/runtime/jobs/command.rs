@@ -2,26 +2,23 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
-
-use git_quorum_core::charter::MemberName;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use super::extra_files::ExtraFiles;
-use super::files::CheckFiles;
+use super::fixed_directory::FixedDirectory;
 use super::full_disk::{is_full, watching_disks};
 use super::log::RunLog;
 use crate::client::changes::checks::check::{CheckOutcome, outcome_of};
-use crate::client::changes::checks::no_result::{FailedInConfinement, with_output};
-use crate::client::changes::checks::retry::SECOND_RUN;
 use crate::client::error::{Error, Result};
-use crate::client::session::Session;
 pub use crate::client::session::test_settings::runner;
-use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::id::Oid;
 use git_quorum_repository::confine;
-use git_quorum_repository::repo::{IsolatedCommand, Prepared, Repo, remove_all, runner_prefix};
+use git_quorum_repository::repo::{
+    IsolatedCommand, Prepared, Repo, RepoError, remove_all, runner_prefix,
+};
 
-use crate::client::{Code, NextStep};
+use crate::client::Code;
 
 /// How commands run.
 #[derive(Debug, Clone)]
@@ -42,12 +39,16 @@ impl RunOptions {
             command = runner_prefix(&runner);
         }
         command.extend_from_slice(words);
-        Ok(IsolatedCommand {
+        Ok(self.plain_request(command))
+    }
+
+    pub(super) fn plain_request(&self, command: Vec<OsString>) -> IsolatedCommand {
+        IsolatedCommand {
             command,
             environment: self.environment.clone(),
             time_limit: self.time_limit,
             scratch: self.scratch.clone(),
-        })
+        }
     }
 
     /// The same as [`RunOptions::request`], with a cache that stays.
@@ -84,7 +85,13 @@ pub struct CheckCommand {
     pub request: IsolatedCommand,
     pub files: ExtraFiles,
     /// The cache that we keep for it between runs. Never a directory that the user has named.
-    pub cache: Option<PathBuf>,
+    pub(super) cache: Option<PathBuf>,
+    /// Where it runs. `None` means a new directory for each run.
+    pub(super) directory: Option<FixedDirectory>,
+    /// Whether it cannot connect to the services of this machine.
+    pub(super) has_closed_ports: bool,
+    /// The lines with which a report says how it ran.
+    pub evidence: Vec<String>,
 }
 
 impl CheckCommand {
@@ -94,33 +101,33 @@ impl CheckCommand {
             request,
             files: ExtraFiles::default(),
             cache: None,
+            directory: None,
+            has_closed_ports: false,
+            evidence: Vec::new(),
         }
     }
 
-    /// Returns the command that the charter in force names for a check.
-    pub fn of_charter(
-        session: &Session,
-        proposal: EntryId,
-        name: &MemberName,
-        options: &RunOptions,
-    ) -> Result<Self> {
-        let Some(line) = session.charter()?.1.command_of(name) else {
-            let message = format!(
-                "The charter names no command for {name}. Give a command, --pass or --fail."
-            );
-            return Err(Error::new(Code::Usage, message).next(NextStep::Check {
-                proposal,
-                name: name.clone(),
-            }));
-        };
-        let is_approved = session.loaded.tally.is_reviewed(proposal);
-        options.command_with_cache(&session.repo, &shell_command(line), is_approved)
+    pub fn is_confined(&self) -> bool {
+        confine::is_confined(&self.request.command)
+    }
+
+    /// Writes the files of a commit for the next run.
+    pub(super) fn prepare(
+        &mut self,
+        repo: &Repo,
+        commit: Oid,
+    ) -> std::result::Result<Prepared, RepoError> {
+        let scratch = &self.request.scratch;
+        match &mut self.directory {
+            Some(directory) => directory.prepare(commit, scratch),
+            None => repo.objects()?.prepare(commit, scratch),
+        }
     }
 
     /// Runs the command on prepared files. `output` receives what it prints. A run that fills the disk
     /// fails, and loses its cache.
     pub fn run(
-        &self,
+        &mut self,
         prepared: Prepared,
         stop: &AtomicBool,
         output: &mut dyn FnMut(&[u8]),
@@ -143,161 +150,25 @@ impl CheckCommand {
             outcome.passed = false;
             outcome.text = "The disk became full while the command ran.".to_owned();
         }
+        match &mut self.directory {
+            Some(directory) if has_filled => directory.files.remove_job()?,
+            Some(directory) => directory.finish(outcome.passed),
+            None => {}
+        }
         Ok(outcome)
-    }
-
-    fn passes(&self, prepared: Prepared, stop: &AtomicBool) -> Result<bool> {
-        Ok(self.run(prepared, stop, &mut |_| {})?.passed)
-    }
-
-    /// `prepare` writes the files of `before`.
-    fn confirm_failure(
-        &self,
-        before: Option<Oid>,
-        prepare: impl FnOnce(Oid) -> Result<Prepared>,
-        stop: &AtomicBool,
-    ) -> Result<()> {
-        if let Some(commit) = before
-            && self.passes(prepare(commit)?, stop)?
-        {
-            return Ok(());
-        }
-        let mut error = unconfirmed_failure(before);
-        if confine::is_confined(&self.request.command) {
-            error.message += &format!(" {FailedInConfinement}");
-            return Err(error.caused_by(FailedInConfinement));
-        }
-        Err(error)
     }
 
     /// Adds the end of a run's output to the error that has left it without a result. Only a confined
     /// run needs that, because nothing else says what the confinement has hidden.
     pub fn explain_no_result(&self, error: Error, log: &RunLog) -> Error {
-        let mut output = String::new();
-        log.append_end(&mut output);
-        if confine::is_confined(&self.request.command)
-            && matches!(error.code, Code::CommandFailed | Code::NoCommand)
-        {
-            return with_output(error, output);
+        if self.is_confined() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
+            return log.explain(error);
         }
         error
-    }
-}
-
-/// Returns the error for a failure that the change may not have caused. `before` is the value of its
-/// ref, on which the command has failed too.
-pub fn unconfirmed_failure(before: Option<Oid>) -> Error {
-    let why = match before {
-        Some(_) => "It also fails without the change",
-        None => "The ref has no earlier value to compare with",
-    };
-    let message = format!(
-        "The command failed. {why}, so the branch may be red, or this machine may lack a tool. No result was signed."
-    );
-    let next = "install what is missing, or pass variables with --env; if the change is at fault, \
-                report that with --fail";
-    Error::new(Code::CommandFailed, message).hint(next)
-}
-
-/// Returns what to report if a first run has failed, and a second one has passed.
-pub fn passed_again(first: CheckOutcome) -> CheckOutcome {
-    CheckOutcome {
-        passed: true,
-        text: format!("{SECOND_RUN} The first one did not: {}", first.text),
-        log: first.log,
     }
 }
 
 /// Returns the program and the arguments that run a line of the shell.
 pub fn shell_command(line: &str) -> Vec<OsString> {
     vec!["/bin/sh".into(), "-c".into(), line.into()]
-}
-
-/// Returns the request to run the command that the charter in force names for a check.
-pub fn charter_command(
-    session: &Session,
-    proposal: EntryId,
-    name: &MemberName,
-    options: &RunOptions,
-) -> Result<IsolatedCommand> {
-    Ok(CheckCommand::of_charter(session, proposal, name, options)?.request)
-}
-
-/// The further runs that come before a failure of the charter's command is signed.
-pub struct SecondOpinion {
-    files: CheckFiles,
-    /// Whether no other holder could outweigh a failure.
-    is_final: bool,
-    is_batch: bool,
-    /// When the first run began.
-    since: Instant,
-}
-
-impl SecondOpinion {
-    pub fn on(session: &Session, proposal: EntryId, check: &MemberName) -> Result<Self> {
-        let tally = &session.loaded.tally;
-        let due = tally.due_checks(&session.report(proposal)?);
-        let is_final = due
-            .iter()
-            .any(|due| due.name == *check && due.has_no_spare_run);
-        Ok(Self {
-            files: CheckFiles::of(session, proposal, None)?,
-            is_final,
-            is_batch: !tally.parts(proposal).is_empty(),
-            since: Instant::now(),
-        })
-    }
-
-    /// Lets the further runs fetch what their files lack.
-    pub fn with_files(self, files: CheckFiles) -> Self {
-        Self { files, ..self }
-    }
-
-    /// Returns what to report after a first run. Its log stays that of the report.
-    ///
-    /// # Errors
-    /// As [`confirm_failure`].
-    pub fn settle(
-        &self,
-        first: CheckOutcome,
-        command: &CheckCommand,
-        stop: &AtomicBool,
-    ) -> Result<CheckOutcome> {
-        if first.passed || stop.load(Ordering::Relaxed) {
-            return Ok(first);
-        }
-        let is_timed_out = self.since.elapsed() >= command.request.time_limit;
-        let prepare = |commit| self.files.prepare(commit, &command.request.scratch, stop);
-        command.confirm_failure(self.files.before, prepare, stop)?;
-        if !self.is_final && (self.is_batch || is_timed_out) {
-            return Ok(first);
-        }
-        if command.passes(prepare(self.files.proposed)?, stop)? {
-            return Ok(passed_again(first));
-        }
-        Ok(first)
-    }
-}
-
-/// Confirms that a change causes the failure of a command: the command passes on `before`, the
-/// value of the ref without the change. The command ends early when `stop` is set.
-///
-/// # Errors
-/// [`Code::CommandFailed`] otherwise. A tool that this machine lacks is not the fault of the
-/// change.
-pub fn confirm_failure(
-    repo: &Repo,
-    before: Option<Oid>,
-    request: &IsolatedCommand,
-    stop: &AtomicBool,
-) -> Result<()> {
-    let mut command = CheckCommand::new(request.clone());
-    // A request of `charter_command` names its cache only in a variable. If the clone can have no
-    // caches, the request has none either.
-    command.cache = [true, false]
-        .into_iter()
-        .filter_map(|is_approved| lasting_cache(repo, is_approved).ok())
-        .find(|cache| request.environment.iter().any(|(_, value)| value == cache));
-    let prepare = |commit| Ok(repo.objects()?.prepare(commit, &request.scratch)?);
-    command.confirm_failure(before, prepare, stop)
 }

@@ -1,16 +1,16 @@
 //! Gives a check all files of its commit. A tester of a team fetches those that its clone lacks
 //! (`ledger-spec/steps.md`, "Fetching for a check").
 
-use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::{Downloads, Prepared, Repo};
+use git_quorum_repository::repo::{Downloads, Prepared, Repo, RepoError};
 
+use super::command::CheckCommand;
 use crate::client::changes::checks::check::{proposed_commit, refuse_lacking_in};
 use crate::client::changes::checks::no_result::FilesNotFetched;
 use crate::client::changes::state::stacks::is_approved;
-use crate::client::error::Result;
+use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 
 /// Where the runs for one proposal get their files.
@@ -52,6 +52,20 @@ impl CheckFiles {
         })
     }
 
+    /// Writes the files of the proposal that this clone has.
+    ///
+    /// # Errors
+    /// If the files cannot be written, or are more than one check may write.
+    pub fn write(&self, command: &mut CheckCommand) -> Result<Prepared> {
+        let hint = "run the check in a working tree of your own, and report how it ended with \
+                    --pass or --fail";
+        let prepared = command.prepare(&self.repo, self.proposed);
+        prepared.map_err(|error| match error {
+            RepoError::TooLarge { .. } => Error::from(error).hint(hint),
+            other => other.into(),
+        })
+    }
+
     /// Returns the files of a proposal with all that they lacked. Ends early when `stop` is set.
     ///
     /// # Errors
@@ -59,11 +73,12 @@ impl CheckFiles {
     pub fn complete(
         &self,
         prepared: Prepared,
-        scratch: &Path,
+        command: &mut CheckCommand,
         stop: &AtomicBool,
     ) -> Result<Prepared> {
+        let prepare = || command.prepare(&self.repo, self.proposed);
         let (prepared, failure) = match &self.downloads {
-            Some(downloads) => downloads.complete(prepared, self.proposed, scratch, stop)?,
+            Some(downloads) => downloads.complete(prepared, self.proposed, prepare, stop)?,
             None => (prepared, None),
         };
         let refusal =
@@ -82,13 +97,14 @@ impl CheckFiles {
     /// Writes as many files of a commit as can be had, for a run that confirms a failure.
     pub(super) fn prepare(
         &self,
+        command: &mut CheckCommand,
         commit: Oid,
-        scratch: &Path,
         stop: &AtomicBool,
     ) -> Result<Prepared> {
-        let prepared = self.repo.objects()?.prepare(commit, scratch)?;
+        let mut prepare = || command.prepare(&self.repo, commit);
+        let prepared = prepare()?;
         match &self.downloads {
-            Some(downloads) => Ok(downloads.complete(prepared, commit, scratch, stop)?.0),
+            Some(downloads) => Ok(downloads.complete(prepared, commit, prepare, stop)?.0),
             None => Ok(prepared),
         }
     }

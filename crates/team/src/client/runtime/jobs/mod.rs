@@ -2,17 +2,22 @@
 
 mod check_run;
 mod checker;
+pub mod checks_directory;
 pub mod ci;
 mod command;
-mod confined;
+mod deletions;
 mod due;
 mod extra_files;
 mod files;
+mod fixed_directory;
 mod full_disk;
 mod job;
+mod launcher;
 mod log;
 mod neighbours;
+mod protection;
 pub mod schedule;
+mod second_opinion;
 mod trial;
 mod tried_review;
 pub mod turns;
@@ -22,16 +27,17 @@ pub use check_run::{
     is_safe_to_check, outcome_text,
 };
 pub use checker::{CheckNews, CheckStage, Checker};
-pub use command::{CheckCommand, SecondOpinion, passed_again, runner, unconfirmed_failure};
-pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
-pub use confined::{describe_exposure, refuse_runner};
+pub use command::{CheckCommand, RunOptions, runner, shell_command};
+pub use deletions::{is_deletion, nothing_to_test};
 pub use due::CheckId;
 pub use due::has_reported;
 pub use extra_files::ExtraFiles;
 #[doc(hidden)]
 pub use files::CheckFiles;
 pub use job::{Alarm, Job};
-pub use log::{Logs, RunLog, masked, without_colors};
-pub use trial::try_confined;
+pub use launcher::{Launcher, Purpose};
+pub use log::{Logs, RunLog};
+pub use protection::{Confine, Protection, Protector, Surroundings, USE_RUNNER};
+pub use second_opinion::{SecondOpinion, passed_again, unconfirmed_failure};
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

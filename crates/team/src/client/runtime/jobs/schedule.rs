@@ -66,7 +66,7 @@ impl Attempt {
 
 /// What a member knows about its own machine.
 pub trait Tester {
-    /// Whether code that no quorum approves may run.
+    /// Whether code that lacks approvals may run.
     fn runs_unapproved(&self) -> bool;
 
     /// Whether this machine protects its keys well enough for the approvals that a proposal has.
@@ -206,7 +206,7 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
             let id = retry.version;
             if retry.tester != *self.writer.member()
                 || is_closed_now(tally, id)
-                || !(tester.runs_unapproved() || is_approved(tally, id))
+                || !(is_approved(tally, id) || tester.runs_unapproved())
                 || !tester.may_run(id)?
             {
                 continue;

@@ -1,24 +1,27 @@
 //! Trying a proposal: in a reused directory, or in the member's own working tree. Signs nothing.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
 
 use git_quorum_audit::evidence_line::{EvidenceLine, TrialOutcome};
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::{Digest, EntryId, Oid};
-use git_quorum_repository::confine::Confinement;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::{Ident, MergeOutcome, ReusedFolder};
+use git_quorum_repository::repo::{Ident, Lacking, MergeOutcome, ReusedFolder};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::command::{RunOptions, runner};
+use super::command::{CheckCommand, runner};
+use super::launcher::{Launcher, Purpose};
 use crate::client::answer::Answer;
-use crate::client::changes::checks::check::{outcome_of, proposed_commit, refuse_lacking};
+use crate::client::changes::checks::check::{
+    CheckOutcome, outcome_of, proposed_commit, refuse_lacking,
+};
 use crate::client::changes::reviewing::diff::{
     check_fetched, check_not_dropped, note_on_lower, step_after_look,
 };
 use crate::client::error::{Error, Result};
-use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::{Code, NextStep, SHOWN};
 
@@ -28,7 +31,9 @@ pub struct Trial {
     /// The program and its arguments.
     pub command: Vec<OsString>,
     /// How the command runs.
-    pub options: RunOptions,
+    pub launcher: Launcher,
+    /// The user's variables, which an unconfined command gets in place of those of a check.
+    pub user_variables: Vec<(OsString, OsString)>,
     /// Whether to remove the ignored files of earlier trials first.
     pub clean: bool,
     /// Whether to run even if this clone lacks submodules or files of Git LFS.
@@ -123,74 +128,110 @@ pub fn try_proposal(
     output: &mut dyn FnMut(&[u8]),
 ) -> Result<Answer<Tried>> {
     let (commit, merged_with) = commit_to_try(session, id)?;
-    let Some(folder) = ReusedFolder::lock(&session.repo)? else {
-        let message = "Another command is trying a proposal in the directory of this working tree.";
-        let next = "run this command again when that one has ended";
-        return Err(Error::new(Code::Locked, message).hint(next));
-    };
-    if trial.clean {
-        folder.clear()?;
-    }
-    let reused = folder.path().exists();
-    let lacking = folder.fill(commit)?;
-    if !trial.incomplete {
-        refuse_lacking(session, id, &lacking)?;
-    }
-    let has_runner = runner(&session.repo)?.is_some();
-    if has_runner {
-        folder.copy_history()?;
-    }
-    let request = trial.options.request(&session.repo, &trial.command)?;
-    let outcome = outcome_of(&request, folder.run(&request, output))?;
-    let change_id = session.change_id(id);
-    let view = Tried {
+    let purpose = Purpose::Trial(&trial.command);
+    let command = trial.launcher.command(session, id, purpose)?;
+    let job = TrialJob {
+        session,
         id,
-        change_id,
-        merged_with,
-        passed: outcome.passed,
-        text: outcome.text,
-        log: outcome.log,
-        folder: folder.path().display().to_string(),
-        reused,
-        lacking: lacking.to_string(),
+        commit,
+        trial,
     };
-    let mut answer = answer_of(session, view)?;
-    if !reused && !has_runner {
-        answer.notes.push(Note::NoRunner);
-    }
-    Ok(answer)
-}
-
-/// Does the same as [`try_proposal`], but in confinement and in a new directory.
-///
-/// The reused directory would pass files to the next trial, which may not be confined.
-pub fn try_confined(
-    session: &Session,
-    id: EntryId,
-    trial: &Trial,
-    confinement: &Confinement,
-    output: &mut dyn FnMut(&[u8]),
-) -> Result<Answer<Tried>> {
-    let (commit, merged_with) = commit_to_try(session, id)?;
-    let options = &trial.options;
-    let prepared = session.repo.objects()?.prepare(commit, &options.scratch)?;
-    if !trial.incomplete {
-        refuse_lacking(session, id, &prepared.lacking)?;
-    }
-    let request = options.confine(options.request(&session.repo, &trial.command)?, confinement)?;
-    let outcome = outcome_of(&request, prepared.run(&request, output))?;
+    // The two have separate directories, so that confined code leaves nothing for unconfined commands.
+    let ended = if command.is_confined() {
+        job.run_confined(command, output)?
+    } else {
+        job.run_unconfined(command, output)?
+    };
     let view = Tried {
         id,
         change_id: session.change_id(id),
         merged_with,
-        passed: outcome.passed,
-        text: outcome.text,
-        log: outcome.log,
-        folder: prepared.path().display().to_string(),
-        reused: false,
-        lacking: prepared.lacking.to_string(),
+        passed: ended.outcome.passed,
+        text: ended.outcome.text,
+        log: ended.outcome.log,
+        folder: ended.directory.display().to_string(),
+        reused: ended.reused,
+        lacking: ended.lacking.to_string(),
     };
     answer_of(session, view)
+}
+
+struct TrialJob<'a> {
+    session: &'a Session,
+    id: EntryId,
+    commit: Oid,
+    trial: &'a Trial,
+}
+
+struct Ended {
+    outcome: CheckOutcome,
+    directory: PathBuf,
+    reused: bool,
+    lacking: Lacking,
+}
+
+impl TrialJob<'_> {
+    fn run_confined(
+        &self,
+        mut command: CheckCommand,
+        output: &mut dyn FnMut(&[u8]),
+    ) -> Result<Ended> {
+        if self.trial.clean
+            && let Some(directory) = &mut command.directory
+        {
+            directory.files.clear()?;
+        }
+        let prepared = command.prepare(&self.session.repo, self.commit)?;
+        self.refuse_lacking(&prepared.lacking)?;
+        Ok(Ended {
+            directory: prepared.path().to_owned(),
+            reused: command
+                .directory
+                .as_ref()
+                .is_some_and(|it| it.files.has_warm_state()),
+            lacking: prepared.lacking.clone(),
+            outcome: command.run(prepared, &AtomicBool::new(false), output)?,
+        })
+    }
+
+    /// Runs the command as the user, or through her runner.
+    fn run_unconfined(
+        &self,
+        command: CheckCommand,
+        output: &mut dyn FnMut(&[u8]),
+    ) -> Result<Ended> {
+        let repo = &self.session.repo;
+        let Some(folder) = ReusedFolder::lock(repo)? else {
+            let message =
+                "Another command is trying a proposal in the directory of this working tree.";
+            let next = "run this command again when that one has ended";
+            return Err(Error::new(Code::Locked, message).hint(next));
+        };
+        if self.trial.clean {
+            folder.clear()?;
+        }
+        let reused = folder.path().exists();
+        let lacking = folder.fill(self.commit)?;
+        self.refuse_lacking(&lacking)?;
+        if runner(repo)?.is_some() {
+            folder.copy_history()?;
+        }
+        let mut request = command.request;
+        request.environment.clone_from(&self.trial.user_variables);
+        Ok(Ended {
+            outcome: outcome_of(&request, folder.run(&request, output))?,
+            directory: folder.path().to_owned(),
+            reused,
+            lacking,
+        })
+    }
+
+    fn refuse_lacking(&self, lacking: &Lacking) -> Result<()> {
+        if self.trial.incomplete {
+            return Ok(());
+        }
+        refuse_lacking(self.session, self.id, lacking)
+    }
 }
 
 /// Returns the commit to try, and the value of the branch that was merged into it.

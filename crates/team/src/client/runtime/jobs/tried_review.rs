@@ -3,7 +3,6 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::ledger::{Review, Verdict};
 
-use super::command::{RunOptions, shell_command};
 use super::log::RunLog;
 use super::trial::{Trial, try_proposal};
 use crate::client::answer::Answer;
@@ -38,17 +37,12 @@ pub struct TriedReview {
 }
 
 impl TriedReview {
-    /// Creates a request that reuses the directory of earlier trials.
-    pub fn new(review: Review, line: &str, options: RunOptions) -> Self {
+    /// Creates a request. `line` is the command of the trial, as it was typed.
+    pub fn new(review: Review, line: &str, trial: Trial) -> Self {
         Self {
             review,
             line: line.to_owned(),
-            trial: Trial {
-                command: shell_command(line),
-                options,
-                clean: false,
-                incomplete: false,
-            },
+            trial,
             seen: None,
             anyway: false,
             overrules: Vec::new(),
@@ -72,8 +66,8 @@ pub fn review_after_trial(
 ) -> Result<Answer<ProposalAnswer>> {
     let session = writer.into_session();
     let (id, trial) = (request.review.proposal, &request.trial);
-    let mut log = RunLog::create(&session.repo, &id.short(), &trial.options.environment)?;
-    let tried = try_proposal(&session, id, trial, &mut |piece| {
+    let mut log = RunLog::create(&session.repo, &id.short(), &trial.user_variables)?;
+    let mut tried = try_proposal(&session, id, trial, &mut |piece| {
         log.write(piece);
         output(piece);
     })?;
@@ -86,8 +80,7 @@ pub fn review_after_trial(
         return Err(error.next_if_any(tried.next));
     }
     if !tried.view.passed {
-        log.keep(tried.view.log);
-        log.append_end(&mut request.review.text);
+        tried.view.log = log.keep();
     }
     request
         .review

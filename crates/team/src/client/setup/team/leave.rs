@@ -9,24 +9,28 @@ use git_quorum_repository::repo::{RefEdit, Repo, STACKS_DIR};
 use git_quorum_repository::wording::counted;
 
 use super::recorded_paths;
+use crate::client::logs::LOG_REFS;
+use crate::client::session::agreed_ledger::Agreement;
 use crate::client::session::backend;
 use crate::client::session::watch_mark::running_watchers;
 use crate::client::setup::install::{Uninstall, uninstall};
-use crate::client::{Answer, Code, Error, Result};
+use crate::client::{Answer, Code, Context, Error, Result};
 
 /// Removes the hooks, the ledger's refs, the settings, the caches, and the worktrees of `team new`
 /// that hold no work. Keys and sign states stay, because they are outside the clone. It can be run
 /// again after a failure.
 ///
 /// # Errors
-/// Unless `is_confirmed`, while a watcher runs, and in the clone of a panel.
-pub fn leave(repo: &Repo, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
+/// Unless `is_confirmed`, while a watcher runs, in the clone of a panel, and if a person has agreed
+/// to the ledger and does not confirm.
+pub fn leave(repo: &Repo, context: &Context, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
     check_may_leave(repo, is_confirmed)?;
+    let agreement = Agreement::confirm(repo, context, None, "remove the ledger from this clone")?;
     let mut answer = uninstall(repo, Uninstall::Clone)?;
     let changes = &mut answer.view.changes;
     changes.extend(remove_worktrees(repo)?);
 
-    let refs = repo.list(&["refs/quorum/"])?;
+    let refs = repo.list(&["refs/quorum/", LOG_REFS])?;
     if !refs.is_empty() {
         changes.push(format!(
             "deleted {} below refs/quorum/",
@@ -51,6 +55,9 @@ pub fn leave(repo: &Repo, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(Error::file(&directory, error)),
         }
+    }
+    if let Some(agreement) = agreement {
+        agreement.end()?;
     }
     Ok(answer)
 }

@@ -26,6 +26,7 @@ use super::recorded_paths;
 use crate::client::charter::approvals::Approvals;
 use crate::client::charter::approvers::add_approvers;
 use crate::client::charter::approvers::requirements_for;
+use crate::client::charter::default_policy::with_default_policy;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::edit::Thresholds;
 use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
@@ -33,6 +34,7 @@ use crate::client::charter::first_check::{
     note_on_lines, with_policy_edits, with_team_defaults, with_tests,
 };
 use crate::client::charter::policy::note_on_lists;
+use crate::client::session::agreed_ledger::release_for_new_ledger;
 use crate::client::session::own_key::{self, OwnKey};
 use crate::client::session::project::refuse_newer_ledger;
 use crate::client::session::remote::GateTooOld;
@@ -206,6 +208,7 @@ pub fn new_team_with(
     let plan = TeamPlan::make(repo, context, request, options).map_err(needing_remote)?;
     plan.check_address()?;
     plan.check_ledger().map_err(needing_remote)?;
+    plan.check_consent()?;
     let mut waiting = Vec::new();
     for member in &plan.members {
         if !plan.is_own_clone && !plan.is_ready(member)? {
@@ -450,14 +453,9 @@ impl<'a> TeamPlan<'a> {
             local: false,
             nonce: self.request.nonce,
         };
-        if self.takes_defaults(&first)? {
-            first.charter = with_team_defaults(first.charter, self.format()?)?;
-        }
+        self.add_defaults(&mut first)?;
         let mut advice = Vec::from_iter(note_on_lines(self.repo, &first.charter)?);
         advice.extend(note_on_lists(&self.request.lines, &first.charter));
-        if self.options.policy.is_empty() {
-            advice.push(Note::NoPolicy);
-        }
         let created = if self.is_own_clone {
             init(self.repo, self.context, &first)
         } else {
@@ -471,13 +469,25 @@ impl<'a> TeamPlan<'a> {
         Ok(founded)
     }
 
-    /// Returns whether the first charter is `plain` with the defaults. A repeated request accepts
-    /// either charter, because the library and releases before 0.8.0 add no defaults.
-    fn takes_defaults(&self, plain: &Init) -> Result<bool> {
-        match find_ledgers(self.repo)?.as_slice() {
-            [ledger] => Ok(!matches_request(self.repo, *ledger, plain)?),
-            _ => Ok(self.options.has_defaults),
+    /// Adds the defaults to the first charter. A repeated request also accepts the charter that the
+    /// library or an earlier release has made of it, with fewer defaults or with none.
+    fn add_defaults(&self, first: &mut Init) -> Result<()> {
+        let plain = first.charter.clone();
+        let format = self.format()?;
+        if let [ledger] = *find_ledgers(self.repo)? {
+            if matches_request(self.repo, ledger, first)? {
+                return Ok(());
+            }
+            first.charter = with_team_defaults(plain.clone(), format)?;
+            if matches_request(self.repo, ledger, first)? {
+                return Ok(());
+            }
+        } else if !self.options.has_defaults {
+            return Ok(());
         }
+        let with_policy = with_default_policy(plain, &self.options.policy)?;
+        first.charter = with_team_defaults(with_policy, format)?;
+        Ok(())
     }
 
     /// Returns the format version of a ledger with the defaults. A repeated request accepts the one that
@@ -559,6 +569,21 @@ impl<'a> TeamPlan<'a> {
             format!("git quorum join --as {name} --request"),
         );
         Err(Error::new(Code::LedgerExists, message).hint(hint))
+    }
+
+    /// Makes sure that a person is there for the steps that need one, before anything is created.
+    fn check_consent(&self) -> Result<()> {
+        if let Some(chooser) = &self.options.passphrases {
+            for member in &self.members {
+                if self.options.approvers.contains(&member.name) && !member.key.exists() {
+                    chooser.check_can_choose(&member.name)?;
+                }
+            }
+        }
+        if find_ledgers(self.repo)?.is_empty() {
+            release_for_new_ledger(self.repo, self.context)?;
+        }
+        Ok(())
     }
 
     /// Returns whether a member's directory needs no further work. Fails if something else is

@@ -1,6 +1,6 @@
 //! The forge's CI as a check, and the checks that a panel cannot run.
 
-use git_quorum_forge::{CheckState, JobLog};
+use git_quorum_forge::CheckState;
 
 use super::cause::Cause;
 pub(super) use super::ci_state::Ci;
@@ -13,6 +13,7 @@ use git_quorum_repository::wording::{and_more, with_commas};
 use git_quorum_team::client::Result;
 use git_quorum_team::client::changes::messages::notices::needs_person;
 use git_quorum_team::client::changes::state::objection::signed_report;
+use git_quorum_team::client::logs::{MaskedLog, log_line};
 
 use super::ci_state::{self, Wait, is_waiver};
 use super::input::Input;
@@ -74,6 +75,7 @@ fn advance_checks(
         planning.fail(seen, error);
         Ci::Pending(Wait::default())
     });
+    let mut failure_log = None;
     let (text, evidence) = match &mut ci {
         Ci::Passed {
             passed,
@@ -89,10 +91,15 @@ fn advance_checks(
             state,
             link,
             log,
-        } => (
-            failure_text(name, *state, log.as_ref()),
-            web_links(link.as_slice()),
-        ),
+        } => {
+            let mut text = failure_text(name, *state);
+            if let Some(log) = log {
+                let masked = failure_log.insert(MaskedLog::of_forge(&log.tail));
+                let job = untrusted::title(&log.job);
+                text += &format!("\nIn the job {job}.\n{}", log_line(masked.digest()));
+            }
+            (text, web_links(link.as_slice()))
+        }
         Ci::Pending(wait) => {
             wait.overdue = keep_waiting(planning, seen, report, wait);
             return ci;
@@ -101,6 +108,9 @@ fn advance_checks(
     };
     if let Some(check) = check {
         let head = merge.is_none().then_some(seen.head);
+        if own_report(planning, report).is_none_or(|old| old.passed) {
+            planning.plan.logs.extend(failure_log);
+        }
         sign_report(
             planning,
             (report, check),
@@ -289,18 +299,13 @@ fn web_links(links: &[String]) -> Vec<String> {
         .collect()
 }
 
-fn failure_text(name: &str, state: CheckState, log: Option<&JobLog>) -> String {
+fn failure_text(name: &str, state: CheckState) -> String {
     let ending = match state {
         CheckState::Cancelled => "was cancelled",
         CheckState::Skipped => "was skipped, although it is expected",
         _ => "failed",
     };
-    let mut text = format!("{} {ending}.", untrusted::title(name));
-    if let Some(log) = log {
-        let job = untrusted::title(&log.job);
-        text += &format!("\nFrom the log of {job}:\n{}", untrusted::text(&log.tail));
-    }
-    text
+    format!("{} {ending}.", untrusted::title(name))
 }
 
 /// No job runs the code of a fork, so only the owner can waive a check with a command.

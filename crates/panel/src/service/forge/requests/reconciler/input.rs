@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_core::consensus::{Period, Tally};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_core::ledger::{Head, Receipt};
+use git_quorum_core::ledger::{CheckReport, Head, Receipt};
 use git_quorum_forge::Request;
 use git_quorum_team::client::Result;
 use git_quorum_team::client::changes::forge::attendance::Attendance;
@@ -91,6 +91,11 @@ pub(crate) trait History {
     /// Returns the paths that only the author may merge, such as a lock file that both a head and
     /// the branch have changed since their merge base.
     fn unsafe_merges(&self, base: Oid, head: Oid) -> Result<Vec<String>>;
+
+    /// Returns the text of a report, and the part of its log that explains a failure.
+    fn text_with_log(&self, report: &CheckReport) -> String {
+        report.text.clone()
+    }
 }
 
 /// How the head of a request relates to the branch.

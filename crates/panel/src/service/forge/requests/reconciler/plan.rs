@@ -11,6 +11,7 @@ use git_quorum_forge::{MergeMethod, NewRequest, NewReview, Post, Status};
 use git_quorum_team::client::Error;
 use git_quorum_team::client::changes::messages::notice_format::{CallReason, Notice};
 use git_quorum_team::client::changes::messages::notices::{may_ask_for_person, needs_person};
+use git_quorum_team::client::logs::MaskedLog;
 
 use super::cause::Cause;
 use super::ci_state::Ci;
@@ -28,6 +29,8 @@ pub(crate) struct Plan {
     pub statements: BTreeMap<MemberName, Vec<Statement>>,
     /// The statements that must share an entry.
     pub entries: BTreeMap<MemberName, Vec<Vec<Statement>>>,
+    /// The logs that those statements name.
+    pub logs: Vec<MaskedLog>,
     /// What the next visit does on the forge before it fetches, in this order.
     pub actions: Vec<Action>,
     /// What the panel will sign after that fetch.

@@ -64,15 +64,13 @@ pub(super) fn failure_report(
     if let Some(link) = &failure.link {
         text += &format!("\n{}", one_line(link));
     }
-    let digest = write_log(log, &failure.log);
-    log.keep(digest);
-    log.append_end(&mut text);
+    log.write(failure.log.as_bytes());
     let lines = Vec::from_iter([branch.evidence()].into_iter().chain(failure.link.clone()));
     RunResult {
         outcome: CheckOutcome {
             passed: false,
             text,
-            log: digest,
+            log: log.keep(),
         },
         evidence: as_evidence(&lines),
     }

@@ -249,11 +249,11 @@ fn on_local_check(page: &Page<'_>, version: &LiveVersion<'_>) -> Option<String> 
         .checks
         .iter()
         .find(|it| !it.passed && it.check.as_str() == name)?;
-    let output = &signed_report(page.input.tally, report.id, failure)?.text;
+    let signed = signed_report(page.input.tally, report.id, failure)?;
     let waive = owners_way(page, OwnersAct::Waive(name));
     Some(paragraphs([
         format!("The panel's own check `{name}` has failed:"),
-        end_of_log(output),
+        end_of_log(&page.input.history.text_with_log(signed)),
         format!("Push a fix. To merge without this check, {waive}."),
     ]))
 }
@@ -372,7 +372,9 @@ fn owners_way(page: &Page<'_>, act: OwnersAct<'_>) -> String {
     let command = match act {
         OwnersAct::Approve => format!("git quorum approve '#{number}'"),
         OwnersAct::Override => format!("git quorum approve '#{number}' --override"),
-        OwnersAct::Waive(check) => format!("git quorum check '#{number}' {check} --pass"),
+        OwnersAct::Waive(check) => {
+            format!("git quorum check '#{number}' {check} --pass -m Waived.")
+        }
     };
     match owners.as_slice() {
         [] => "the charter must change, because it lets no owner decide that".to_owned(),

@@ -1,0 +1,58 @@
+//! The terminal on which a person reads what she is about to sign.
+
+use git_quorum_core::charter::{MemberName, ProposedCharter};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::wording::charter_changes;
+use git_quorum_team::client::changes::reviewing::show::charter_difference;
+use git_quorum_team::client::excerpt::{REASON, start_of};
+use git_quorum_team::client::{Result, Terminal};
+
+use super::terminal;
+use super::texts::entry::statement_text;
+
+pub struct SigningTerminal;
+
+impl Terminal for SigningTerminal {
+    fn tell(&self, lines: &[String]) {
+        for line in lines {
+            // If the terminal is gone, the question that follows fails too.
+            let _ = terminal::show(&(quote::line(line) + "\n"));
+        }
+    }
+
+    fn confirm(&self, lines: &[String], question: &str) -> Result<bool> {
+        self.tell(lines);
+        terminal::confirm(question)
+    }
+
+    fn describe(&self, tally: &Tally, member: &MemberName, statement: &Statement) -> Vec<String> {
+        let mut heading = start_of(&statement_text(member, statement), usize::MAX);
+        let mut details = Vec::new();
+        if let Some(id) = statement.proposal() {
+            if let (Some(content), Some(proposal)) = (tally.content_of(id), tally.proposal(id)) {
+                let title = Untrusted(content.title()).quoted();
+                heading += &format!(": {title} by {}", proposal.author);
+            }
+            // A title such as "Fix a typo" says nothing about who is removed.
+            details = charter_difference(tally, id);
+        }
+        match statement {
+            Statement::Comment(comment) => {
+                details = vec![Untrusted(&start_of(&comment.text, REASON)).quoted()];
+            }
+            Statement::ProposeCharter(proposal) => {
+                if let Some(base) = tally.dag().charter(proposal.base)
+                    && let ProposedCharter::Known(next) = &proposal.charter
+                {
+                    details = charter_changes(&base.charter, next);
+                }
+            }
+            _ => {}
+        }
+        let mut lines = vec![heading];
+        lines.extend(details.iter().map(|line| format!("    {line}")));
+        lines
+    }
+}
