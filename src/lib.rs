@@ -83,23 +83,6 @@
 pub mod cli;
 pub mod setup;
 
-#[doc(hidden)]
-pub use git_quorum_audit as audit;
-#[doc(hidden)]
-pub use git_quorum_core::{charter, consensus, id, ledger, lines, mutation};
-#[doc(hidden)]
-pub use git_quorum_gate::{self as gate, doctor, install};
-#[doc(hidden)]
-pub use git_quorum_repository::{analysis, interrupt, quote, repo, signer, store, wording};
-#[doc(hidden)]
-pub use git_quorum_team::client;
-
-/// The released path of the failpoints.
-#[doc(hidden)]
-pub mod fault {
-    pub use git_quorum_repository::failpoint::{check, point};
-}
-
 #[doc(inline)]
 pub use git_quorum_core::{
     id::EntryId,
@@ -107,24 +90,30 @@ pub use git_quorum_core::{
 };
 #[doc(inline)]
 pub use git_quorum_repository::repo::{Environment, Repo};
+pub use git_quorum_team::changes::forge::request::{RequestStage, RequestView};
+pub use git_quorum_team::changes::landing::land::{LandAnswer, land};
+pub use git_quorum_team::changes::proposing::propose::{
+    Propose, ProposeOptions, Proposed, Target, propose, propose_with,
+};
+pub use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+pub use git_quorum_team::changes::reviewing::review::{ReviewOptions, review, review_with};
+pub use git_quorum_team::changes::state::next::{Agenda, Task, TaskKind, next};
+pub use git_quorum_team::changes::state::proposal::ProposalView;
+pub use git_quorum_team::changes::state::status::{
+    Blocker, Duty, ProposalState, StackStatus, Status, Turn,
+};
+pub use git_quorum_team::evidence::compat::verify::{
+    Verified, VerifiedWithRecords, Verify, verify, verify_with_records,
+};
+pub use git_quorum_team::evidence::compat::why::{
+    Why, WhyView, WhyWithRecords, why, why_with_records,
+};
+pub use git_quorum_team::evidence::records;
+pub use git_quorum_team::runtime::sync::{Synced, sync};
+pub use git_quorum_team::runtime::wait::{Wait, Waited, wait};
+pub use git_quorum_team::runtime::watch::{Event, EventKind, News, Watch, Watched, watch};
 #[doc(inline)]
-pub use git_quorum_team::client::{
+pub use git_quorum_team::{
     Answer, Bounded, Code, Context, Error, Outcome, Participant, Result, Session, WriteOptions,
     Writer,
-    changes::forge::request::{RequestStage, RequestView},
-    changes::landing::land::{LandAnswer, land},
-    changes::proposing::propose::{
-        Propose, ProposeOptions, Proposed, Target, propose, propose_with,
-    },
-    changes::reviewing::response::ProposalAnswer,
-    changes::reviewing::review::{ReviewOptions, review, review_with},
-    changes::state::next::{Agenda, Task, TaskKind, next},
-    changes::state::proposal::ProposalView,
-    changes::state::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn},
-    evidence::records,
-    evidence::verify::{Verified, VerifiedWithRecords, Verify, verify, verify_with_records},
-    evidence::why::{Why, WhyView, WhyWithRecords, why, why_with_records},
-    runtime::sync::{Synced, sync},
-    runtime::wait::{Wait, Waited, wait},
-    runtime::watch::{Event, EventKind, News, Watch, Watched, watch},
 };

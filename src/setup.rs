@@ -5,10 +5,8 @@ pub use git_quorum_core::charter::{Member, MemberKind, MemberName, RefPattern};
 #[doc(inline)]
 pub use git_quorum_repository::signer::new_nonce;
 #[doc(inline)]
-pub use git_quorum_team::{
-    client::charter::file::{RulesInput, assemble, parse_pattern},
-    client::setup::init::{Founded, Init, init},
-    client::setup::join::{Join, Joined, join},
-    client::setup::keygen::keygen,
-    client::{parse_name, public_key},
-};
+pub use git_quorum_team::charter::file::{RulesInput, assemble, parse_pattern};
+pub use git_quorum_team::setup::init::{Founded, Init, init};
+pub use git_quorum_team::setup::join::{Join, Joined, join};
+pub use git_quorum_team::setup::keygen::keygen;
+pub use git_quorum_team::{parse_name, public_key};

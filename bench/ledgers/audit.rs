@@ -76,7 +76,7 @@ impl Place<'_> {
         }
     }
 
-    /// The repository that `examples/history` made in this directory.
+    /// The repository that `bench/ledgers/history` made in this directory.
     fn of_history(folder: &Path) -> Place<'static> {
         let folder = folder.canonicalize().unwrap();
         let repo = folder.join("repo");

@@ -1,9 +1,9 @@
 //! The signatures of a ledger, to measure their checks alone.
 
-use git_quorum::charter::PublicKey;
-use git_quorum::consensus::{Tally, agreement_statement, pre_authentication_encoding};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Statement, signed_data, unarmour};
+use git_quorum_core::charter::PublicKey;
+use git_quorum_core::consensus::{Tally, agreement_statement, pre_authentication_encoding};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, signed_data, unarmour};
 
 /// A signature with what it covers.
 pub struct Signed {

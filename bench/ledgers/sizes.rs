@@ -17,8 +17,8 @@ mod world;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use git_quorum::ledger::LedgerRefs;
-use git_quorum::store::{Trust, load};
+use git_quorum_core::ledger::LedgerRefs;
+use git_quorum_repository::store::{Trust, load};
 use scale::Scale;
 use servers::{Servers, push_to};
 use signatures::{check, signatures};

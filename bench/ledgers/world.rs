@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{LedgerRefs, RefProposal, Statement, Verdict};
-use git_quorum::repo::{Environment, Repo};
-use git_quorum::signer::state::{SignState, SignedRecord};
-use git_quorum::store::{ProposedMove, compute_binding};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{LedgerRefs, RefProposal, Statement, Verdict};
+use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_repository::signer::state::{SignState, SignedRecord};
+use git_quorum_repository::store::{ProposedMove, compute_binding};
 use testutils::lab::{Lab, Made, approve, name, prevote, review, signing_key};
 
 /// The program to measure.
@@ -47,7 +47,7 @@ pub struct World {
     /// The last decision.
     base: EntryId,
     /// The object database that entries are written to.
-    objects: std::cell::OnceCell<git_quorum::repo::Objects>,
+    objects: std::cell::OnceCell<git_quorum_repository::repo::Objects>,
 }
 
 /// A decision that lacks one precommit.
@@ -137,7 +137,7 @@ impl World {
     }
 
     fn say_all(&mut self, members: &[&str], entries: usize, spare: usize) {
-        let quorum = git_quorum::charter::Threshold::of(members.len()).q;
+        let quorum = git_quorum_core::charter::Threshold::of(members.len()).q;
         let cycle = 3 * quorum + 1;
         let decisions = entries.saturating_sub(2) / cycle;
         let commits = self.commits(decisions + 2 + spare);
@@ -186,7 +186,7 @@ impl World {
             (from, to),
             self.lab.made.len(),
         );
-        let quorum = git_quorum::charter::Threshold::of(names.len()).q;
+        let quorum = git_quorum_core::charter::Threshold::of(names.len()).q;
         let (proposal, voter, seen) = vote(&mut self.lab, &names, quorum, 0, change);
         self.base = proposal;
         self.write_new();
@@ -515,7 +515,7 @@ fn finished(mut command: Command, input: &[u8]) -> Output {
 /// Returns a proposal whose digests match its objects.
 fn change(
     lab: &Lab,
-    objects: &git_quorum::repo::Objects,
+    objects: &git_quorum_repository::repo::Objects,
     base: EntryId,
     (from, to): (Oid, Oid),
     n: usize,

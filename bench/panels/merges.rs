@@ -12,11 +12,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-use git_quorum::audit::walk::{CommitResult, walk};
-use git_quorum::id::{EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{Receipt, Statement, Tip};
-use git_quorum::repo::Objects;
-use git_quorum::store::{
+use git_quorum_audit::walk::{CommitResult, walk};
+use git_quorum_core::id::{EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{Receipt, Statement, Tip};
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::store::{
     ForgeDraft, MergedOnto, describe_head, merged_onto, receipt_for, request_proposal,
 };
 use testutils::forge_lab::files::create_repository;

@@ -1,8 +1,8 @@
 //! The output of a reviewer program, whose prompt had the check words `w1` and `w2`.
 
-use git_quorum::client::reviewer::signed_text_of;
-use git_quorum::ledger::limits;
-use git_quorum::repo::is_unprintable;
+use git_quorum_core::ledger::limits;
+use git_quorum_repository::repo::is_unprintable;
+use git_quorum_team::reviewer_answer::signed_text_of;
 
 /// An entry can hold the text of each verdict, and the text begins with a blocking finding if and
 /// only if the verdict rejects. No output has a verdict for words that it cannot know.

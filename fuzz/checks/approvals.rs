@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::charter::{Approval, ApprovalRule, Charter, Holders, Member};
-use git_quorum::consensus::Tally;
-use git_quorum::ledger::{Statement, Verdict};
+use git_quorum_core::charter::{Approval, ApprovalRule, Charter, Holders, Member};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::{Statement, Verdict};
 
 /// Checks that the rules of an accepted charter can be met, whoever the author is.
 pub fn check_charter(charter: &Charter) {

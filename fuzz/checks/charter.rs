@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 use std::fmt::{Debug, Display};
 use std::str::FromStr;
 
-use git_quorum::charter::{
+use git_quorum_core::charter::{
     Charter, FORMAT_VERSION, MemberName, Policy, ProposedCharter, PublicKey, RefName, RefPattern,
     Threshold,
 };
-use git_quorum::consensus::Subject;
-use git_quorum::ledger::to_canonical;
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::ledger::to_canonical;
 
 /// A charter that is accepted has one canonical form and safe numbers. In a sequence of charters,
 /// names and keys keep their meaning.

@@ -7,12 +7,12 @@
 use std::cell::OnceCell;
 
 use ed25519_dalek::{Signature, VerifyingKey};
-use git_quorum::charter::{FORMAT_VERSION, MemberName};
-use git_quorum::consensus::{
+use git_quorum_core::charter::{FORMAT_VERSION, MemberName};
+use git_quorum_core::consensus::{
     DiscountReason, Draft, PAYLOAD_TYPE, Tally, agreement_statement, pre_authentication_encoding,
 };
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{
     CharterProposal, Payload, Precommit, Prevote, RefProposal, Review, Round, Statement, Verdict,
     encode, to_canonical,
 };

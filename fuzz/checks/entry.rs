@@ -2,9 +2,9 @@
 
 use std::cell::RefCell;
 
-use git_quorum::consensus::Tally;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{
     GenesisPayload, ParsedEntry, Payload, encode, encode_genesis, parse, parse_again, unarmour,
 };
 use serde_json::Value;

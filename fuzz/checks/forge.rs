@@ -1,8 +1,8 @@
 //! The parts of format version 4 that the targets `charter` and `lanes` need.
 
-use git_quorum::charter::{Charter, Forge, ForgeAccount, ForgeBranch, RefName};
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{Acknowledge, Head, PullRequest, Receipt, Revoke, Statement, Tip};
+use git_quorum_core::charter::{Charter, Forge, ForgeAccount, ForgeBranch, RefName};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Acknowledge, Head, PullRequest, Receipt, Revoke, Statement, Tip};
 
 /// The kinds of statements, as bits 4 to 6 of an argument.
 pub const REQUEST: u8 = 1 << 4;

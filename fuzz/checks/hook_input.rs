@@ -5,14 +5,14 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::{Charter, RefPattern};
-use git_quorum::consensus::{Admission, Tally};
-use git_quorum::gate::clone::{NewValue, Update, pushes, updates};
-use git_quorum::gate::commands::Push;
-use git_quorum::gate::links::Links;
-use git_quorum::gate::{CheckedProposals, PushedRef, Ruling, Scene, is_ledger_name, judge};
-use git_quorum::id::Oid;
-use git_quorum::ledger::LedgerRefs;
+use git_quorum_core::charter::{Charter, RefPattern};
+use git_quorum_core::consensus::{Admission, Tally};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::LedgerRefs;
+use git_quorum_gate::clone::{NewValue, Update, pushes, updates};
+use git_quorum_gate::commands::Push;
+use git_quorum_gate::links::Links;
+use git_quorum_gate::{CheckedProposals, PushedRef, Ruling, Scene, is_ledger_name, judge};
 
 use super::known;
 

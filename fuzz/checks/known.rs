@@ -1,9 +1,9 @@
 //! The first ledger of `ledger-spec/vectors/`, whose keys and entries are public.
 
 use ed25519_dalek::SigningKey;
-use git_quorum::consensus::Tally;
-use git_quorum::id::{Digest, ObjectFormat, Oid};
-use git_quorum::ledger::parse;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, ObjectFormat, Oid};
+use git_quorum_core::ledger::parse;
 
 macro_rules! vectors {
     ($($name:literal),* $(,)?) => {

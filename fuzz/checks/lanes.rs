@@ -12,16 +12,16 @@ use std::hash::{Hash as _, Hasher as _};
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
-use git_quorum::charter::{
+use git_quorum_core::charter::{
     Charter, CharterRules, Holders, Member, MemberKind, MemberName, Policy, ProposedCharter,
     PublicKey, RefPattern, Removal, Threshold,
 };
-use git_quorum::consensus::{
+use git_quorum_core::consensus::{
     Chain, Decision, Draft, DueVote, Evidence, Patience, ProposalReport, Slot, Subject, Tally,
     Timer,
 };
-use git_quorum::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
+use git_quorum_core::ledger::{
     CharterProposal, Dag, EntryIndex, ForgeStatement, GenesisPayload, Override, Overrule,
     ParsedEntry, Payload, Precommit, Prevote, RefProposal, Review, Round, Statement, Verdict,
     Withdraw, armour, encode, parse, parse_again,
@@ -347,10 +347,10 @@ fn founded(setting: Setting) -> Tally {
             member: name(0),
             nonce: LedgerNonce::new([0; 16]),
         };
-        let unsigned = git_quorum::ledger::encode_genesis(&genesis, ObjectFormat::Sha1, 1)
+        let unsigned = git_quorum_core::ledger::encode_genesis(&genesis, ObjectFormat::Sha1, 1)
             .expect("a good genesis");
         let key = signing_key(NAMES[0]);
-        let signed = git_quorum::ledger::signed_data(&unsigned.signed_bytes);
+        let signed = git_quorum_core::ledger::signed_data(&unsigned.signed_bytes);
         let signature = ed25519_dalek::Signer::sign(&key, &signed).to_bytes();
         let parsed = parse(
             &unsigned
@@ -837,7 +837,7 @@ impl World {
     /// Returns a proposal. Its argument has the ref (bits 0, 1), the base (2, 3), and one of
     /// several moves (4 to 7). From version 5 on, the base 1 makes it a renewal.
     fn propose(&self, tally: &Tally, charter: EntryId, proposal: EntryId, arg: u8) -> RefProposal {
-        let name: git_quorum::charter::RefName =
+        let name: git_quorum_core::charter::RefName =
             REFS[usize::from(arg & 3)].parse().expect("a name");
         let next = tally
             .chain(&Subject::Ref(name.clone()))

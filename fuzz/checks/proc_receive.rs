@@ -4,9 +4,9 @@
 
 use std::io::Read;
 
-use git_quorum::gate::commands::Push;
-use git_quorum::gate::pkt_line::{self, Packet};
-use git_quorum::gate::proc_receive::{ReceiveReport, RefReport, converse};
+use git_quorum_gate::commands::Push;
+use git_quorum_gate::pkt_line::{self, Packet};
+use git_quorum_gate::proc_receive::{ReceiveReport, RefReport, converse};
 
 /// The answer does not depend on the pieces. Each ref gets an answer, in order and under its own
 /// name, or there is no report at all.
@@ -48,7 +48,7 @@ fn talk(input: &mut impl Read) -> (Vec<u8>, Option<Push>) {
 
 /// Returns every kind of answer, and one answer too few.
 fn reports(push: &Push) -> Vec<RefReport> {
-    let report = |(place, pushed): (usize, &git_quorum::gate::PushedRef)| match place % 3 {
+    let report = |(place, pushed): (usize, &git_quorum_gate::PushedRef)| match place % 3 {
         0 => RefReport::Refused(format!("no: {}\u{1b}[2J", pushed.name)),
         1 => RefReport::Moved,
         _ => RefReport::FallThrough,

@@ -8,11 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use git_quorum::audit::proof::{Proof, ProofError, check as check_proof};
-use git_quorum::consensus::{Fault, FaultKind, VoteRef};
-use git_quorum::id::Oid;
-use git_quorum::ledger::Phase;
-use git_quorum::repo::Bundle;
+use git_quorum_audit::proof::{Proof, ProofError, check as check_proof};
+use git_quorum_core::consensus::{Fault, FaultKind, VoteRef};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Phase;
+use git_quorum_repository::repo::Bundle;
 use serde_json::Value;
 
 use super::known::oid_of;
@@ -358,7 +358,7 @@ fn check_pair(fault: &Fault, first: &VoteRef, second: &VoteRef, found: &BTreeMap
     );
     let slot = |vote: &VoteRef| {
         let proposes = |commit: &&&Commit| {
-            git_quorum::id::EntryId::of(&unsigned(&commit.raw)) == vote.proposal
+            git_quorum_core::id::EntryId::of(&unsigned(&commit.raw)) == vote.proposal
         };
         let said = found
             .values()

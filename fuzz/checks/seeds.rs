@@ -7,10 +7,10 @@ use std::path::Path;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ed25519_dalek::Signer as _;
-use git_quorum::charter::{Charter, PublicKey};
-use git_quorum::consensus::{Draft, agreement_statement, pre_authentication_encoding};
-use git_quorum::id::Oid;
-use git_quorum::ledger::Round;
+use git_quorum_core::charter::{Charter, PublicKey};
+use git_quorum_core::consensus::{Draft, agreement_statement, pre_authentication_encoding};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Round;
 use serde_json::{Value, json};
 
 use super::{answer, approvals, dsse, forge, known, proof};

@@ -8,11 +8,11 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use git_quorum::consensus::Tally;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{LedgerRefs, parse};
-use git_quorum::repo::{Environment, Expect, RefEdit, Repo};
-use git_quorum::store::{Trust, despite_damage, load};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{LedgerRefs, parse};
+use git_quorum_repository::repo::{Environment, Expect, RefEdit, Repo};
+use git_quorum_repository::store::{Trust, despite_damage, load};
 use tempfile::TempDir;
 
 use super::known;

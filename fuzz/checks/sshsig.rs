@@ -2,8 +2,8 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use git_quorum::charter::PublicKey;
-use git_quorum::ledger::{armour, unarmour};
+use git_quorum_core::charter::PublicKey;
+use git_quorum_core::ledger::{armour, unarmour};
 use ssh_key::{HashAlg, SshSig};
 
 /// A signature that is accepted has one form, and the `ssh-key` library reads the same from it. The

@@ -1,8 +1,8 @@
 //! The stacks of format version 5, for the target `lanes`.
 
-use git_quorum::consensus::Tally;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::RefProposal;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::RefProposal;
 
 /// Makes a proposal start at the value of its base, so that it can be stacked or be a renewal.
 pub fn on_its_base(tally: &Tally, proposal: RefProposal) -> RefProposal {

@@ -8,7 +8,7 @@
 
 use std::hint::black_box;
 
-use git_quorum::gate::pkt_line::{Packet, read};
+use git_quorum_gate::pkt_line::{Packet, read};
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
     let mut input = input;

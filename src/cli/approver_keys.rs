@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::Secret;
-use git_quorum_team::client::setup::keygen::ChoosePassphrase;
-use git_quorum_team::client::{Code, Context, Error, Note, Result};
+use git_quorum_team::setup::keygen::ChoosePassphrase;
+use git_quorum_team::{Code, Context, Error, Note, Result};
 
 use super::{environment, shell, terminal};
 

@@ -5,13 +5,13 @@
 //! to give them the same words as in `audit`.
 
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::evidence::compat::audit::report::{DecisionRow, Report};
-use git_quorum_team::client::evidence::examination::AuditVerdict;
-use git_quorum_team::client::evidence::facts::ProposalFacts;
-use git_quorum_team::client::evidence::findings::model::AuditFinding;
-use git_quorum_team::client::evidence::register::model::{Counts, ListedDecision, Register};
-use git_quorum_team::client::evidence::register::table::{ApprovalCount, MergeTable};
-use git_quorum_team::client::evidence::wording::labels::verdict_label;
+use git_quorum_team::evidence::compat::audit::report::{DecisionRow, Report};
+use git_quorum_team::evidence::examination::AuditVerdict;
+use git_quorum_team::evidence::facts::ProposalFacts;
+use git_quorum_team::evidence::findings::model::AuditFinding;
+use git_quorum_team::evidence::register::model::{Counts, ListedDecision, Register};
+use git_quorum_team::evidence::register::table::{ApprovalCount, MergeTable};
+use git_quorum_team::evidence::wording::labels::verdict_label;
 
 use super::report::document::{Document, Severity, Verdict};
 use super::report::html;

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use git_quorum_gate::doctor::{Finding, Status, Weight};
 use git_quorum_repository::confine::Confinement;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::runtime::jobs::{Confine, USE_RUNNER};
+use git_quorum_team::Result;
 use git_quorum_team::host::secrets_of_clone;
+use git_quorum_team::runtime::jobs::{Confine, USE_RUNNER};
 
 use super::environment;
 

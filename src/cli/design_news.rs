@@ -1,11 +1,11 @@
 //! Adds to the output of an agent's commands what has become of design decisions.
 
 use git_quorum_repository::store::lazily_despite_damage;
-use git_quorum_team::client::Session;
-use git_quorum_team::client::design::DesignState;
-use git_quorum_team::client::questions::design_list::DesignDecisionView;
-use git_quorum_team::client::questions::design_news::take_news;
-use git_quorum_team::client::questions::seen_design::SeenDesign;
+use git_quorum_team::Session;
+use git_quorum_team::design::DesignState;
+use git_quorum_team::questions::design_list::DesignDecisionView;
+use git_quorum_team::questions::design_news::take_news;
+use git_quorum_team::questions::seen_design::SeenDesign;
 
 use super::commands::Command;
 use super::style::Text;

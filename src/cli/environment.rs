@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::state::{StateError, StateRoot};
 use git_quorum_repository::signer::{Attempt, PassphraseSource, Secret};
-use git_quorum_team::client::{Code, Error};
+use git_quorum_team::{Code, Error};
 
 /// The variable that holds a passphrase.
 const PASSPHRASE: &str = "GIT_QUORUM_PASSPHRASE";

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use clap::{Arg, ArgAction, Command};
-use git_quorum_team::client::Exit;
+use git_quorum_team::Exit;
 
 use super::style;
 use super::table::{Examples, Group, Table};

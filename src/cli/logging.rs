@@ -138,7 +138,8 @@ mod tests {
     #[test]
     fn the_longest_name_decides_and_dependencies_are_never_logged() {
         let filter =
-            Filter::parse("repo=debug, info, git_quorum::repo::refs=off, gate=trace").unwrap();
+            Filter::parse("repo=debug, info, git_quorum_repository::repo::refs=off, gate=trace")
+                .unwrap();
         for (target, level) in [
             ("git_quorum::cli::hints", LevelFilter::INFO),
             ("git_quorum_panel::service::daemon", LevelFilter::INFO),

@@ -39,6 +39,8 @@ mod terminal;
 mod text_input;
 mod texts;
 mod usage;
+#[cfg(feature = "panel")]
+mod web;
 
 use std::cell::Cell;
 use std::ffi::OsString;
@@ -51,14 +53,10 @@ use commands::{Cli, Command, Global, HookArgs, command_line, wait_for_clone};
 pub use compat::html_page;
 use git_quorum_repository::store::despite_damage;
 use git_quorum_repository::{confine, interrupt};
-use git_quorum_team::client::Code;
-pub use git_quorum_team::client::Exit;
+use git_quorum_team::Code;
+pub use git_quorum_team::Exit;
 pub use output::{CommandResult, Failure, Reply};
 use table::Commands as _;
-
-/// The former name of [`CommandResult`].
-#[doc(hidden)]
-pub type Answer = CommandResult;
 
 /// Parses a command line that begins with the name of a command. Builds the parser of that command
 /// only, which is faster. Returns `None` for errors and help, which need the whole parser.

@@ -5,7 +5,7 @@ use git_quorum_repository::quote::{shell_word, without_credentials};
 use git_quorum_repository::signer::state::Repair;
 use git_quorum_repository::store::{KeptRemote, Resettled, Untracked};
 use git_quorum_repository::wording::{and_more, counted, kind_name, with_commas};
-use git_quorum_team::client::{
+use git_quorum_team::{
     CharterWarning, Note, describe_lane_event, describe_refused_proposal, replace_refused,
 };
 

@@ -1,8 +1,8 @@
 //! What commands do in a clone whose ledger its person has not agreed to.
 
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::session::agreed_ledger::check_agreed;
-use git_quorum_team::client::{Code, Context, Result};
+use git_quorum_team::session::agreed_ledger::check_agreed;
+use git_quorum_team::{Code, Context, Result};
 
 /// Stops a command that would vouch for such a ledger.
 pub fn refuse(repo: &Repo, context: &Context) -> Result<()> {

@@ -11,7 +11,7 @@ use std::sync::{Mutex, PoisonError};
 use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::FileObstacle;
-use git_quorum_team::client::{Code, Error, Exit, Retry};
+use git_quorum_team::{Code, Error, Exit, Retry};
 use serde::Serialize;
 use serde_json::{Value, json};
 

@@ -1,11 +1,11 @@
 //! What the everyday commands fetch and show if a clone has a panel, on this machine or on another.
 
-use git_quorum_team::client::changes::attention::takeover::rival_notices;
-use git_quorum_team::client::changes::attention::{Need, lost_settings};
-use git_quorum_team::client::session::machines::witnesses;
-use git_quorum_team::client::session::published::Geneses;
-use git_quorum_team::client::session::remote_choice::PANEL_REMOTE;
-use git_quorum_team::client::{Answer, Result, Session};
+use git_quorum_team::changes::attention::takeover::rival_notices;
+use git_quorum_team::changes::attention::{Need, lost_settings};
+use git_quorum_team::session::machines::witnesses;
+use git_quorum_team::session::published::Geneses;
+use git_quorum_team::session::remote_choice::PANEL_REMOTE;
+use git_quorum_team::{Answer, Result, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 

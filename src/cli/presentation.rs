@@ -7,9 +7,9 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_forge_types::GitAddress;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Keeper, REMOTE_KEY, Repo};
-use git_quorum_team::client::approver::needs_no_watcher;
-use git_quorum_team::client::overview::Overview;
-use git_quorum_team::client::{Note, Result, Session};
+use git_quorum_team::approver::needs_no_watcher;
+use git_quorum_team::overview::Overview;
+use git_quorum_team::{Note, Result, Session};
 
 use super::output::note_if_possible;
 use super::panel::Panel;

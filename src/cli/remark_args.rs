@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::changes::reviewing::remark::{Place, Remark};
-use git_quorum_team::client::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
-use git_quorum_team::client::changes::reviewing::remark_list::{TypedRemark, parse_remarks};
-use git_quorum_team::client::{Code, Session};
+use git_quorum_team::changes::reviewing::remark::{Place, Remark};
+use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
+use git_quorum_team::changes::reviewing::remark_list::{TypedRemark, parse_remarks};
+use git_quorum_team::{Code, Session};
 
 use super::Failure;
 use super::style::{Role, Text};

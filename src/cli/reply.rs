@@ -3,7 +3,7 @@
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{RefError, RepoError, git_output_behind};
 use git_quorum_repository::signer::SignerError;
-use git_quorum_team::client::{Answer, Code, Error, Note, Outcome};
+use git_quorum_team::{Answer, Code, Error, Note, Outcome};
 use serde::Serialize;
 
 use super::style::Text;

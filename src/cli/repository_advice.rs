@@ -7,8 +7,8 @@ use git_quorum_gate::install::why_not_run;
 use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::repo::Damage;
-use git_quorum_team::client::Code;
-use git_quorum_team::client::masking::has_known_credential;
+use git_quorum_team::Code;
+use git_quorum_team::masking::has_known_credential;
 
 use super::output::chosen_hint;
 use super::{CommandResult, Exit, Failure, shell};

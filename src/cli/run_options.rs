@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::runtime::jobs::{Confine, Launcher, Protector, RunOptions};
-use git_quorum_team::client::{Error, Result};
 use git_quorum_team::detection::test_variables::test_variables;
 use git_quorum_team::host::Host;
 use git_quorum_team::host::network::proxy_ports;
+use git_quorum_team::runtime::jobs::{Confine, Launcher, Protector, RunOptions};
+use git_quorum_team::{Error, Result};
 
 /// How many seconds a command may run by default.
 pub const TIMEOUT: u64 = 3600;

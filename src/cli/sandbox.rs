@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::FileObstacle;
-use git_quorum_team::client::{Code, own_sign_state};
+use git_quorum_team::{Code, own_sign_state};
 
 use super::{Failure, environment, presentation, shell};
 

@@ -9,10 +9,8 @@ use std::sync::{Arc, OnceLock};
 use git_quorum_core::id::LedgerNonce;
 use git_quorum_repository::repo::{Environment, Repo};
 use git_quorum_repository::signer;
-use git_quorum_team::client::session::backend;
-use git_quorum_team::client::{
-    Code, Context, Participant, Session, SystemClock, Terminal, WriteOptions,
-};
+use git_quorum_team::session::backend;
+use git_quorum_team::{Code, Context, Participant, Session, SystemClock, Terminal, WriteOptions};
 
 use super::output::note_if_possible;
 use super::signing_terminal::SigningTerminal;
@@ -80,7 +78,7 @@ pub fn context() -> Context {
 pub fn new_nonce() -> Result<LedgerNonce, Failure> {
     #[cfg(debug_assertions)]
     if let Ok(text) = std::env::var("GIT_QUORUM_NONCE") {
-        use git_quorum_team::client::Error;
+        use git_quorum_team::Error;
         let message = format!("GIT_QUORUM_NONCE is {text:?}, which is not a nonce.");
         let nonce = text.parse();
         return nonce.map_err(|_| Error::new(Code::BadConfig, message).into());
@@ -165,7 +163,7 @@ pub fn open_session_to_read() -> Result<ManuallyDrop<Session>, Failure> {
 }
 
 /// Fetches, and signs nothing. If that fails, a note says so, and the session stays as it is.
-pub fn fetch(session: &mut Session) -> git_quorum_team::client::Result<()> {
+pub fn fetch(session: &mut Session) -> git_quorum_team::Result<()> {
     let polling = Session::open(session.repo.polling(), &context())?;
     match Participant::observe(polling, &WriteOptions::default()) {
         Ok(observer) => {
@@ -178,7 +176,7 @@ pub fn fetch(session: &mut Session) -> git_quorum_team::client::Result<()> {
 }
 
 /// Fetches if an id names nothing in this clone, because a colleague may just have sent it.
-pub fn fetch_if_unknown(session: &mut Session, typed: &str) -> git_quorum_team::client::Result<()> {
+pub fn fetch_if_unknown(session: &mut Session, typed: &str) -> git_quorum_team::Result<()> {
     let is_unknown = session
         .proposal(typed)
         .is_err_and(|it| it.code == Code::NotFound)
@@ -206,7 +204,7 @@ pub fn directory_in_tree(repo: &Repo) -> String {
 /// A path made absolute with the working directory.
 pub fn absolute(path: &Path) -> Result<PathBuf, Failure> {
     let absolute = std::path::absolute(path);
-    Ok(absolute.map_err(|e| git_quorum_team::client::Error::file(path, e))?)
+    Ok(absolute.map_err(|e| git_quorum_team::Error::file(path, e))?)
 }
 
 /// Makes Git reach the service through the proxy of Claude Code's sandbox, if this is one.

@@ -5,9 +5,9 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::charter_changes;
-use git_quorum_team::client::changes::reviewing::show::charter_difference;
-use git_quorum_team::client::excerpt::{REASON, start_of};
-use git_quorum_team::client::{Result, Terminal};
+use git_quorum_team::changes::reviewing::show::charter_difference;
+use git_quorum_team::excerpt::{REASON, start_of};
+use git_quorum_team::{Result, Terminal};
 
 use super::terminal;
 use super::texts::entry::statement_text;

@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 
 use git_quorum_repository::interrupt::EchoGuard;
 use git_quorum_repository::signer::Attempt;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 use rustix::termios::{QueueSelector, tcflush};
 use zeroize::Zeroizing;
 

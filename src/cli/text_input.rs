@@ -6,7 +6,7 @@ use std::path::Path;
 use anstream::adapter::strip_str;
 use git_quorum_core::ledger::limits::TEXT_BYTES;
 use git_quorum_repository::reader::{ReadError, read_stdin, read_text};
-use git_quorum_team::client::{Code, Error};
+use git_quorum_team::{Code, Error};
 
 use super::Failure;
 

@@ -1,10 +1,10 @@
 //! The duties under an approval rule (`ledger-spec/approvals.md`, sections 2 and 4). The vectors cover
 //! its verdicts.
 
-use git_quorum::charter::Charter;
-use git_quorum::consensus::{NotASuccessor, State};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{RefProposal, Statement, Succession, Verdict};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::{NotASuccessor, State};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement, Succession, Verdict};
 use serde_json::{Value, json};
 use testutils::lab::*;
 

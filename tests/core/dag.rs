@@ -3,10 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::FORMAT_VERSION;
-use git_quorum::consensus::Tally;
-use git_quorum::id::{EntryId, ObjectFormat};
-use git_quorum::ledger::{Dag, GenesisPayload, Place, encode_genesis, parse};
+use git_quorum_core::charter::FORMAT_VERSION;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, ObjectFormat};
+use git_quorum_core::ledger::{Dag, GenesisPayload, Place, encode_genesis, parse};
 use testutils::lab::*;
 use testutils::needs::has_time;
 use testutils::rng::{Rng, cases};

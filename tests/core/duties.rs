@@ -5,10 +5,10 @@
 
 use std::time::Duration;
 
-use git_quorum::charter::{Charter, Member};
-use git_quorum::consensus::{DueVote, Patience, Timer, TimerEvent, parents_for};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::Round;
+use git_quorum_core::charter::{Charter, Member};
+use git_quorum_core::consensus::{DueVote, Patience, Timer, TimerEvent, parents_for};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Round;
 use testutils::lab::*;
 
 use crate::scenes::{FIVE, FOUR, decide, due, precommits, prevotes, propose_charter};

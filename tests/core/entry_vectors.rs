@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use git_quorum::consensus::{DiscountReason, Tally};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Dag, Reject, RejectReason, parse};
+use git_quorum_core::consensus::{DiscountReason, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Dag, Reject, RejectReason, parse};
 use serde_json::Value;
 use testutils::lab;
 

@@ -9,11 +9,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use git_quorum::audit::proof::{check, prove};
-use git_quorum::consensus::FaultKind;
-use git_quorum::id::Digest;
-use git_quorum::ledger::parse;
-use git_quorum::repo::{Bundle, Environment, Repo};
+use git_quorum_audit::proof::{check, prove};
+use git_quorum_core::consensus::FaultKind;
+use git_quorum_core::id::Digest;
+use git_quorum_core::ledger::parse;
+use git_quorum_repository::repo::{Bundle, Environment, Repo};
 use serde_json::{Value, json};
 use testutils::ledger_form::{LedgerVector, faults, tally_of};
 use testutils::test_dir::TestDir;

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use git_quorum::charter::{Charter, Version};
-use git_quorum::client::charter::edit::CharterEdit;
-use git_quorum::client::charter::file::{CharterFile, to_toml};
-use git_quorum::id::EntryId;
-use git_quorum::wording::charter_changes;
+use git_quorum_core::charter::{Charter, Version};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::wording::charter_changes;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::file::{CharterFile, to_toml};
 use serde_json::json;
 use testutils::lab::forge::*;
 use testutils::lab::{edited, name, public_key};
@@ -16,7 +16,7 @@ fn toml_of(charter: &Charter) -> String {
     to_toml(EntryId::new([7; 32]), charter)
 }
 
-fn read(text: &str) -> git_quorum::client::Result<Charter> {
+fn read(text: &str) -> git_quorum_team::Result<Charter> {
     CharterFile::parse(text)?.charter(Path::new("."), |_| Vec::new())
 }
 

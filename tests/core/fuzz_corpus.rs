@@ -9,7 +9,7 @@ use std::fs;
 use std::path::Path;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use git_quorum::consensus::{DiscountReason, FaultKind};
+use git_quorum_core::consensus::{DiscountReason, FaultKind};
 use testutils::needs::has_time;
 
 /// The files of a directory, by name. Empty if the directory does not exist.

@@ -9,9 +9,11 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use git_quorum::consensus::Tally;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{GenesisPayload, ParsedEntry, Payload, encode, encode_genesis, parse};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{
+    GenesisPayload, ParsedEntry, Payload, encode, encode_genesis, parse,
+};
 use proptest::prelude::*;
 use serde_json::Value;
 use testutils::lab;
@@ -98,7 +100,7 @@ fn rebuilt(raw: &[u8], parsed: &ParsedEntry) -> Vec<u8> {
     let armour = armour.replace("\n ", "\n");
     let signature = ssh_key::SshSig::from_pem(&armour).unwrap();
     let key = signature.public_key().ed25519().unwrap().0;
-    let key = git_quorum::charter::PublicKey::admit(key).unwrap();
+    let key = git_quorum_core::charter::PublicKey::admit(key).unwrap();
     unsigned
         .with_signature(&key, signature.signature_bytes().try_into().unwrap())
         .unwrap()

@@ -1,12 +1,12 @@
 //! The last word counts (`ledger-spec/duties.md`): a tool votes only for what members
 //! still approve.
 
-use git_quorum::charter::{Charter, Condition, Holders};
-use git_quorum::consensus::{ConditionKind, DueVote, Patience, State};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{CheckReport, Round, Statement, Verdict, Withdraw};
+use git_quorum_core::charter::{Charter, Condition, Holders};
+use git_quorum_core::consensus::{ConditionKind, DueVote, Patience, State};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CheckReport, Round, Statement, Verdict, Withdraw};
 #[cfg(debug_assertions)]
-use git_quorum::mutation::Mutation;
+use git_quorum_core::mutation::Mutation;
 
 use testutils::lab::*;
 

@@ -8,14 +8,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use git_quorum::consensus::{
+use git_quorum_core::consensus::{
     DiscountReason, EvidenceRule, FaultKind, Tally, agreement_statement,
     pre_authentication_encoding,
 };
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RejectReason, Round, Statement, parse};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RejectReason, Round, Statement, parse};
 #[cfg(debug_assertions)]
-use git_quorum::mutation::{LaterMutation, Mutation};
+use git_quorum_core::mutation::{LaterMutation, Mutation};
 use serde_json::{Value, json};
 use testutils::ledger_form::{LedgerVector, expected, tally_of};
 use testutils::needs::has_time;

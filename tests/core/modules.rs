@@ -643,7 +643,7 @@ fn only_the_places_that_adr_0053_lists_branch_on_the_kind_of_a_clone() {
 /// In these modules an error that vanishes can give a wrong verdict.
 const JUDGING: [&str; 5] = [
     "crates/audit/src",
-    "crates/team/src/client/evidence",
+    "crates/team/src/evidence",
     "crates/repository/src/confine",
     "crates/gate/src",
     "crates/repository/src/signer",

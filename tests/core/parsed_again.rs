@@ -1,8 +1,8 @@
 //! `parse_again` reads entries whose signatures were checked before. The result must be the same as
 //! that of `parse`.
 
-use git_quorum::consensus::Tally;
-use git_quorum::ledger::{RejectReason, Round, Statement, parse, parse_again};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::{RejectReason, Round, Statement, parse, parse_again};
 use testutils::lab::*;
 
 /// A ledger with a decision, and with a precommit whose signature is for another round.

@@ -1,10 +1,10 @@
 //! Ledgers that several tests start from.
 #![allow(dead_code, reason = "each test uses a part of it")]
 
-use git_quorum::charter::{Charter, ProposedCharter, Removal};
-use git_quorum::consensus::{Draft, Due, Patience, parents_for};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{CharterProposal, Statement};
+use git_quorum_core::charter::{Charter, ProposedCharter, Removal};
+use git_quorum_core::consensus::{Draft, Due, Patience, parents_for};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CharterProposal, Statement};
 use testutils::lab::*;
 
 pub const FOUR: [&str; 4] = ["a", "b", "c", "d"];

@@ -1,10 +1,10 @@
 //! What the tally says about stacks beyond its verdicts, and the limit that is too long for a vector
 //! (`ledger-spec/stacks.md`).
 
-use git_quorum::consensus::State;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement};
-use git_quorum::lines::{Conflict, Merging, edited_by_both};
+use git_quorum_core::consensus::State;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement};
+use git_quorum_core::lines::{Conflict, Merging, edited_by_both};
 use testutils::lab::*;
 
 use crate::vectors::approval::in_version_5;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::charter::{Charter, Member, ProposedCharter, Removal};
-use git_quorum::consensus::{DiscountReason, EvidenceRule, Slot, Subject};
-use git_quorum::id::EntryId;
+use git_quorum_core::charter::{Charter, Member, ProposedCharter, Removal};
+use git_quorum_core::consensus::{DiscountReason, EvidenceRule, Slot, Subject};
+use git_quorum_core::id::EntryId;
 #[cfg(debug_assertions)]
-use git_quorum::ledger::lookups;
-use git_quorum::ledger::{
+use git_quorum_core::ledger::lookups;
+use git_quorum_core::ledger::{
     CharterProposal, CheckReport, RefProposal, Round, Statement, Verdict, parse,
 };
 use testutils::lab::*;
@@ -1222,7 +1222,7 @@ fn a_late_entry_counts_as_if_it_had_come_in_time() {
     prevotes(&mut lab, &["b", "c"], p, 0);
     precommits(&mut lab, &["a", "b", "c"], p, 0);
     let mut other =
-        git_quorum::consensus::Tally::found(parse(&lab.made[0].raw).unwrap(), lab.made[0].oid)
+        git_quorum_core::consensus::Tally::found(parse(&lab.made[0].raw).unwrap(), lab.made[0].oid)
             .unwrap();
     let mut waiting: Vec<_> = lab.made[1..].to_vec();
     waiting.sort_by_key(|made| made.id == late);
@@ -1254,7 +1254,7 @@ fn a_broken_slot_is_reported_for_ever() {
     assert_eq!(lab.tally.broken_slots().count(), 1);
 
     let mut rules = lab.tally.dag().charter(genesis).unwrap().charter.clone();
-    rules = git_quorum::charter::Charter::new(
+    rules = git_quorum_core::charter::Charter::new(
         rules.members().to_vec(),
         vec!["refs/heads/dev".parse().unwrap()],
         vec![],
@@ -1293,7 +1293,7 @@ fn a_slot_can_be_broken_after_the_tally_was_written() {
         let votes = lab.entry("a", genesis, &[second], vec![approve(p), prevote(p, 0)]);
         let vote = lab.precommit("a", genesis, p, 0);
         lab.entry("a", genesis, &[votes], vec![vote]);
-        lab.tally = git_quorum::consensus::Tally::from_bytes(lab.tally.to_bytes()).unwrap();
+        lab.tally = git_quorum_core::consensus::Tally::from_bytes(lab.tally.to_bytes()).unwrap();
         lab.tally.chain(&subject).unwrap()
     });
     chains[1].rivals.sort_by_key(|id| *id == second);

@@ -1,9 +1,9 @@
 //! The measures of reviewers on a real record: four coding agents, one of them careless on purpose.
 
-use git_quorum::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord, reviewers};
-use git_quorum::charter::MemberName;
-use git_quorum::client::parse_date;
-use git_quorum::ledger::Verdict;
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord, reviewers};
+use git_quorum_team::parse_date;
 use serde::Deserialize;
 
 #[derive(Deserialize)]

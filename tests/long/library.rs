@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use git_quorum::ledger::{Comment, Statement};
-use git_quorum::store::{Trust, despite_damage, load};
 use git_quorum::{Context, EntryId, Repo, Session, next};
+use git_quorum_core::ledger::{Comment, Statement};
+use git_quorum_repository::store::{Trust, despite_damage, load};
 use testutils::world::{Seat, Team, id};
 
 /// The size of a block of a layer, in bytes.

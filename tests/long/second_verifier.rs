@@ -16,9 +16,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use git_quorum::charter::{Charter, CharterRules, ProposedCharter, Threshold};
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{CharterProposal, Statement};
+use git_quorum_core::charter::{Charter, CharterRules, ProposedCharter, Threshold};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{CharterProposal, Statement};
 use serde_json::{Value, json};
 use testutils::lab::*;
 use testutils::ledger_form::{LedgerVector, expected};
@@ -408,7 +408,7 @@ fn first_difference(python: &str, verifier: &Path, vectors: &[PathBuf]) -> Optio
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
 fn the_second_verifier_notices_each_rule_that_the_program_lacks() {
-    use git_quorum::mutation::Mutation;
+    use git_quorum_core::mutation::Mutation;
     let python = python();
     let files = std::fs::read_dir(Path::new(VECTORS).join("ledgers"))
         .unwrap()

@@ -1,7 +1,7 @@
 //! Reading a whole ledger at once gives the same verdicts as inserting one entry after the other.
 
-use git_quorum::ledger::Statement;
-use git_quorum::store::{Trust, load};
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::store::{Trust, load};
 use testutils::lab::*;
 use testutils::server::*;
 

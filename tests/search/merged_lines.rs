@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-use git_quorum::lines::{Merging, merge, merge_as};
+use git_quorum_core::lines::{Merging, merge, merge_as};
 use serde_json::json;
 use testutils::rng::{Rng, cases};
 use testutils::test_dir::TestDir;
@@ -173,7 +173,7 @@ fn a_decided_change_returns() -> bool {
 #[test]
 fn a_change_that_was_taken_back_returns_only_if_the_merge_skips_decisions() {
     assert!(!a_decided_change_returns());
-    let _active = git_quorum::mutation::Mutation::EachDecisionSince.activate();
+    let _active = git_quorum_core::mutation::Mutation::EachDecisionSince.activate();
     assert!(a_decided_change_returns());
 }
 
@@ -409,7 +409,7 @@ fn nothing_that_was_deleted_or_reverted_comes_back() {
 #[cfg(debug_assertions)]
 #[test]
 fn it_comes_back_without_the_rules_on_moved_lines_and_on_lists() {
-    use git_quorum::mutation::Mutation;
+    use git_quorum_core::mutation::Mutation;
     let active = Mutation::MovedLines.activate();
     assert!(OF_VERSION_3.into_iter().all(a_deleted_line_returns));
     drop(active);

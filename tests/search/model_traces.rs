@@ -15,9 +15,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use git_quorum::consensus::Draft;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Phase, Statement};
+use git_quorum_core::consensus::Draft;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Phase, Statement};
 use serde::Deserialize;
 use testutils::lab::*;
 
@@ -488,7 +488,7 @@ fn the_code_follows_the_model_with_two_liars_of_seven() {
 #[ignore = "takes long"]
 #[cfg(debug_assertions)]
 fn the_code_without_a_rule_differs_from_the_model() {
-    use git_quorum::mutation::Mutation;
+    use git_quorum_core::mutation::Mutation;
     let rules = [
         Mutation::Quorum,
         Mutation::Approvals,

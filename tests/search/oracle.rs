@@ -16,10 +16,12 @@ mod version_5;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::{Charter, Condition, Holders, MemberName, ProposedCharter, RefName};
-use git_quorum::consensus::{Admission, Decision, DiscountReason, Evidence, EvidenceRule, Tally};
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{
+use git_quorum_core::charter::{Charter, Condition, Holders, MemberName, ProposedCharter, RefName};
+use git_quorum_core::consensus::{
+    Admission, Decision, DiscountReason, Evidence, EvidenceRule, Tally,
+};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{
     CharterProposal, Dag, EntryIndex, RefProposal, Statement, Verdict, parse,
 };
 use serde_json::json;
@@ -1771,7 +1773,7 @@ fn the_comparison_notices_a_rule_that_the_oracle_lacks() {
 #[test]
 #[ignore = "takes long"]
 fn the_oracle_notices_each_rule_of_version_2_that_the_tally_lacks() {
-    use git_quorum::mutation::Mutation;
+    use git_quorum_core::mutation::Mutation;
     for mutation in [
         Mutation::CitedAnswer,
         Mutation::ChecksOnBatches,
@@ -1791,7 +1793,7 @@ fn the_oracle_notices_each_rule_of_version_2_that_the_tally_lacks() {
 #[test]
 #[ignore = "takes long"]
 fn the_oracle_notices_each_rule_of_version_3_that_the_tally_lacks() {
-    use git_quorum::mutation::Mutation;
+    use git_quorum_core::mutation::Mutation;
     for (mutation, first) in [
         (Mutation::AuthorOfVersions, 4),
         (Mutation::AuthorsWithdrawal, 10),

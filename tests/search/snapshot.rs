@@ -7,12 +7,12 @@ use std::process::{Command, Output, Stdio};
 
 use curve25519_dalek::EdwardsPoint;
 use curve25519_dalek::traits::Identity as _;
-use git_quorum::charter::MemberName;
-use git_quorum::consensus::{DiscountReason, Tally};
-use git_quorum::id::{EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{LedgerRefs, Precommit, Statement, encode, signed_data};
-use git_quorum::repo::{Environment, Expect, RefEdit, Repo};
-use git_quorum::store::{Loaded, Trust, load};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{DiscountReason, Tally};
+use git_quorum_core::id::{EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{LedgerRefs, Precommit, Statement, encode, signed_data};
+use git_quorum_repository::repo::{Environment, Expect, RefEdit, Repo};
+use git_quorum_repository::store::{Loaded, Trust, load};
 use testutils::lab::*;
 use testutils::random_ledgers::{ledger_of_version_3, ledger_of_version_4, ledger_of_version_5};
 use testutils::rng::{Rng, cases};
@@ -421,7 +421,7 @@ fn only_a_reader_that_trusts_no_snapshot_notices_a_false_one() {
     place.set_refs(&place.refs_up_to(80));
     let is_decided = |trust| place.load(trust).tally.is_decided(p);
     {
-        let _active = git_quorum::mutation::Mutation::PrevoteQuorum.activate();
+        let _active = git_quorum_core::mutation::Mutation::PrevoteQuorum.activate();
         assert!(is_decided(Trust::Cache));
     }
     assert!(is_decided(Trust::Cache) && !is_decided(Trust::Nothing));

@@ -67,7 +67,7 @@ pub fn events(proposals: &[Proposal]) -> Vec<(u64, &Proposal, Event<'_>)> {
 
 /// Reads a time of the trial's day.
 fn seconds(time: &str) -> u64 {
-    let (first, _) = git_quorum::client::parse_date(&format!("2026-12-21T{time}Z")).unwrap();
+    let (first, _) = git_quorum_team::parse_date(&format!("2026-12-21T{time}Z")).unwrap();
     first
 }
 

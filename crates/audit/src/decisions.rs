@@ -85,7 +85,6 @@ pub fn audit_decision(tally: &Tally, objects: &Objects, proposal: EntryId) -> De
 
 /// Returns the field in which a decision differs from its commits, or `None` if it matches. Fails if an
 /// object is missing or damaged here.
-#[doc(hidden)]
 pub fn differing_field(
     tally: &Tally,
     objects: &Objects,

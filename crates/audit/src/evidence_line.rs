@@ -320,7 +320,6 @@ impl NoCi {
     const ALL: [Self; 3] = [Self::Filtered, Self::NoneSoFar, Self::NotAwaited];
 
     /// Reads the evidence of a report. Returns `None` if it does not say that nothing ran.
-    #[doc(hidden)]
     pub fn of(evidence: &[String]) -> Option<Self> {
         Self::ALL
             .into_iter()

@@ -5,7 +5,7 @@
 //! - [`arrivals()`] finds the decision that let a commit in, and [`grounds`] says who approved it.
 //! - [`certificate`], [`proof`] and [`attestation`] are evidence that others can check.
 //!
-//! The report is made of these facts. `client/evidence/` in `git-quorum-team` turns them into findings,
+//! The report is made of these facts. `evidence/` in `git-quorum-team` turns them into findings,
 //! and `src/cli/report/` in `git-quorum` writes those as text, HTML or CSV.
 //!
 //! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
@@ -58,6 +58,3 @@ pub use in_parts::in_parts;
 pub use known_values::{ProtectedValue, known_values, missing_entry, values_of};
 pub use set_back::{Holder, set_back_from};
 pub use verification::{Strictness, Verification, Violation, verify};
-
-// The released names.
-pub use {Location as Place, RefHistory as History, Strictness as Policy};

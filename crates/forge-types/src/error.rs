@@ -92,18 +92,18 @@ impl Error {
         matches!(self, Self::Unauthorized | Self::NotAdmitted { .. })
     }
 
-    #[doc(hidden)]
+    /// Returns the error for a token or an App that an organization has not admitted.
     pub fn not_admitted(reason: String, link: Option<String>) -> Self {
         Self::NotAdmitted { reason, link }
     }
 
-    #[doc(hidden)]
+    /// Returns the error for a response that cannot be parsed.
     pub fn malformed(reason: impl Into<String>) -> Self {
         let reason = reason.into();
         Self::Malformed { reason }
     }
 
-    #[doc(hidden)]
+    /// Returns the error for a request that the forge calls invalid.
     pub fn invalid(reason: impl Into<String>) -> Self {
         let reason = reason.into();
         Self::Invalid { reason }

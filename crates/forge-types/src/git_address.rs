@@ -127,7 +127,6 @@ impl<'a> UrlParts<'a> {
     }
 
     /// Returns `false` if the login has a character at which Git ends the host.
-    #[doc(hidden)]
     pub fn has_plain_login(self) -> bool {
         self.login.is_none_or(|it| !it.contains(['/', '?', '#']))
     }

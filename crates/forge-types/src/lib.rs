@@ -6,7 +6,6 @@ mod account;
 mod error;
 mod git_address;
 #[cfg(all(unix, feature = "testing"))]
-#[doc(hidden)]
 pub mod testing;
 mod token;
 

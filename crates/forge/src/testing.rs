@@ -27,7 +27,6 @@ mod user;
 
 use std::time::{Duration, Instant};
 
-#[doc(hidden)]
 pub use git_quorum_forge_types::testing::temp_root;
 pub use project::Project;
 pub use runner::{Ending, Runner, Task};

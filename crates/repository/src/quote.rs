@@ -75,7 +75,6 @@ const QUOTATION_MARKS: [char; 5] = ['"', '“', '”', '„', '＂'];
 
 /// Returns a path that cannot pass for a part of the sentence around it. Unless it is one plain word,
 /// it gets quotation marks that it cannot close.
-#[doc(hidden)]
 pub fn path_in_sentence(path: &str) -> String {
     let is_plain = |c: char| (c.is_alphanumeric() && !is_unprintable(c)) || "/._-+@".contains(c);
     if path.chars().all(is_plain) {

@@ -1,12 +1,74 @@
-//! What the members and the auditors of a ledger do, and what their watchers need of a machine.
+//! Everything that a member, an observer or an auditor of a ledger can do.
 //!
-//! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
+//! A caller opens a [`Session`] to read a ledger, a [`Writer`] to sign as a member, or a
+//! [`Participant`] for either. Each operation returns an [`Answer`] with plain data, or an [`Error`]
+//! with a stable [`Code`]. This crate reads no argument, environment variable or terminal: the
+//! caller passes a [`Context`].
+//!
+//! Any release may change this crate. Programs use `git-quorum`.
 #![allow(
     missing_docs,
     reason = "most items are public only for our other crates"
 )]
 
+mod answer;
+pub mod approver;
 pub mod background;
-pub mod client;
+mod bypass;
+pub mod changes;
+pub mod charter;
+mod clock;
+mod code;
+mod context;
+pub mod design;
 pub mod detection;
+pub mod entry;
+pub mod error;
+pub mod evidence;
+pub mod excerpt;
+pub mod file;
+mod forge_step;
 pub mod host;
+mod input;
+mod list;
+pub mod logs;
+pub mod masking;
+mod next_step;
+pub mod note;
+pub mod overview;
+mod pasted_key;
+pub mod questions;
+pub mod reviewer_answer;
+pub mod runtime;
+mod schema;
+pub mod session;
+pub mod setup;
+mod withdrawn_question;
+
+pub use answer::{Answer, Outcome};
+pub use bypass::Bypass;
+pub use charter::warnings::charter_warnings;
+pub use clock::{Clock, SystemClock};
+pub use code::{Code, Exit, Retry};
+pub use context::{Context, Terminal, WriteOptions};
+pub use error::{Error, Result};
+pub use forge_step::ForgeAction;
+pub use forge_step::ForgeStep;
+pub use git_quorum_core::consensus::Timers;
+pub use git_quorum_owners::{Effect, Place, Remark};
+pub use git_quorum_repository::time::{parse_date, rfc3339};
+pub use input::{parse_key, parse_name, public_key};
+pub use list::{Bounded, SHOWN};
+pub use next_step::{NextStep, Repeat, Replacement, Ruling};
+pub use note::{CharterWarning, Note, describe_lane_event};
+pub use note::{describe_refused_proposal, replace_refused};
+pub use pasted_key::pasted_key;
+pub use runtime::seen_tasks::SeenTasks;
+pub use session::identity::Identity;
+pub use session::identity::own_sign_state;
+pub use session::identity::{check_may_judge, configured_owner};
+pub use session::participant::{Observer, Participant};
+pub use session::remote::{GitRemote, Remote};
+pub use session::workspace::{MemberClone, Workspace};
+pub use session::writer::Writer;
+pub use session::{Session, check_whole, choose_remote, find_id, pinned_ledger, usual_remote};

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
-use git_quorum::consensus::{Discount, Tally};
+use git_quorum_core::consensus::{Discount, Tally};
 use serde_json::{Value, json};
 
 use crate::test_dir::send_signal;

@@ -4,12 +4,12 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use git_quorum::consensus::head_evidence;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::consensus::head_evidence;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{
     CheckReport, Comment, Precommit, PullRequest, Receipt, Review, Revoke, Statement, Tip, Verdict,
 };
-use git_quorum::store::{ForgeDraft, describe_head, request_proposal};
+use git_quorum_repository::store::{ForgeDraft, describe_head, request_proposal};
 
 use crate::lab::{self, forge};
 use crate::world::{Seat, World};

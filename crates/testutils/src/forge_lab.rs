@@ -13,10 +13,10 @@ pub mod git_objects;
 
 use std::path::Path;
 
-use git_quorum::charter::{Charter, ProposedCharter, RefName, Threshold};
-use git_quorum::consensus::Period;
-use git_quorum::id::{Digest, EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::charter::{Charter, ProposedCharter, RefName, Threshold};
+use git_quorum_core::consensus::Period;
+use git_quorum_core::id::{Digest, EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{
     Acknowledge, CharterProposal, GenesisPayload, Head, LastDecision, PullRequest, Receipt,
     RefProposal, Revoke, Statement, Succession, Tip,
 };

@@ -1,8 +1,8 @@
 //! What a faulty member makes without its tool.
 
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{CheckReport, RefProposal, Statement};
-use git_quorum::repo::Objects;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{CheckReport, RefProposal, Statement};
+use git_quorum_repository::repo::Objects;
 
 /// Stores the commit that renews a proposal on `from`, but with the files of the commit `files`.
 pub fn merge_like(

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use git_quorum::id::ObjectFormat;
+use git_quorum_core::id::ObjectFormat;
 
 /// Names other formats than `sha1,files`, for example `sha256,reftable` or `git3`.
 const VARIABLE: &str = "GIT_QUORUM_TEST_FORMATS";

@@ -9,12 +9,12 @@ use std::sync::Mutex;
 use curve25519_dalek::edwards::EdwardsPoint;
 use curve25519_dalek::scalar::Scalar;
 use ed25519_dalek::{Signer as _, SigningKey};
-use git_quorum::charter::{
+use git_quorum_core::charter::{
     Charter, CharterRules, Condition, Holders, Member, MemberKind, MemberName, PublicKey, Threshold,
 };
-use git_quorum::consensus::{Tally, agreement_statement, pre_authentication_encoding};
-use git_quorum::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::consensus::{Tally, agreement_statement, pre_authentication_encoding};
+use git_quorum_core::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
+use git_quorum_core::ledger::{
     AnswerProposal, Ask, CheckReport, Comment, GenesisPayload, Override, Overrule, Payload,
     Precommit, Prevote, RefProposal, Reject, Review, Round, Statement, Unsigned, Verdict, Withdraw,
     encode, encode_genesis, parse, signed_data,

@@ -1,9 +1,9 @@
 //! Whole ledgers as vectors: the JSON form of `ledger-spec/vectors/README.md`, and the tally of a
 //! ledger in that form. Knows nothing of how the ledgers are made.
 
-use git_quorum::consensus::{BrokenSlot, Fault, Slot, Tally, VoteRef};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{ParsedEntry, parse};
+use git_quorum_core::consensus::{BrokenSlot, Fault, Slot, Tally, VoteRef};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{ParsedEntry, parse};
 use serde_json::{Value, json};
 
 use crate::lab::oid_of;
@@ -110,7 +110,7 @@ fn decision(tally: &Tally, proposal: EntryId, slot: &Slot) -> Option<Value> {
 }
 
 fn discounted(tally: &Tally) -> Vec<Value> {
-    let id = |d: &git_quorum::consensus::Discounted| tally.dag().entry(d.place.entry).id;
+    let id = |d: &git_quorum_core::consensus::Discounted| tally.dag().entry(d.place.entry).id;
     let mut found: Vec<_> = tally
         .discounted()
         .iter()
@@ -120,7 +120,7 @@ fn discounted(tally: &Tally) -> Vec<Value> {
     let in_form = |(entry, statement, reason): (
         EntryId,
         usize,
-        git_quorum::consensus::DiscountReason,
+        git_quorum_core::consensus::DiscountReason,
     )| json!({"entry": entry, "reason": reason.code(), "statement": statement});
     found.into_iter().map(in_form).collect()
 }

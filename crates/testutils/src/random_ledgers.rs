@@ -8,13 +8,13 @@ mod workflows;
 
 use std::collections::BTreeSet;
 
-use git_quorum::charter::{
+use git_quorum_core::charter::{
     ApprovalRule, Charter, CharterRules, Condition, Holders, MemberKind, MemberName,
     ProposedCharter, Removal,
 };
-use git_quorum::consensus::{Draft, DueVote, Patience, Slot, Subject};
-use git_quorum::id::{EntryId, ObjectFormat};
-use git_quorum::ledger::{
+use git_quorum_core::consensus::{Draft, DueVote, Patience, Slot, Subject};
+use git_quorum_core::id::{EntryId, ObjectFormat};
+use git_quorum_core::ledger::{
     CharterProposal, CheckReport, Prevote, RefProposal, Statement, Verdict, Withdraw,
 };
 
@@ -163,7 +163,7 @@ fn random_charter(
     list[last].vote = !observer;
     let voters = list.iter().filter(|m| m.vote).count();
     let mut rules = plain.rules().clone();
-    rules.quorum = git_quorum::charter::Threshold::of(voters).q;
+    rules.quorum = git_quorum_core::charter::Threshold::of(voters).q;
     if rng.chance(15) {
         rules.quorum = voters.min(rules.quorum + 1);
     }

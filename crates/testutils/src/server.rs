@@ -6,11 +6,11 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use git_quorum::charter::Charter;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{LedgerRefs, RefProposal, Statement};
-use git_quorum::repo::{Environment, Repo};
-use git_quorum::store::{ProposedMove, compute_binding};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{LedgerRefs, RefProposal, Statement};
+use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_repository::store::{ProposedMove, compute_binding};
 
 use crate::formats::Formats;
 use crate::test_dir::TestDir;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::consensus::{Signed, Tally};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Place, Statement};
+use git_quorum_core::consensus::{Signed, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Place, Statement};
 
 /// Returns everything that the tally reports. The text names entries by their ids, so it does not
 /// depend on the order in which the tally got them.

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Weak};
 
-use git_quorum::id::{EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{Payload, Statement, encode};
-use git_quorum::quote::shell_word;
-use git_quorum::repo::{Environment, Repo};
-use git_quorum::store::{Loaded, Trust, find_ledgers, load};
+use git_quorum_core::id::{EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{Payload, Statement, encode};
+use git_quorum_repository::quote::shell_word;
+use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_repository::store::{Loaded, Trust, find_ledgers, load};
 use serde_json::Value;
 
 use crate::lab;

@@ -2,18 +2,18 @@
 
 use git_quorum_core::charter::PathPattern;
 use git_quorum_repository::wording::{counted, with_and};
-use git_quorum_team::client::changes::reviewing::change_view::Extent;
-use git_quorum_team::client::charter::workflow::parse_paths;
-use git_quorum_team::client::evidence::acknowledge::{
+use git_quorum_team::changes::reviewing::change_view::Extent;
+use git_quorum_team::charter::workflow::parse_paths;
+use git_quorum_team::evidence::acknowledge::{
     AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
 };
-use git_quorum_team::client::evidence::acknowledge_move;
-use git_quorum_team::client::evidence::records::DoubtKind;
-use git_quorum_team::client::evidence::unapproved_move::{
+use git_quorum_team::evidence::acknowledge_move;
+use git_quorum_team::evidence::records::DoubtKind;
+use git_quorum_team::evidence::unapproved_move::{
     AcknowledgeMove, AcknowledgedMove, DoubtedDecision,
 };
-use git_quorum_team::client::evidence::wording::{doubts, phrases};
-use git_quorum_team::client::{Code, WriteOptions, Writer, configured_owner};
+use git_quorum_team::evidence::wording::{doubts, phrases};
+use git_quorum_team::{Code, WriteOptions, Writer, configured_owner};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};

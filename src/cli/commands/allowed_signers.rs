@@ -1,6 +1,6 @@
 //! `git quorum allowed-signers`: prints the members' keys for stock Git.
 
-use git_quorum_team::client::charter::show::{AllowedSigners, allowed_signers};
+use git_quorum_team::charter::show::{AllowedSigners, allowed_signers};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};

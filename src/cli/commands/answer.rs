@@ -1,11 +1,9 @@
 //! `git quorum answer`: proposes the answer to a question.
 
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::client::Writer;
-use git_quorum_team::client::changes::proposing::propose::Proposed;
-use git_quorum_team::client::questions::ask::{
-    AnswerPlan, ProposeAnswer, plan_answer, propose_answer,
-};
+use git_quorum_team::Writer;
+use git_quorum_team::changes::proposing::propose::Proposed;
+use git_quorum_team::questions::ask::{AnswerPlan, ProposeAnswer, plan_answer, propose_answer};
 
 use super::propose::proposed_text;
 use crate::cli::CommandResult;

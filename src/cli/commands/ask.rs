@@ -1,8 +1,8 @@
 //! `git quorum ask`: puts a question to the members.
 
 use git_quorum_core::ledger::Ask;
-use git_quorum_team::client::questions::ask::{AskPlan, Asked, ask, plan_question};
-use git_quorum_team::client::{Writer, parse_name};
+use git_quorum_team::questions::ask::{AskPlan, Asked, ask, plan_question};
+use git_quorum_team::{Writer, parse_name};
 
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::evidence::attest::{
+use git_quorum_team::evidence::attest::{
     Attest, Attestation, Attested, ForReaders, Since, attest_any,
 };
-use git_quorum_team::client::evidence::attest_merges::AttestedMerges;
-use git_quorum_team::client::evidence::wording::phrases::day;
-use git_quorum_team::client::session::backend::fetch_published;
+use git_quorum_team::evidence::attest_merges::AttestedMerges;
+use git_quorum_team::evidence::wording::phrases::day;
+use git_quorum_team::session::backend::fetch_published;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};

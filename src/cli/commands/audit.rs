@@ -1,16 +1,16 @@
 //! `git quorum audit`: the report for auditors, in several formats. Each format is made from the
 //! same data.
 
-use git_quorum_team::client::evidence::compat::audit::json::ReportWithMerges;
-use git_quorum_team::client::evidence::compat::audit::report::DecisionRow;
-use git_quorum_team::client::evidence::examination::AuditVerdict;
-use git_quorum_team::client::evidence::export::{CharterRecord, Document};
-use git_quorum_team::client::evidence::findings::kind::FindingKind;
-use git_quorum_team::client::evidence::register::{Audit, Audited, Scope, audit_with_merges};
-use git_quorum_team::client::evidence::violation::require_evidence;
-use git_quorum_team::client::evidence::wording::labels::verdict_label;
-use git_quorum_team::client::session::backend::fetch_published;
-use git_quorum_team::client::{Error, NextStep, Note, SHOWN};
+use git_quorum_team::evidence::compat::audit::json::ReportWithMerges;
+use git_quorum_team::evidence::compat::audit::report::DecisionRow;
+use git_quorum_team::evidence::examination::AuditVerdict;
+use git_quorum_team::evidence::export::{CharterRecord, Document};
+use git_quorum_team::evidence::findings::kind::FindingKind;
+use git_quorum_team::evidence::register::{Audit, Audited, Scope, audit_with_merges};
+use git_quorum_team::evidence::violation::require_evidence;
+use git_quorum_team::evidence::wording::labels::verdict_label;
+use git_quorum_team::session::backend::fetch_published;
+use git_quorum_team::{Error, NextStep, Note, SHOWN};
 use serde::Serialize;
 
 use crate::cli::clean::clean_json;

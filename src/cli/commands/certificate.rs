@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::override_clause;
-use git_quorum_team::client::evidence::certificate::{Certified, write_certificate};
+use git_quorum_team::evidence::certificate::{Certified, write_certificate};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};

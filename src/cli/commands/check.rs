@@ -15,28 +15,26 @@ use git_quorum_core::ledger::{CheckReport, limits};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::changes::checks::by_hand::{
-    is_waiver, mark_if_by_hand, replaces_command,
-};
-use git_quorum_team::client::changes::checks::check::{
+use git_quorum_team::changes::checks::by_hand::{is_waiver, mark_if_by_hand, replaces_command};
+use git_quorum_team::changes::checks::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway,
     check_name_is_known,
 };
-use git_quorum_team::client::changes::checks::no_result::announce_no_result;
-use git_quorum_team::client::changes::checks::unusual_passes::changes_setup_after_failure;
-use git_quorum_team::client::changes::landing::renew::renew_for_check;
-use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
-use git_quorum_team::client::changes::reviewing::review::note_on_renewal;
-use git_quorum_team::client::changes::state::status::Blocker;
-use git_quorum_team::client::file::digest_and_size;
-use git_quorum_team::client::runtime::jobs::ci::{CiRun, RunResult, ScratchBranches};
-use git_quorum_team::client::runtime::jobs::schedule::is_approved;
-use git_quorum_team::client::runtime::jobs::{
+use git_quorum_team::changes::checks::no_result::announce_no_result;
+use git_quorum_team::changes::checks::unusual_passes::changes_setup_after_failure;
+use git_quorum_team::changes::landing::renew::renew_for_check;
+use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::changes::reviewing::review::note_on_renewal;
+use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::file::digest_and_size;
+use git_quorum_team::runtime::jobs::ci::{CiRun, RunResult, ScratchBranches};
+use git_quorum_team::runtime::jobs::schedule::is_approved;
+use git_quorum_team::runtime::jobs::{
     CheckCommand, CheckFiles, Launcher, Logs, Purpose, RunLog, SecondOpinion, disputed_version,
     is_deletion, nothing_to_test,
 };
-use git_quorum_team::client::session::test_settings::WatcherTests;
-use git_quorum_team::client::{
+use git_quorum_team::session::test_settings::WatcherTests;
+use git_quorum_team::{
     Code, Error, Outcome, Session, WriteOptions, Writer, check_may_judge, parse_name,
 };
 

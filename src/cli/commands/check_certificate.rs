@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use git_quorum_audit::certificate::Agreed;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::evidence::certificate::{
+use git_quorum_team::evidence::certificate::{
     CheckCertificate, Checked, CheckedCertificate, CheckedClearance, LIMITS_OF_A_CLEARANCE,
     check_any_certificate,
 };

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use git_quorum_audit::proof::CHECK_MEMORY;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::SHOWN;
-use git_quorum_team::client::evidence::proof::{CheckProof, CheckedProof, check_proof};
+use git_quorum_team::SHOWN;
+use git_quorum_team::evidence::proof::{CheckProof, CheckedProof, check_proof};
 
 use crate::cli::reply::reply;
 use crate::cli::style::{Role, Text};

@@ -1,6 +1,6 @@
 //! `git quorum checkout`: checks a proposal out in the working tree. Does no network.
 
-use git_quorum_team::client::runtime::jobs::{Switched, checkout};
+use git_quorum_team::runtime::jobs::{Switched, checkout};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};

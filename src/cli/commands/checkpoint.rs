@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use git_quorum_repository::quote;
-use git_quorum_team::client::evidence::checkpoint::{Checkpointed, write_checkpoint};
+use git_quorum_team::evidence::checkpoint::{Checkpointed, write_checkpoint};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};

@@ -2,7 +2,7 @@
 
 use git_quorum_core::charter::{CiName, CiNames, Condition};
 use git_quorum_core::id::Oid;
-use git_quorum_team::client::Session;
+use git_quorum_team::Session;
 
 #[derive(Debug, clap::Args)]
 #[group(id = "ci")]
@@ -33,7 +33,7 @@ impl CiArgs {
 pub fn protected_commits(
     session: &Session,
     check: &Condition,
-) -> git_quorum_team::client::Result<Vec<Oid>> {
+) -> git_quorum_team::Result<Vec<Oid>> {
     let protected = session.charter()?.1.protected().iter();
     let mut branches = Vec::from_iter(protected.filter_map(|it| it.exact()));
     branches.retain(|it| it.as_str().starts_with("refs/heads/") && check.is_for(it));

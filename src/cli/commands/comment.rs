@@ -4,13 +4,13 @@ use std::path::PathBuf;
 
 use git_quorum_core::ledger::Comment;
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::client::NextStep;
-use git_quorum_team::client::Writer;
-use git_quorum_team::client::approver::only_proposes;
-use git_quorum_team::client::changes::reviewing::comment::comment_with_remarks;
-use git_quorum_team::client::changes::reviewing::remark::Place;
-use git_quorum_team::client::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
-use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::NextStep;
+use git_quorum_team::Writer;
+use git_quorum_team::approver::only_proposes;
+use git_quorum_team::changes::reviewing::comment::comment_with_remarks;
+use git_quorum_team::changes::reviewing::remark::Place;
+use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
+use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -8,8 +8,8 @@ use git_quorum_audit::{ForkEntry, LaneComparison, Relation};
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{broken_slot, with_commas};
-use git_quorum_team::client::SHOWN;
-use git_quorum_team::client::evidence::compare::{CheckpointView, Compare, Comparison, compare};
+use git_quorum_team::SHOWN;
+use git_quorum_team::evidence::compare::{CheckpointView, Compare, Comparison, compare};
 
 use crate::cli::reply::reply;
 use crate::cli::style::{Role, Text};

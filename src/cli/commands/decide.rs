@@ -6,13 +6,13 @@ use std::time::Duration;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::client::changes::proposing::parallel_work::{ParallelWork, merge_command};
-use git_quorum_team::client::questions::decide::{Decide, DesignRecorded, decide};
-use git_quorum_team::client::questions::design_list::{DesignList, DesignScope, list_design};
-use git_quorum_team::client::questions::seen_design::SeenDesign;
-use git_quorum_team::client::runtime::propose_wait::DEFAULT_TIMEOUT;
-use git_quorum_team::client::runtime::wait_for_code::wait_for_code;
-use git_quorum_team::client::{
+use git_quorum_team::changes::proposing::parallel_work::{ParallelWork, merge_command};
+use git_quorum_team::questions::decide::{Decide, DesignRecorded, decide};
+use git_quorum_team::questions::design_list::{DesignList, DesignScope, list_design};
+use git_quorum_team::questions::seen_design::SeenDesign;
+use git_quorum_team::runtime::propose_wait::DEFAULT_TIMEOUT;
+use git_quorum_team::runtime::wait_for_code::wait_for_code;
+use git_quorum_team::{
     Answer, Code, Error, Outcome, Participant, Session, WriteOptions, Writer, parse_name,
 };
 

@@ -5,9 +5,9 @@ use std::io::IsTerminal as _;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
-use git_quorum_team::client::changes::reviewing::change_view::PATCH_BYTES;
-use git_quorum_team::client::changes::reviewing::diff::{ProposalDiff, diff_with, step_after_look};
-use git_quorum_team::client::{Code, Error, NextStep};
+use git_quorum_team::changes::reviewing::change_view::PATCH_BYTES;
+use git_quorum_team::changes::reviewing::diff::{ProposalDiff, diff_with, step_after_look};
+use git_quorum_team::{Code, Error, NextStep};
 
 use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};

@@ -8,10 +8,10 @@ mod text;
 
 use git_quorum_gate::doctor::{Diagnosis, RepositoryKind, Status};
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::client::session::identity::note_on_owner_keys;
-use git_quorum_team::client::setup::doctor::{conclude, doctor, is_landing_account};
-use git_quorum_team::client::setup::server_view::{ServerKind, ServerView};
-use git_quorum_team::client::{Code, Error, Session};
+use git_quorum_team::session::identity::note_on_owner_keys;
+use git_quorum_team::setup::doctor::{conclude, doctor, is_landing_account};
+use git_quorum_team::setup::server_view::{ServerKind, ServerView};
+use git_quorum_team::{Code, Error, Session};
 use serde_json::json;
 
 use self::text::{PANEL_HEALTH, Setting};

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::evidence::export::{ExportSummary, export_with_merges};
-use git_quorum_team::client::session::backend::fetch_published;
+use git_quorum_team::evidence::export::{ExportSummary, export_with_merges};
+use git_quorum_team::session::backend::fetch_published;
 
 use super::audit;
 use crate::cli::reply::{never, reply};

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{broken_slot, with_commas};
-use git_quorum_team::client::evidence::faults::{Faults, FaultsView, faults};
-use git_quorum_team::client::evidence::proof::{Prove, Proved, write_proof};
-use git_quorum_team::client::{Bounded, SHOWN};
+use git_quorum_team::evidence::faults::{Faults, FaultsView, faults};
+use git_quorum_team::evidence::proof::{Prove, Proved, write_proof};
+use git_quorum_team::{Bounded, SHOWN};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};

@@ -3,7 +3,7 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::analysis::game::{Equilibria, Game, Solution};
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::charter::incentives::{
+use git_quorum_team::charter::incentives::{
     GivenNumbers, Incentives, incentives, incentives_of_size,
 };
 

@@ -8,18 +8,18 @@ use git_quorum_repository::analysis::absences::describe_absences;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::{counted, quorum_size, with_commas};
-use git_quorum_team::client::charter::file::{
+use git_quorum_team::charter::file::{
     CharterFile, RulesInput, assemble, in_version, parse_pattern,
 };
-use git_quorum_team::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
-use git_quorum_team::client::charter::policy::note_on_lists;
-use git_quorum_team::client::charter::policy::parse_kind;
-use git_quorum_team::client::charter::warnings::open_points;
-use git_quorum_team::client::charter::workflow::parse_paths;
-use git_quorum_team::client::setup::init::{Founded, Init, init};
-use git_quorum_team::client::setup::successor::inherit;
-use git_quorum_team::client::setup::switch_ledger::found_successor;
-use git_quorum_team::client::{Code, Note, Result, Session, parse_name, pasted_key};
+use git_quorum_team::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
+use git_quorum_team::charter::policy::note_on_lists;
+use git_quorum_team::charter::policy::parse_kind;
+use git_quorum_team::charter::warnings::open_points;
+use git_quorum_team::charter::workflow::parse_paths;
+use git_quorum_team::setup::init::{Founded, Init, init};
+use git_quorum_team::setup::successor::inherit;
+use git_quorum_team::setup::switch_ledger::found_successor;
+use git_quorum_team::{Code, Note, Result, Session, parse_name, pasted_key};
 
 use super::man;
 use super::policy_args::PolicyArgs;

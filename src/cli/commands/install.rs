@@ -7,8 +7,8 @@ use git_quorum_core::id::EntryId;
 use git_quorum_gate::install::{Forge, GateForm, InstalledClone, InstalledServer, ServerOptions};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{with_and, with_commas};
-use git_quorum_team::client::Code;
-use git_quorum_team::client::setup::install::{Install, Installed, install, install_gate};
+use git_quorum_team::Code;
+use git_quorum_team::setup::install::{Install, Installed, install, install_gate};
 
 use super::prime::AGENTS_LINE;
 use crate::cli::reply::{never, reply, warn_of_debug_build};

@@ -5,14 +5,12 @@ use git_quorum_gate::install::is_installed;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{describe_approval_rules, describe_threshold};
-use git_quorum_team::client::session::configured_member;
-use git_quorum_team::client::session::own_key::OwnKey;
-use git_quorum_team::client::setup::join::{Join, Joined, join};
-use git_quorum_team::client::setup::join_request::NonVoter;
-use git_quorum_team::client::setup::join_request::{
-    JoinRequest, RequestNeeds, Wishes, request_to_join,
-};
-use git_quorum_team::client::{Answer, Code, Session, WriteOptions, parse_name};
+use git_quorum_team::session::configured_member;
+use git_quorum_team::session::own_key::OwnKey;
+use git_quorum_team::setup::join::{Join, Joined, join};
+use git_quorum_team::setup::join_request::NonVoter;
+use git_quorum_team::setup::join_request::{JoinRequest, RequestNeeds, Wishes, request_to_join};
+use git_quorum_team::{Answer, Code, Session, WriteOptions, parse_name};
 
 use crate::cli::approver_keys::{ApproverKeys, PassphraseArgs};
 use crate::cli::hints;

@@ -4,10 +4,8 @@ use std::path::PathBuf;
 
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_team::client::parse_name;
-use git_quorum_team::client::setup::keygen::{
-    NewKey, check_outside_git, default_directory, keygen,
-};
+use git_quorum_team::parse_name;
+use git_quorum_team::setup::keygen::{NewKey, check_outside_git, default_directory, keygen};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};

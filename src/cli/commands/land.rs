@@ -1,7 +1,7 @@
 //! `git quorum land`: moves protected refs to what was decided.
 
-use git_quorum_team::client::Participant;
-use git_quorum_team::client::changes::landing::land::{LandAnswer, Landed, Stuck, land};
+use git_quorum_team::Participant;
+use git_quorum_team::changes::landing::land::{LandAnswer, Landed, Stuck, land};
 
 use crate::cli::CommandResult;
 use crate::cli::reply::{incomplete, reply};

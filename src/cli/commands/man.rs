@@ -8,7 +8,7 @@ use clap::Command;
 use clap_mangen::Man;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{is_same_directory, obstacle_behind};
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 use roff::{Roff, bold, roman};
 use serde_json::json;
 

@@ -11,20 +11,18 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::analysis::absences::describe_absences;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::changes::attention::{NeedKind, needs_in_ledger};
-use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
-use git_quorum_team::client::changes::forge::request::{RequestView, Requests};
-use git_quorum_team::client::changes::reviewing::feedback::Feedback;
-use git_quorum_team::client::changes::reviewing::show::charter_difference;
-use git_quorum_team::client::changes::state::next::{
-    Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of,
-};
-use git_quorum_team::client::changes::state::outvotable::Outvotable;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::excerpt::start_with_quotations;
-use git_quorum_team::client::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
-use git_quorum_team::client::session::watch_mark::{Mark, is_watching};
-use git_quorum_team::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
+use git_quorum_team::changes::attention::{NeedKind, needs_in_ledger};
+use git_quorum_team::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::changes::forge::request::{RequestView, Requests};
+use git_quorum_team::changes::reviewing::feedback::Feedback;
+use git_quorum_team::changes::reviewing::show::charter_difference;
+use git_quorum_team::changes::state::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
+use git_quorum_team::changes::state::outvotable::Outvotable;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::excerpt::start_with_quotations;
+use git_quorum_team::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
+use git_quorum_team::session::watch_mark::{Mark, is_watching};
+use git_quorum_team::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
 use schemars::JsonSchema;
 use serde::Serialize;
 

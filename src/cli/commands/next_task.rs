@@ -2,8 +2,8 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::client::runtime::after_review::{AfterReview, after_review};
-use git_quorum_team::client::{NextStep, Result, Session};
+use git_quorum_team::runtime::after_review::{AfterReview, after_review};
+use git_quorum_team::{NextStep, Result, Session};
 
 use super::next::{self, ListedTask};
 use crate::cli::output::NextLine;

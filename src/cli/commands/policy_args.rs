@@ -1,10 +1,10 @@
 //! The options that set the policy of a first charter.
 
 use git_quorum_core::charter::History;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::policy::parse_holders;
-use git_quorum_team::client::charter::workflow::parse_paths;
+use git_quorum_team::Result;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::policy::parse_holders;
+use git_quorum_team::charter::workflow::parse_paths;
 
 #[derive(Debug, clap::Args)]
 pub struct PolicyArgs {

@@ -3,11 +3,11 @@
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::describe_approvals;
-use git_quorum_team::client::approver::{approvers, only_proposes};
-use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
-use git_quorum_team::client::changes::state::next::{TASKS_SHOWN, next};
-use git_quorum_team::client::setup::install::configured_remote;
-use git_quorum_team::client::{Answer, Bounded, NextStep, Session};
+use git_quorum_team::approver::{approvers, only_proposes};
+use git_quorum_team::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::changes::state::next::{TASKS_SHOWN, next};
+use git_quorum_team::setup::install::configured_remote;
+use git_quorum_team::{Answer, Bounded, NextStep, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 

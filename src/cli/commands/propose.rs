@@ -8,29 +8,25 @@ use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::changes::proposing::branch_change::{
-    Head, pin_target, stopped_halfway,
-};
-use git_quorum_team::client::changes::proposing::owners_override::OwnersOverride;
-use git_quorum_team::client::changes::proposing::plan_view::{LeftBehind, PlanView};
-use git_quorum_team::client::changes::proposing::propose::{
+use git_quorum_team::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
+use git_quorum_team::changes::proposing::owners_override::OwnersOverride;
+use git_quorum_team::changes::proposing::plan_view::{LeftBehind, PlanView};
+use git_quorum_team::changes::proposing::propose::{
     Propose, ProposeOptions, Proposed, Target, submit,
 };
-use git_quorum_team::client::changes::proposing::propose_branch::{
+use git_quorum_team::changes::proposing::propose_branch::{
     NewCommits, plan_branch, propose_branch,
 };
-use git_quorum_team::client::changes::state::origins::Origins;
-use git_quorum_team::client::changes::state::pending::record_owed;
-use git_quorum_team::client::changes::state::progress::Stage;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::changes::state::status::Blocker;
-use git_quorum_team::client::runtime::propose_wait::{
+use git_quorum_team::changes::state::origins::Origins;
+use git_quorum_team::changes::state::pending::record_owed;
+use git_quorum_team::changes::state::progress::Stage;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
-use git_quorum_team::client::session::author::with_proposer;
-use git_quorum_team::client::{
-    Answer, Code, Context, NextStep, Note, Outcome, Session, WriteOptions,
-};
+use git_quorum_team::session::author::with_proposer;
+use git_quorum_team::{Answer, Code, Context, NextStep, Note, Outcome, Session, WriteOptions};
 use schemars::JsonSchema;
 use serde::Serialize;
 

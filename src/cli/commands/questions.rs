@@ -2,8 +2,8 @@
 
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::{approved_by, with_commas};
-use git_quorum_team::client::SHOWN;
-use git_quorum_team::client::questions::list::{QuestionList, QuestionView, questions};
+use git_quorum_team::SHOWN;
+use git_quorum_team::questions::list::{QuestionList, QuestionView, questions};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};

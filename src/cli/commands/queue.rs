@@ -3,10 +3,10 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::and_more;
-use git_quorum_team::client::SHOWN;
-use git_quorum_team::client::changes::landing::queue::{Conflict, Queue, QueuedChange, queue};
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::SHOWN;
+use git_quorum_team::changes::landing::queue::{Conflict, Queue, QueuedChange, queue};
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::status::Blocker;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;

@@ -2,7 +2,7 @@
 
 pub use super::approve::DATA;
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::client::changes::reviewing::remark::Place;
+use git_quorum_team::changes::reviewing::remark::Place;
 
 use super::review::{ApprovalArgs, JudgementArgs, judge};
 use crate::cli::CommandResult;

@@ -3,20 +3,18 @@
 use git_quorum_core::charter::limits::COMMAND_BYTES;
 use git_quorum_core::ledger::{Review, Verdict};
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::client::changes::checks::unusual_passes::unusual_passes;
-use git_quorum_team::client::changes::reviewing::earlier_changes::check_rejections_were_shown;
-use git_quorum_team::client::changes::reviewing::remark::Place;
-use git_quorum_team::client::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
-use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
-use git_quorum_team::client::changes::reviewing::review::{ReviewOptions, note_on_renewal};
-use git_quorum_team::client::changes::reviewing::shown_commits::check_names_what_was_shown;
-use git_quorum_team::client::changes::reviewing::whole_review::{WholeReview, sign_reviews};
-use git_quorum_team::client::changes::state::pending::record_owed;
-use git_quorum_team::client::charter::workflow::parse_names;
-use git_quorum_team::client::runtime::jobs::{
-    Confine, TriedReview, review_after_trial, shell_command,
-};
-use git_quorum_team::client::{Answer, Code, Error, WriteOptions, Writer, check_may_judge};
+use git_quorum_team::changes::checks::unusual_passes::unusual_passes;
+use git_quorum_team::changes::reviewing::earlier_changes::check_rejections_were_shown;
+use git_quorum_team::changes::reviewing::remark::Place;
+use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
+use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::changes::reviewing::review::{ReviewOptions, note_on_renewal};
+use git_quorum_team::changes::reviewing::shown_commits::check_names_what_was_shown;
+use git_quorum_team::changes::reviewing::whole_review::{WholeReview, sign_reviews};
+use git_quorum_team::changes::state::pending::record_owed;
+use git_quorum_team::charter::workflow::parse_names;
+use git_quorum_team::runtime::jobs::{Confine, TriedReview, review_after_trial, shell_command};
+use git_quorum_team::{Answer, Code, Error, WriteOptions, Writer, check_may_judge};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,6 +1,6 @@
 //! `git quorum schema`: the JSON Schema of what commands print with `--json`.
 
-use git_quorum_team::client::{Code, Retry};
+use git_quorum_team::{Code, Retry};
 use schemars::SchemaGenerator;
 use serde_json::{Map, Value, json};
 

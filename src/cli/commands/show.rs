@@ -2,13 +2,13 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::client::changes::reviewing::change_view::{
+use git_quorum_team::changes::reviewing::change_view::{
     ChangeView, Extent, PatchView, Reader, change_view,
 };
-use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::client::changes::reviewing::since::{Since, since_up_to};
-use git_quorum_team::client::changes::reviewing::unchanged_levels::is_unchanged;
-use git_quorum_team::client::{Code, Session, parse_name};
+use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
+use git_quorum_team::changes::reviewing::since::{Since, since_up_to};
+use git_quorum_team::changes::reviewing::unchanged_levels::is_unchanged;
+use git_quorum_team::{Code, Session, parse_name};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,8 +1,8 @@
 //! `git quorum spot-checks`: sets the share of spot checks, and lists those that are due.
 
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::client::evidence::spot_checks::{SpotChecks, spot_checks};
-use git_quorum_team::client::setup::spot_checks::set_spot_checks;
+use git_quorum_team::evidence::spot_checks::{SpotChecks, spot_checks};
+use git_quorum_team::setup::spot_checks::set_spot_checks;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};

@@ -6,14 +6,12 @@ use git_quorum_core::charter::RefName;
 use git_quorum_repository::hint::Rank;
 use git_quorum_repository::store::charter_in_force;
 use git_quorum_repository::wording::{counted, describe_threshold};
-use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
-use git_quorum_team::client::changes::forge::roster::MachineRoster;
-use git_quorum_team::client::changes::state::pending::{Knowledge, Owed, Waits};
-use git_quorum_team::client::changes::state::standing_out::{StandsOut, standing_out};
-use git_quorum_team::client::overview::{
-    Overview, ProposalStatus, SubjectView, change_status, overview,
-};
-use git_quorum_team::client::{Answer, Bounded, Result, SHOWN, Session};
+use git_quorum_team::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::changes::forge::roster::MachineRoster;
+use git_quorum_team::changes::state::pending::{Knowledge, Owed, Waits};
+use git_quorum_team::changes::state::standing_out::{StandsOut, standing_out};
+use git_quorum_team::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
+use git_quorum_team::{Answer, Bounded, Result, SHOWN, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 

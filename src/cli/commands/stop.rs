@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
+use git_quorum_team::Answer;
 use git_quorum_team::background::{BackgroundWatcher, Stopped, WatchCommand};
-use git_quorum_team::client::Answer;
-use git_quorum_team::client::session::watch_report::forget_end;
+use git_quorum_team::session::watch_report::forget_end;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::setup::switch_ledger::{ContinuedRef, Succeed, Successor, succeed};
+use git_quorum_team::setup::switch_ledger::{ContinuedRef, Succeed, Successor, succeed};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};

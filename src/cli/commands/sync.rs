@@ -2,9 +2,9 @@
 
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::Participant;
-use git_quorum_team::client::changes::state::pending::{Knowledge, Waits};
-use git_quorum_team::client::runtime::sync::{Synced, WaitingView, sync_ledger};
+use git_quorum_team::Participant;
+use git_quorum_team::changes::state::pending::{Knowledge, Waits};
+use git_quorum_team::runtime::sync::{Synced, WaitingView, sync_ledger};
 
 use crate::cli::reply::{incomplete, reply};
 use crate::cli::shell::{self, WriteArgs};

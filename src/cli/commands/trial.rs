@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote;
-use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::client::runtime::jobs::{Trial, Tried, try_proposal};
-use git_quorum_team::client::{Error, Session};
+use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
+use git_quorum_team::runtime::jobs::{Trial, Tried, try_proposal};
+use git_quorum_team::{Error, Session};
 
 use crate::cli::confining::ConfineArgs;
 use crate::cli::output::note_if_possible;

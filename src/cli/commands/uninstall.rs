@@ -2,9 +2,9 @@
 
 use git_quorum_gate::install::Uninstalled;
 use git_quorum_repository::quote;
-use git_quorum_team::client::session::agreed_ledger::confirm_removal_of_hooks;
-use git_quorum_team::client::setup::install::{Uninstall, uninstall};
-use git_quorum_team::client::setup::team::leave;
+use git_quorum_team::session::agreed_ledger::confirm_removal_of_hooks;
+use git_quorum_team::setup::install::{Uninstall, uninstall};
+use git_quorum_team::setup::team::leave;
 
 use super::install::change_lines;
 use crate::cli::reply::{never, reply};

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_team::client::changes::reviewing::feedback::Feedback;
-use git_quorum_team::client::runtime::wait::{Wait, Waited, wait};
-use git_quorum_team::client::{Session, parse_name};
+use git_quorum_team::changes::reviewing::feedback::Feedback;
+use git_quorum_team::runtime::wait::{Wait, Waited, wait};
+use git_quorum_team::{Session, parse_name};
 
 use super::next::outage_line;
 use super::sync::waiting_text;

@@ -2,14 +2,12 @@
 
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::client::changes::proposing::stacking::withdraw_stacked;
-use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
-use git_quorum_team::client::design::Design;
-use git_quorum_team::client::questions::ask::withdraw_question_because;
-use git_quorum_team::client::questions::withdraw_design::{
-    decision_to_withdraw, withdraw_or_repeal,
-};
-use git_quorum_team::client::{Code, Error, NextStep, Result, Session, Writer};
+use git_quorum_team::changes::proposing::stacking::withdraw_stacked;
+use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::design::Design;
+use git_quorum_team::questions::ask::withdraw_question_because;
+use git_quorum_team::questions::withdraw_design::{decision_to_withdraw, withdraw_or_repeal};
+use git_quorum_team::{Code, Error, NextStep, Result, Session, Writer};
 
 use super::review::text_of;
 use crate::cli::CommandResult;

@@ -1,7 +1,7 @@
 //! The hint after an error.
 
 use git_quorum_repository::hint::{Hint, Rank};
-use git_quorum_team::client::{Code, Error, Retry};
+use git_quorum_team::{Code, Error, Retry};
 
 use super::steps::step;
 

@@ -2,7 +2,7 @@
 
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_word;
-use git_quorum_team::client::{ForgeAction, ForgeStep};
+use git_quorum_team::{ForgeAction, ForgeStep};
 
 /// Returns the words and the command for a step. Ids are whole, because Git would take a short one
 /// for a tag of that name.

@@ -7,9 +7,9 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::{shell_path, shell_word};
 use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::changes::attention::Need;
-use git_quorum_team::client::session::project::{CREATE_IN_A_CLONE, WAYS_TO_BEGIN};
-use git_quorum_team::client::{NextStep, Repeat, Replacement};
+use git_quorum_team::changes::attention::Need;
+use git_quorum_team::session::project::{CREATE_IN_A_CLONE, WAYS_TO_BEGIN};
+use git_quorum_team::{NextStep, Repeat, Replacement};
 
 use super::forge::forge;
 use crate::cli::shell::opened_repo;

@@ -2,7 +2,7 @@
 
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_repository::store::BoundField;
-use git_quorum_team::client::{Code, ForgeAction, ForgeStep, NextStep, Repeat, Replacement};
+use git_quorum_team::{Code, ForgeAction, ForgeStep, NextStep, Repeat, Replacement};
 
 use super::{step, usual};
 use crate::cli::command_lines;
@@ -170,11 +170,11 @@ fn steps() -> Vec<NextStep> {
         N::CompareWith(_) => Some(N::DistrustFile),
         N::DistrustFile => Some(N::DistrustLedger),
         N::DistrustLedger => Some(N::AskOperator),
-        N::AskOperator => Some(N::Forge(git_quorum_team::client::ForgeStep::new(
+        N::AskOperator => Some(N::Forge(git_quorum_team::ForgeStep::new(
             "/srv/it's",
             "refs/heads/main".parse().unwrap(),
             oid,
-            git_quorum_team::client::ForgeAction::Merge(oid),
+            git_quorum_team::ForgeAction::Merge(oid),
         ))),
         N::Forge(_) => Some(N::Do("git quorum install".to_owned())),
         N::Do(_) => Some(N::CloneInFormat(git_quorum_core::id::ObjectFormat::Sha256)),
@@ -198,7 +198,7 @@ fn steps() -> Vec<NextStep> {
             decided: Some(oid),
             found: Some(oid),
         }),
-        N::Ratify { .. } => Some(N::ResolveBypass(git_quorum_team::client::Bypass::example(
+        N::Ratify { .. } => Some(N::ResolveBypass(git_quorum_team::Bypass::example(
             "refs/heads/main".parse().unwrap(),
             oid,
         ))),
@@ -217,7 +217,7 @@ fn steps() -> Vec<NextStep> {
         N::MergeByHand { .. } => Some(N::Rule {
             proposal: id,
             owner: "owner".parse().unwrap(),
-            ruling: git_quorum_team::client::Ruling::Approve {
+            ruling: git_quorum_team::Ruling::Approve {
                 overrides: true,
                 seen: Some(Digest::new([9; 32])),
             },

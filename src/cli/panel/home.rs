@@ -3,7 +3,7 @@
 use git_quorum_panel::service::health::PanelHealth;
 use git_quorum_panel::service::state::Home;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use crate::cli::environment;
 

@@ -7,10 +7,10 @@ use git_quorum_core::id::EntryId;
 use git_quorum_gate::doctor::Finding;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::changes::attention::Need;
-use git_quorum_team::client::changes::state::progress::Progress;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::{NextStep, Note, Result, Session, WriteOptions};
+use git_quorum_team::changes::attention::Need;
+use git_quorum_team::changes::state::progress::Progress;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::{NextStep, Note, Result, Session, WriteOptions};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 

@@ -12,12 +12,12 @@ use git_quorum_panel::start;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::changes::attention::Need;
-use git_quorum_team::client::changes::forge::roster::MachineRoster;
-use git_quorum_team::client::changes::state::progress::{Progress, Stage};
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::changes::state::status::Blocker;
-use git_quorum_team::client::{NextStep, Note, Result, Session};
+use git_quorum_team::changes::attention::Need;
+use git_quorum_team::changes::forge::roster::MachineRoster;
+use git_quorum_team::changes::state::progress::{Progress, Stage};
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::{NextStep, Note, Result, Session};
 use serde_json::Value;
 
 use super::home::{health_of, home};

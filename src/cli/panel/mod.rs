@@ -19,8 +19,6 @@ pub use absent::{
 #[cfg(feature = "panel")]
 pub mod commands;
 #[cfg(feature = "panel")]
-mod dashboard;
-#[cfg(feature = "panel")]
 mod doctor;
 #[cfg(feature = "panel")]
 mod forge_wait;
@@ -37,7 +35,7 @@ mod review;
 #[cfg(feature = "panel")]
 mod stop;
 #[cfg(feature = "panel")]
-mod texts;
+pub mod texts;
 #[cfg(feature = "panel")]
 pub use self::{
     forge_wait::await_delivery,

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use git_quorum_panel::start::{Person, Site};
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::{Attempt, PassphraseSource};
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use zeroize::Zeroizing;
 
 use crate::cli::panel::home::home;

@@ -1,9 +1,9 @@
 //! `review --with`: a reviewer program judges in a member's place.
 
 use git_quorum_panel::service::panel::{ByHand, review_by_program};
-use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
-use git_quorum_team::client::{Answer, Context};
+use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::host::Host;
+use git_quorum_team::{Answer, Context};
 
 use super::interface::ProgramReview;
 use crate::cli::run_options::host;

@@ -8,7 +8,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::background::Stopped;
-use git_quorum_team::client::{Result, pinned_ledger};
+use git_quorum_team::{Result, pinned_ledger};
 
 use super::home::home;
 use super::person::at_site;

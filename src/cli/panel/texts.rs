@@ -9,8 +9,8 @@ use git_quorum_panel::service::state::{
 };
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{counted, duration};
-use git_quorum_team::client::Bounded;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::Bounded;
+use git_quorum_team::changes::state::proposal::ProposalView;
 
 use crate::cli::hints;
 use crate::cli::style::{Role, Text};

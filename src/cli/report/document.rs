@@ -7,8 +7,8 @@ use crate::cli::style::{Role, Text};
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::{self, Untrusted};
-pub use git_quorum_team::client::evidence::findings::kind::Severity;
-use git_quorum_team::client::evidence::register::model::Question;
+pub use git_quorum_team::evidence::findings::kind::Severity;
+use git_quorum_team::evidence::register::model::Question;
 
 pub struct Document {
     pub title: String,

@@ -1,7 +1,7 @@
 //! Lays out a report for a terminal.
 
 use git_quorum_repository::quote;
-use git_quorum_team::client::excerpt::start_of;
+use git_quorum_team::excerpt::start_of;
 
 use super::document::{Block, Cell, Document, Item, Section, Table, Verdict};
 use crate::cli::style::{Role, Text};

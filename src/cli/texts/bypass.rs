@@ -1,7 +1,7 @@
 //! Moves of protected refs that nobody decided: the ways out.
 
 use git_quorum_repository::quote::shell_word;
-use git_quorum_team::client::Bypass;
+use git_quorum_team::Bypass;
 
 /// Says what has happened to the ref.
 pub fn sentence(bypass: &Bypass) -> String {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::session::witnesses::Claim;
+use git_quorum_team::session::witnesses::Claim;
 
 /// Returns the people, without the sources.
 pub fn people(names: &[Claim]) -> Vec<&str> {

@@ -2,9 +2,9 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_team::client::Bounded;
-use git_quorum_team::client::design::DesignState;
-use git_quorum_team::client::questions::design_list::DesignDecisionView;
+use git_quorum_team::Bounded;
+use git_quorum_team::design::DesignState;
+use git_quorum_team::questions::design_list::DesignDecisionView;
 
 use crate::cli::style::Text;
 

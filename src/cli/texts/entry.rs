@@ -4,11 +4,11 @@ use git_quorum_audit::evidence_line::{MaintainerAct, NoCi};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::ledger::{Acknowledge, CheckReport, ForgeStatement, Statement, Verdict};
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::client::changes::forge::relayed::Relayed;
-use git_quorum_team::client::changes::messages::notice_format::NoticeKind;
-use git_quorum_team::client::entry::EntryView;
-use git_quorum_team::client::excerpt::start_of;
-use git_quorum_team::client::session::witnesses::is_witness_name;
+use git_quorum_team::changes::forge::relayed::Relayed;
+use git_quorum_team::changes::messages::notice_format::NoticeKind;
+use git_quorum_team::entry::EntryView;
+use git_quorum_team::excerpt::start_of;
+use git_quorum_team::session::witnesses::is_witness_name;
 
 /// The ids of an entry, its author and its time.
 pub fn head(entry: &EntryView) -> String {

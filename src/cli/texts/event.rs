@@ -4,7 +4,7 @@ use std::io::ErrorKind::{QuotaExceeded, StorageFull};
 use std::ops::ControlFlow;
 
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_team::client::runtime::events::{Event, EventKind};
+use git_quorum_team::runtime::events::{Event, EventKind};
 
 /// Breaks if a line could not be printed because nobody reads any more.
 pub fn goes_on(printed: std::io::Result<()>) -> ControlFlow<()> {

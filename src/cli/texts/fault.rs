@@ -1,8 +1,8 @@
 //! Faults for people.
 
 use git_quorum_repository::wording::{fault_kind, fault_rule};
-use git_quorum_team::client::Bounded;
-use git_quorum_team::client::evidence::fault_view::FaultView;
+use git_quorum_team::Bounded;
+use git_quorum_team::evidence::fault_view::FaultView;
 
 use crate::cli::style::{Role, Text};
 

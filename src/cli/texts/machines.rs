@@ -1,7 +1,7 @@
 //! Several machines, for people. `now` is in seconds since 1970.
 
 use git_quorum_repository::wording::{counted, with_and};
-use git_quorum_team::client::changes::forge::roster::{MachineRoster, MachineView};
+use git_quorum_team::changes::forge::roster::{MachineRoster, MachineView};
 
 use crate::cli::style::{Role, Text};
 

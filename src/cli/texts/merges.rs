@@ -3,10 +3,10 @@
 use git_quorum_audit::walk::Counts;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{and_more, counted};
-use git_quorum_team::client::evidence::merges::branch::BranchView;
-use git_quorum_team::client::evidence::merges::cause::GapCause;
-use git_quorum_team::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
-use git_quorum_team::client::evidence::wording::phrases::{NAMED, acknowledgement};
+use git_quorum_team::evidence::merges::branch::BranchView;
+use git_quorum_team::evidence::merges::cause::GapCause;
+use git_quorum_team::evidence::merges::commits::{GapView, MergeView, RequestFact};
+use git_quorum_team::evidence::wording::phrases::{NAMED, acknowledgement};
 
 /// Says how many changes are backed, and what is wrong with the others.
 pub fn summary(branch: &BranchView) -> String {

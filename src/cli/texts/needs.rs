@@ -1,9 +1,9 @@
 //! What needs the owner, with her commands.
 
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_team::client::Bounded;
-use git_quorum_team::client::changes::attention::{Need, NeedKind};
-use git_quorum_team::client::changes::state::next::start_of;
+use git_quorum_team::Bounded;
+use git_quorum_team::changes::attention::{Need, NeedKind};
+use git_quorum_team::changes::state::next::start_of;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -116,7 +116,7 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
 
 #[cfg(test)]
 mod tests {
-    use git_quorum_team::client::NextStep;
+    use git_quorum_team::NextStep;
 
     use super::*;
 

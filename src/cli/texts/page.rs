@@ -3,9 +3,9 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::client::changes::reviewing::change_view::Extent;
-use git_quorum_team::client::changes::reviewing::cited_lines::CitedLine;
-use git_quorum_team::client::logs::FailureLog;
+use git_quorum_team::changes::reviewing::change_view::Extent;
+use git_quorum_team::changes::reviewing::cited_lines::CitedLine;
+use git_quorum_team::logs::FailureLog;
 
 use super::patch;
 use crate::cli::style::{Role, Text};

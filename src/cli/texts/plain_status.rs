@@ -3,11 +3,11 @@
 use git_quorum_core::charter::RefName;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::changes::state::origins::Origins;
-use git_quorum_team::client::changes::state::progress::{Progress, Stage};
-use git_quorum_team::client::design::{Design, is_design_decision};
-use git_quorum_team::client::overview::Overview;
-use git_quorum_team::client::{Result, Session};
+use git_quorum_team::changes::state::origins::Origins;
+use git_quorum_team::changes::state::progress::{Progress, Stage};
+use git_quorum_team::design::{Design, is_design_decision};
+use git_quorum_team::overview::Overview;
+use git_quorum_team::{Result, Session};
 
 use super::proposal::heading;
 use crate::cli::panel::Panel;

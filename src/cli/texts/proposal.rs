@@ -7,12 +7,12 @@ use git_quorum_core::consensus::{ConditionKind, ConditionReport, Need, RoundRepo
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{approval_count, counted, with_and, with_commas, with_or};
-use git_quorum_team::client::changes::forge::relayed::Relayed;
-use git_quorum_team::client::changes::state::lost::LostProposal;
-use git_quorum_team::client::changes::state::objection::{FailedCheck, ObjectionView};
-use git_quorum_team::client::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
-use git_quorum_team::client::changes::state::status::Blocker;
-use git_quorum_team::client::{Bounded, Result, Session};
+use git_quorum_team::changes::forge::relayed::Relayed;
+use git_quorum_team::changes::state::lost::LostProposal;
+use git_quorum_team::changes::state::objection::{FailedCheck, ObjectionView};
+use git_quorum_team::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
+use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::{Bounded, Result, Session};
 
 use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};

@@ -3,7 +3,7 @@
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::questions::list::CitedAnswer;
+use git_quorum_team::questions::list::CitedAnswer;
 
 pub fn ids(ids: &[EntryId]) -> String {
     with_commas(ids.iter().map(EntryId::short))

@@ -7,11 +7,11 @@ use std::iter::once;
 use git_quorum_audit::account::Fate;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{counted, with_and, with_commas};
-use git_quorum_team::client::evidence::records::{
+use git_quorum_team::evidence::records::{
     ApprovalBasis, ChangeException, ChangeRecord, CheckRecord, ExceptionKind, Finding, KnownDefect,
     ModelApproval, PersonApproval, Weight,
 };
-use git_quorum_team::client::evidence::wording::phrases::earlier_verdict;
+use git_quorum_team::evidence::wording::phrases::earlier_verdict;
 
 use super::defects::with_reason;
 use super::{claims, merges};

@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::{Charter, Threshold};
-use git_quorum::consensus::Subject;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::Statement;
+use git_quorum_core::charter::{Charter, Threshold};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
 use testutils::lab::*;
 use testutils::rng::{Rng, cases};
 

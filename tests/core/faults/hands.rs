@@ -3,9 +3,9 @@
 
 use std::process::Command;
 
-use git_quorum::audit::proof::{Proof, ProofError, check, prove};
-use git_quorum::id::{EntryId, ObjectFormat, Oid};
-use git_quorum::repo::{Environment, Objects, Repo};
+use git_quorum_audit::proof::{Proof, ProofError, check, prove};
+use git_quorum_core::id::{EntryId, ObjectFormat, Oid};
+use git_quorum_repository::repo::{Environment, Objects, Repo};
 use testutils::lab::*;
 use testutils::test_dir::TestDir;
 

@@ -8,10 +8,10 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum::charter::Charter;
-use git_quorum::consensus::{Draft, DueVote, Patience};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Precommit, Prevote, Round, Statement, Verdict, Withdraw};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::{Draft, DueVote, Patience};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Precommit, Prevote, Round, Statement, Verdict, Withdraw};
 use testutils::lab::*;
 use testutils::rng::{Rng, cases};
 
@@ -540,7 +540,7 @@ fn a_tool_casts_no_prevote_that_would_violate_an_older_lock() {
         assert!(
             faults.is_empty(),
             "proposals {number}: the tool's own votes convict it: {}",
-            git_quorum::wording::fault_sentence(&faults[0])
+            git_quorum_repository::wording::fault_sentence(&faults[0])
         );
     }
     assert!(

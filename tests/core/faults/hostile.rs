@@ -1,11 +1,11 @@
 //! Tests hostile files that are not valid proofs. None may convict an innocent member, and each
 //! must be refused for the right reason.
 
-use git_quorum::audit::proof::{PROOF_BYTES, ProofError, check, check_within, prove};
-use git_quorum::charter::{Charter, Member};
-use git_quorum::consensus::Fault;
-use git_quorum::id::{EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{GenesisPayload, Payload, Statement, encode, encode_genesis};
+use git_quorum_audit::proof::{PROOF_BYTES, ProofError, check, check_within, prove};
+use git_quorum_core::charter::{Charter, Member};
+use git_quorum_core::consensus::Fault;
+use git_quorum_core::id::{EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{GenesisPayload, Payload, Statement, encode, encode_genesis};
 use testutils::lab::*;
 
 use crate::faults::hands::{Shelf, oid, verdict};

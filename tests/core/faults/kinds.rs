@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::charter::{Charter, Member};
-use git_quorum::consensus::{DiscountReason, Evidence, Fault, FaultKind, Tally};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Precommit, Statement, Verdict, Withdraw, parse};
+use git_quorum_core::charter::{Charter, Member};
+use git_quorum_core::consensus::{DiscountReason, Evidence, Fault, FaultKind, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Precommit, Statement, Verdict, Withdraw, parse};
 use testutils::lab::*;
 
 use crate::scenes::*;
@@ -467,8 +467,9 @@ fn a_fault_has_the_same_id_in_every_part_of_the_ledger_with_its_votes() {
                 "{found:?}"
             );
             assert!(
-                git_quorum::wording::fault_sentence(fault).contains(fault.member.as_str())
-                    && !git_quorum::wording::fault_rule(fault).is_empty()
+                git_quorum_repository::wording::fault_sentence(fault)
+                    .contains(fault.member.as_str())
+                    && !git_quorum_repository::wording::fault_rule(fault).is_empty()
             );
         }
         let ids: BTreeSet<_> = whole.iter().map(|fault| fault.id).collect();
@@ -572,12 +573,12 @@ fn a_false_charter_with_a_members_name_cannot_convict_that_member() {
     assert_eq!(shapes(&lab), []);
     assert!(lab.tally.evidence().is_empty());
 
-    let parents = git_quorum::consensus::parents_for(&lab.tally, &name("e"));
+    let parents = git_quorum_core::consensus::parents_for(&lab.tally, &name("e"));
     let parents: Vec<_> = parents
         .iter()
         .map(|at| lab.tally.dag().entry(*at).id)
         .collect();
-    let payload = git_quorum::ledger::Payload {
+    let payload = git_quorum_core::ledger::Payload {
         seq: 1,
         ..lab.payload("e", x, &parents, vec![approve(p)])
     };

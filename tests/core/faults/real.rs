@@ -3,8 +3,8 @@
 
 use std::path::{Path, PathBuf};
 
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{Round, Statement, Verdict};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{Round, Statement, Verdict};
 use serde_json::{Value, json};
 use testutils::lab::{approve, prevote, propose, review};
 use testutils::world::{Run, Seat, Team, World};
@@ -403,15 +403,15 @@ fn precommit(
     member: &str,
     charter: EntryId,
     proposal: EntryId,
-) -> git_quorum::ledger::Statement {
+) -> git_quorum_core::ledger::Statement {
     use ed25519_dalek::Signer as _;
-    use git_quorum::consensus::{agreement_statement, pre_authentication_encoding};
+    use git_quorum_core::consensus::{agreement_statement, pre_authentication_encoding};
     let loaded = team.world.load(&team.server);
     let body = agreement_statement(&loaded.tally, charter, proposal, Round::FIRST).unwrap();
     let signature = testutils::lab::signing_key(member)
         .sign(&pre_authentication_encoding(&body))
         .to_bytes();
-    git_quorum::ledger::Statement::Precommit(git_quorum::ledger::Precommit {
+    git_quorum_core::ledger::Statement::Precommit(git_quorum_core::ledger::Precommit {
         proposal,
         round: Round::FIRST,
         signature,

@@ -1,6 +1,6 @@
 //! Reports on checks, each of which is about one head of a request.
 
-use git_quorum::consensus::{State, head_evidence};
+use git_quorum_core::consensus::{State, head_evidence};
 
 use super::*;
 use crate::scenes::decide;

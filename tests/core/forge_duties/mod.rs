@@ -6,8 +6,8 @@ mod objections;
 mod owners;
 mod votes;
 
-use git_quorum::id::EntryId;
-use git_quorum::ledger::Statement;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
 use serde_json::json;
 use testutils::lab::forge::*;
 use testutils::lab::*;

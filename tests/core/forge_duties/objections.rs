@@ -1,6 +1,6 @@
 //! Objections that pass on among the proposals of a request.
 
-use git_quorum::ledger::Verdict;
+use git_quorum_core::ledger::Verdict;
 
 use super::*;
 

@@ -1,7 +1,7 @@
 //! The authority of owners, and the rejections and vetoes that an owner must answer.
 
-use git_quorum::charter::Charter;
-use git_quorum::ledger::{Place, Verdict};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::ledger::{Place, Verdict};
 
 use super::*;
 use crate::scenes::{changed_by, decide, propose_charter};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use git_quorum::consensus::{Draft, Due, DueVote, Patience, parents_for};
-use git_quorum::ledger::{Round, Verdict};
+use git_quorum_core::consensus::{Draft, Due, DueVote, Patience, parents_for};
+use git_quorum_core::ledger::{Round, Verdict};
 
 use super::*;
 use crate::scenes::{changed_by, decide, precommits, prevotes};

@@ -1,6 +1,6 @@
 //! Valid and invalid entries of format version 5: the form of approval rules.
 
-use git_quorum::charter::Charter;
+use git_quorum_core::charter::Charter;
 use serde_json::{Value, json};
 use testutils::lab::forge::{START, commit};
 use testutils::lab::{charter, charter_with_steps, edited, in_version_3};

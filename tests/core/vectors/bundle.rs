@@ -1,7 +1,7 @@
 //! Writes Git bundles byte by byte (gitformat-bundle, gitformat-pack), correct ones and malformed
 //! ones. Shares nothing with the program. Knows nothing of what the objects mean.
 
-use git_quorum::id::Oid;
+use git_quorum_core::id::Oid;
 use sha1_checked::{Digest as _, Sha1};
 
 /// How a pack stores an object.

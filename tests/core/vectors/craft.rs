@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use ed25519_dalek::Signer as _;
-use git_quorum::ledger::{armour, signed_data};
+use git_quorum_core::ledger::{armour, signed_data};
 use sha2::{Digest as _, Sha512};
 
 pub use testutils::lab::sign_with_nonce;

@@ -1,7 +1,7 @@
 //! Bytes that are not an entry, with at least one case for each reason. Each case has exactly one
 //! fault: it is built from a valid entry, and signed again if a member could sign it.
 
-use git_quorum::ledger::{Payload, RejectReason};
+use git_quorum_core::ledger::{Payload, RejectReason};
 use serde_json::{Value, json};
 use testutils::lab::sign;
 

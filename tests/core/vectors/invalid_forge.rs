@@ -1,6 +1,6 @@
 //! Entries that break a rule of format version 4: `forge`, and the five statements about it.
 
-use git_quorum::ledger::limits;
+use git_quorum_core::ledger::limits;
 use serde_json::{Value, json};
 use testutils::lab::forge::{START, commit, main_branch};
 use testutils::lab::{approve, charter, in_version_3};

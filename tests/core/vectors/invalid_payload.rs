@@ -2,7 +2,7 @@
 //! charters.
 
 use curve25519_dalek::constants::EIGHT_TORSION;
-use git_quorum::ledger::{limits, to_canonical};
+use git_quorum_core::ledger::{limits, to_canonical};
 use serde_json::{Value, json};
 use testutils::lab::public_key;
 

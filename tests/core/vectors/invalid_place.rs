@@ -1,7 +1,7 @@
 //! Entries that are valid by themselves and are in the wrong place.
 
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Payload, Verdict, encode};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Payload, Verdict, encode};
 use serde_json::json;
 use testutils::lab::{review, sign};
 

@@ -1,6 +1,6 @@
 //! Entries that break a rule of format version 3: policies, overrides and overrulings.
 
-use git_quorum::ledger::Payload;
+use git_quorum_core::ledger::Payload;
 use serde_json::{Value, json};
 use testutils::lab::{charter, in_version_3};
 

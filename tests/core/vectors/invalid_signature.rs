@@ -5,7 +5,7 @@ use curve25519_dalek::EdwardsPoint;
 use curve25519_dalek::constants::EIGHT_TORSION;
 use curve25519_dalek::traits::Identity as _;
 use ed25519_dalek::Signer as _;
-use git_quorum::ledger::signed_data;
+use git_quorum_core::ledger::signed_data;
 use testutils::lab::signing_key;
 
 use super::craft::{Craft, add_order, sign_with_nonce};

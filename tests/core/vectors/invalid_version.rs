@@ -1,6 +1,6 @@
 //! Entries that break a rule of version 2: versions that do not fit, workflows and comments.
 
-use git_quorum::ledger::Payload;
+use git_quorum_core::ledger::Payload;
 use serde_json::{Value, json};
 
 use super::invalid::Cases;

@@ -1,6 +1,6 @@
 //! Contents of a file that merge or conflict: `merging.md`.
 
-use git_quorum::lines::{Merging, edited_by_both, is_mergeable, merge_as};
+use git_quorum_core::lines::{Merging, edited_by_both, is_mergeable, merge_as};
 use serde_json::{Value, json};
 
 /// What a case shows; O, N and S1 to Sk; and the result. A comma stands for LF.

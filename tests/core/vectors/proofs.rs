@@ -4,10 +4,10 @@
 //! They are written here byte by byte, without Git. The expected convictions are written by hand,
 //! and the program must find the same ones.
 
-use git_quorum::audit::proof::{ProofError, check};
-use git_quorum::charter::{Charter, Member, ProposedCharter};
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{CharterProposal, Payload, Precommit, Round, Statement};
+use git_quorum_audit::proof::{ProofError, check};
+use git_quorum_core::charter::{Charter, Member, ProposedCharter};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{CharterProposal, Payload, Precommit, Round, Statement};
 use serde_json::{Value, json};
 use testutils::lab::*;
 use testutils::ledger_form;

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use curve25519_dalek::EdwardsPoint;
 use curve25519_dalek::traits::Identity as _;
 use ed25519_dalek::Signer as _;
-use git_quorum::charter::{
+use git_quorum_core::charter::{
     Charter, CharterRules, FORMAT_VERSION, Member, ProposedCharter, Removal, Threshold, limits,
 };
-use git_quorum::consensus::{Tally, agreement_statement, pre_authentication_encoding};
-use git_quorum::id::{Digest, EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::consensus::{Tally, agreement_statement, pre_authentication_encoding};
+use git_quorum_core::id::{Digest, EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{
     AnswerProposal, Ask, CharterProposal, GenesisPayload, LastDecision, Payload, Precommit,
     RefProposal, Review, Round, Statement, Succession, Unsigned, Verdict, Withdraw, encode,
     encode_genesis, limits as entry_limits, parse, signed_data,

@@ -1,8 +1,8 @@
 //! Valid entries of format version 4: each new statement, and each new limit.
 
-use git_quorum::charter::{Charter, limits};
-use git_quorum::id::{Digest, ObjectFormat};
-use git_quorum::ledger::{self, Head, PullRequest, Statement, Tip};
+use git_quorum_core::charter::{Charter, limits};
+use git_quorum_core::id::{Digest, ObjectFormat};
+use git_quorum_core::ledger::{self, Head, PullRequest, Statement, Tip};
 use serde_json::{Value, json};
 use testutils::lab::forge::{
     BOBS_ACCOUNT, START, acknowledge, commit, late_request, on_forge, pull_request, receipt,

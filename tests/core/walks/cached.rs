@@ -1,10 +1,10 @@
 //! Tests that a cached walk agrees with an uncached one, and that it saves work.
 
-use git_quorum::audit::walk::{ReceiptCode, Walk, WalkCache, cached_summary, walk};
-use git_quorum::consensus::Tally;
-use git_quorum::id::Oid;
-use git_quorum::ledger::{Receipt, parse};
-use git_quorum::store::Trust;
+use git_quorum_audit::walk::{ReceiptCode, Walk, WalkCache, cached_summary, walk};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{Receipt, parse};
+use git_quorum_repository::store::Trust;
 use testutils::forge_lab::git_objects::{loose_path, write_loose};
 use testutils::forge_lab::{
     ForgeLab, HONEST, LIAR, OWNER, PROPOSER, Request, VOTERS, acknowledge, main_branch, revocation,

@@ -8,9 +8,9 @@ mod vectors;
 
 use std::path::Path;
 
-use git_quorum::audit::walk::{Walk, walk};
-use git_quorum::id::ObjectFormat;
-use git_quorum::repo::{Objects, Repo};
+use git_quorum_audit::walk::{Walk, walk};
+use git_quorum_core::id::ObjectFormat;
+use git_quorum_repository::repo::{Objects, Repo};
 use testutils::forge_lab::ForgeLab;
 use testutils::forge_lab::files::create_repository;
 use testutils::test_dir::TestDir;

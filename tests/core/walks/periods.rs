@@ -1,8 +1,8 @@
 //! Tests the walks of earlier periods and old ledgers, and what a walk reports beyond the vectors.
 
-use git_quorum::audit::walk::CommitResult::{self, Backed, Gap};
-use git_quorum::audit::walk::{RewriteCause, earlier_walks};
-use git_quorum::ledger::{Receipt, RefProposal, Statement};
+use git_quorum_audit::walk::CommitResult::{self, Backed, Gap};
+use git_quorum_audit::walk::{RewriteCause, earlier_walks};
+use git_quorum_core::ledger::{Receipt, RefProposal, Statement};
 use testutils::forge_lab::files::write_ledger;
 use testutils::forge_lab::{
     ForgeLab, HONEST, OWNER, PROPOSER, VOTERS, acknowledge, main_branch, team, tip,

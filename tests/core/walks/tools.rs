@@ -1,9 +1,9 @@
 //! Tests what tools compute from objects: proposals, heads, merges and receipts.
 
-use git_quorum::audit::{Backing, Location, audit_ref};
-use git_quorum::id::Oid;
-use git_quorum::ledger::Receipt;
-use git_quorum::store::{
+use git_quorum_audit::{Backing, Location, audit_ref};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Receipt;
+use git_quorum_repository::store::{
     ForgeDraft, MergedOnto, brings_merge_commit, describe_head, local_proposal, merged_onto,
     receipt_for, request_proposal,
 };

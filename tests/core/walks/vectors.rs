@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use git_quorum::audit::walk::{CommitResult, Walk, walk};
-use git_quorum::id::Oid;
+use git_quorum_audit::walk::{CommitResult, Walk, walk};
+use git_quorum_core::id::Oid;
 use serde_json::{Map, Value, json};
 use testutils::forge_lab::files::write_ledger;
 use testutils::forge_lab::main_branch;

@@ -1,8 +1,8 @@
 //! The long stories that go with `tests/program/answers/evidence.rs`.
 
-use git_quorum::audit::dsse::Envelope;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::Verdict;
+use git_quorum_audit::dsse::Envelope;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use insta::assert_snapshot;
 use serde_json::Value;
 use testutils::fixtures::answers::stage::Stage;

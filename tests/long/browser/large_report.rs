@@ -1,17 +1,19 @@
 //! A report made of plain data, as large as a test needs it. No ledger is behind it.
 
-use git_quorum::audit::{Backing, Place, RefAudit};
-use git_quorum::charter::{MemberKind, MemberName, RefName};
-use git_quorum::client::rfc3339;
-use git_quorum::client::views::audit::report::{
+use git_quorum_audit::{Backing, Location, RefAudit};
+use git_quorum_core::charter::{MemberKind, MemberName, RefName};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{Round, Verdict};
+use git_quorum_team::changes::state::proposal::ProposalState;
+use git_quorum_team::evidence::compat::audit::report::{
     ApprovalPair, CharterMember, CharterPeriod, DecisionRow, Delays, Exception, LaneEnd,
     Population, Question, Report, SubjectCount, Undecided, UnexplainedMove,
 };
-use git_quorum::client::views::dossier::{DecisionFact, Dossier, ReviewFact, Signer, VoteFact};
-use git_quorum::client::views::proposal::ProposalState;
-use git_quorum::consensus::Subject;
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{Round, Verdict};
+use git_quorum_team::evidence::compat::decision_record::{
+    DecisionFact, Dossier, ReviewFact, Signer, VoteFact,
+};
+use git_quorum_team::rfc3339;
 
 const MEMBERS: [&str; 6] = ["alice", "bob", "carol", "dave", "erin", "frank"];
 
@@ -33,7 +35,7 @@ pub fn report(count: usize, hostile: &str) -> Report {
     };
     let value = RefAudit {
         name: main(),
-        place: Place::Remote("origin".to_owned()),
+        place: Location::Remote("origin".to_owned()),
         value: Some(commit(count)),
         backing: Backing::Backed,
         decision: Some(id(count)),

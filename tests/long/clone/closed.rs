@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use git_quorum::repo::{Environment, Repo};
-use git_quorum::store::load_with_incoming;
+use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_repository::store::load_with_incoming;
 use testutils::fixtures::clone::desk::{Git, MAIN, Ran, executable, install_program, observer};
 use testutils::world::{Seat, Team, id};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-use git_quorum::ledger::Verdict;
+use git_quorum_core::ledger::Verdict;
 use serde_json::{Value, json};
 use testutils::aftermath::{
     assert_no_evidence, assert_published, assert_sound, assert_whole, faulty, signed, text,

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::process::{Child, Output, Stdio};
 use std::time::{Duration, Instant};
 
-use git_quorum::id::EntryId;
-use git_quorum::ledger::Statement;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
 use serde_json::{Value, json};
 use testutils::aftermath::{
     assert_no_evidence, assert_published, assert_sound, install, refs_of, signed, text,

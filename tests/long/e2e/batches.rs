@@ -1,11 +1,13 @@
 //! Tests batches: accepted proposals that wait together land by one decision, and nothing that
 //! nobody reviewed comes along.
 
-use git_quorum::charter::Charter;
-use git_quorum::consensus::Subject;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement};
-use git_quorum::store::{Carrier, Loaded, MergedParts, ProposedMove, compute_binding, merge_parts};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement};
+use git_quorum_repository::store::{
+    Carrier, Loaded, MergedParts, ProposedMove, compute_binding, merge_parts,
+};
 use serde_json::json;
 use testutils::world::{Seat, Team, id};
 
@@ -210,7 +212,7 @@ fn changes_that_meet_are_not_batched() {
     team.patience("50ms");
     // The unit tests of `store::changed_paths` have the other ways in which paths meet.
     let honest = Honest::new(&team, waiting(&team, &["one", "Place", "place/file"]));
-    let fitting = git_quorum::store::fitting_parts(honest.carrier(), &honest.parts);
+    let fitting = git_quorum_repository::store::fitting_parts(honest.carrier(), &honest.parts);
     assert_eq!(fitting.unwrap().len(), 1);
     team.sync(1);
     let server = team.world.load(&team.server);

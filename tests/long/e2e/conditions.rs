@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::ledger::{RefProposal, Statement};
 use serde_json::{Value, json};
 use testutils::world::{Seat, Team, World, id};
 

@@ -2,8 +2,8 @@
 
 use std::process::Stdio;
 
-use git_quorum::charter::Charter;
-use git_quorum::ledger::{AnswerProposal, Ask, Statement};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::ledger::{AnswerProposal, Ask, Statement};
 use serde_json::Value;
 use testutils::forge_lab::files::write_ledger;
 use testutils::formats::Formats;

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::process::Child;
 
-use git_quorum::consensus::Tally;
-use git_quorum::ledger::{Statement, Verdict};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::{Statement, Verdict};
 use serde_json::Value;
 use testutils::fixtures::daily::Watching;
 use testutils::fixtures::running::FOUR;

@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use git_quorum::ledger::{Precommit, Statement};
+use git_quorum_core::ledger::{Precommit, Statement};
 use serde_json::json;
 use testutils::lab::{agree, prevote};
 use testutils::world::{Seat, Team, id};

@@ -1,7 +1,9 @@
 //! Tests malformed lanes, which are placed directly in the server's refs.
 
-use git_quorum::id::Digest;
-use git_quorum::ledger::{Payload, RefProposal, Review, Statement, Verdict, encode, limits, parse};
+use git_quorum_core::id::Digest;
+use git_quorum_core::ledger::{
+    Payload, RefProposal, Review, Statement, Verdict, encode, limits, parse,
+};
 use serde_json::json;
 use testutils::lab::{approve, prevote};
 use testutils::world::{Seat, Team, id};
@@ -58,7 +60,7 @@ fn a_malformed_lane_does_not_stop_the_other_members() {
     let team = Team::with_seats(&FOUR, 3);
     let (world, server) = (&team.world, &team.server);
     let first = team.seats[0].ok(&["propose", "--delete", "--no-approve", "-m", "first"]);
-    let proposal: git_quorum::id::EntryId = id(&first).parse().unwrap();
+    let proposal: git_quorum_core::id::EntryId = id(&first).parse().unwrap();
     let (_, good) = world.forge(
         server,
         "dave",
@@ -153,7 +155,7 @@ fn a_malformed_lane_does_not_stop_the_other_members() {
 fn a_lane_that_a_remote_rewinds_or_deletes_is_reported_and_kept() {
     let team = Team::with_seats(&FOUR, 3);
     let (world, server) = (&team.world, &team.server);
-    let proposal: git_quorum::id::EntryId = team.seats[0].propose("first").parse().unwrap();
+    let proposal: git_quorum_core::id::EntryId = team.seats[0].propose("first").parse().unwrap();
     let genesis = world.load(server).tally.dag().ledger();
     let (one, first) = world.forge(
         server,
@@ -247,7 +249,7 @@ fn hostile_texts_are_shown_escaped() {
     let team = Team::with_seats(&FOUR, 3);
     let (world, server) = (&team.world, &team.server);
     let bob = &team.seats[1];
-    let main: git_quorum::id::Oid = world.git(server, &["rev-parse", "main"]).parse().unwrap();
+    let main: git_quorum_core::id::Oid = world.git(server, &["rev-parse", "main"]).parse().unwrap();
     let genesis = world.load(server).tally.dag().ledger();
     let said = vec![Statement::Propose(RefProposal {
         base: genesis,
@@ -369,7 +371,7 @@ fn due_votes_that_exceed_one_entry_go_into_several() {
             parents: vec![id],
             seq,
             statements,
-            v: git_quorum::charter::Version::LATEST.number,
+            v: git_quorum_core::charter::Version::LATEST.number,
         };
         let unsigned = encode(&payload, &[oid], 1_700_000_000).unwrap();
         let raw = testutils::lab::sign(&unsigned, "alice");

@@ -1,8 +1,8 @@
 //! Tests changes of one file by a team of three: approvals stay, one run of the tests covers a batch,
 //! and a conflict goes back to its author.
 
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement};
 use serde_json::json;
 use testutils::fixtures::checks::{pass_by_hand, try_to_pass_by_hand};
 use testutils::forgery::{merge_like, tests_pass};

@@ -1,8 +1,8 @@
 //! The long stories that go with `tests/program/e2e/queue.rs`.
 
-use git_quorum::id::Oid;
-use git_quorum::ledger::{RefProposal, Statement};
-use git_quorum::store::RenewalCommit;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{RefProposal, Statement};
+use git_quorum_repository::store::RenewalCommit;
 use serde_json::json;
 use testutils::world::{Seat, Team, id};
 

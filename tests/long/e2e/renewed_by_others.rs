@@ -1,7 +1,7 @@
 //! Tests that a change lands although its author has gone, and what its commit looks like.
 
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement};
 use serde_json::json;
 use testutils::fixtures::checks::{pass_by_hand, try_to_pass_by_hand};
 use testutils::world::{Team, id};

@@ -3,7 +3,7 @@
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::Stdio;
 
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::ledger::{RefProposal, Statement};
 use testutils::fixtures::checks::reports;
 use testutils::fixtures::running::{FOUR, team, watch};
 use testutils::world::{Seat, Team, id};

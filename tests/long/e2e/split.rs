@@ -1,7 +1,7 @@
 //! Tests split votes, members that are silent, late or lying, and a charter change in between.
 
-use git_quorum::consensus::State;
-use git_quorum::ledger::Verdict;
+use git_quorum_core::consensus::State;
+use git_quorum_core::ledger::Verdict;
 use serde_json::{Value, json};
 use testutils::lab::{approve, prevote, review};
 use testutils::world::{Team, id};

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use git_quorum::charter::{Charter, ProposedCharter, Version};
-use git_quorum::ledger::{CharterProposal, Statement};
-use git_quorum::store::{Trust, load_from_tips};
+use git_quorum_core::charter::{Charter, ProposedCharter, Version};
+use git_quorum_core::ledger::{CharterProposal, Statement};
+use git_quorum_repository::store::{Trust, load_from_tips};
 use testutils::world::{Seat, Team, World, id};
 
 /// Lets the first two seats decide a proposal of the first one.

@@ -3,8 +3,8 @@
 use std::cell::Cell;
 use std::fs;
 
-use git_quorum::audit::{History, arrivals};
-use git_quorum::id::Oid;
+use git_quorum_audit::{RefHistory, arrivals};
+use git_quorum_core::id::Oid;
 use serde_json::{Value, json};
 use testutils::world::{Seat, Team, id};
 
@@ -76,7 +76,7 @@ fn a_line_leads_to_the_decision_that_let_its_commit_in() {
     let commits = [&middle, &side, &bob.git(&["rev-parse", "HEAD"])];
     let commits = commits.map(|commit| commit.trim().parse::<Oid>().unwrap());
     let found = |reads: usize| {
-        let mut history = History::new(&loaded.tally, loaded.objects(), &main);
+        let mut history = RefHistory::new(&loaded.tally, loaded.objects(), &main);
         let asked = Cell::new(0);
         history.read_ahead(|| asked.replace(asked.get() + 1) == reads);
         arrivals(history, commits).found

@@ -1,6 +1,6 @@
 //! Tests that nobody supports a proposal by mistake that its author has given up.
 
-use git_quorum::ledger::{RefProposal, Withdraw};
+use git_quorum_core::ledger::{RefProposal, Withdraw};
 use serde_json::json;
 use testutils::fixtures::checks::reports;
 use testutils::world::{Seat, Team, id};

@@ -1,11 +1,11 @@
 //! `git quorum attest`: what an auditor can sign, and with which key.
 
-use git_quorum::audit::attestation::{highest_level, unbroken};
-use git_quorum::audit::dsse::Envelope;
-use git_quorum::charter::{Charter, MemberKind};
-use git_quorum::consensus::{PAYLOAD_TYPE, dsse_encoding};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_audit::attestation::{highest_level, unbroken};
+use git_quorum_audit::dsse::Envelope;
+use git_quorum_core::charter::{Charter, MemberKind};
+use git_quorum_core::consensus::{PAYLOAD_TYPE, dsse_encoding};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement};
 use serde_json::Value;
 use testutils::fixtures::evidence::files;
 use testutils::lab::{Lab, charter, propose, public_key};

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Statement, Verdict};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Verdict};
 use serde_json::{Value, json};
 use testutils::fixtures::evidence::files;
 use testutils::lab::{approve, prevote, review};

@@ -1,6 +1,6 @@
 //! A box decides other files than were approved, or holds objects back (`ledger-spec/comparison.md`).
 
-use git_quorum::id::EntryId;
+use git_quorum_core::id::EntryId;
 use serde_json::{Value, json};
 use testutils::fixtures::box_team::{BoxTeam, entry, too_deep};
 use testutils::world::{Seat, id};

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use git_quorum::id::Digest;
+use git_quorum_core::id::Digest;
 use serde_json::{Value, json};
 use testutils::fixtures::evidence::files;
 use testutils::world::{Team, id};

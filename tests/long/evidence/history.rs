@@ -2,7 +2,7 @@
 //! second verifier and with plain git.
 //!
 //! The tests replay a short history. `GIT_QUORUM_HISTORY=FOLDER` names a long one, which
-//! `examples/history` made before.
+//! `bench/ledgers/history` made before.
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};

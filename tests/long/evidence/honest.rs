@@ -3,7 +3,7 @@
 
 use git_quorum::Context;
 use git_quorum::cli::html_page;
-use git_quorum::client::views::audit::{Audit, audit as released_audit};
+use git_quorum_team::evidence::compat::audit::{Audit, audit as released_audit};
 use testutils::rng::{Rng, cases};
 use testutils::world::{Team, id};
 

@@ -8,7 +8,7 @@ mod compare;
 mod daily;
 mod doubts;
 mod earlier;
-#[path = "../../../examples/history/main.rs"]
+#[path = "../../../bench/ledgers/history/main.rs"]
 mod example;
 mod export;
 mod history;

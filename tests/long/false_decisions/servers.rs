@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use ed25519_dalek::Signer as _;
-use git_quorum::consensus::{agreement_statement, pre_authentication_encoding};
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{Precommit, RefProposal, Round, Statement, Verdict};
+use git_quorum_core::consensus::{agreement_statement, pre_authentication_encoding};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{Precommit, RefProposal, Round, Statement, Verdict};
 use serde_json::json;
 use testutils::lab::{approve, name, prevote, review, signing_key};
 use testutils::world::{Seat, Team, id};

@@ -2,8 +2,10 @@
 //! nonces differ. Also tests that two different proposals of one member never have the same id.
 
 use ed25519_dalek::Signer as _;
-use git_quorum::id::LedgerNonce;
-use git_quorum::ledger::{Precommit, RejectReason, Round, Statement, encode, parse, signed_data};
+use git_quorum_core::id::LedgerNonce;
+use git_quorum_core::ledger::{
+    Precommit, RejectReason, Round, Statement, encode, parse, signed_data,
+};
 use testutils::fixtures::false_decisions::FOUR;
 use testutils::lab::*;
 use testutils::world::{Seat, World};

@@ -1,7 +1,7 @@
 //! The long stories that go with `tests/program/gate/batches.rs`.
 
-use git_quorum::id::Oid;
-use git_quorum::ledger::RefProposal;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::RefProposal;
 use testutils::fixtures::gate::batches::Waiting;
 use testutils::server::*;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use git_quorum::id::Oid;
+use git_quorum_core::id::Oid;
 use testutils::lab::*;
 use testutils::server::*;
 
@@ -38,7 +38,8 @@ fn a_refused_push_leaves_the_server_as_it_was_to_the_last_byte() {
         format!("{second}:{MAIN}"),
     ];
     let said = site.lab.payload("b", genesis, &[genesis], vec![]);
-    let unsigned = git_quorum::ledger::encode(&said, &[site.oid(genesis)], 1_700_000_099).unwrap();
+    let unsigned =
+        git_quorum_core::ledger::encode(&said, &[site.oid(genesis)], 1_700_000_099).unwrap();
     let forged = site.store(&sign(&unsigned, "c"));
     let large = large(&site, first);
     let (before, count) = (whole(&site), counted(&site));

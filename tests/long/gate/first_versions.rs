@@ -1,8 +1,8 @@
 //! Tests how long the gate holds the refs of first versions and renewals under format version 3.
 
-use git_quorum::charter::Policy;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement, Withdraw, limits};
+use git_quorum_core::charter::Policy;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement, Withdraw, limits};
 use testutils::lab::charter;
 use testutils::server::*;
 

@@ -1,8 +1,8 @@
 //! Tests the gate with `main` in pull-request mode.
 
-use git_quorum::charter::{Charter, ProposedCharter};
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::charter::{Charter, ProposedCharter};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{
     CharterProposal, ForgeStatement, PullRequest, Receipt, RefProposal, Statement,
 };
 use serde_json::json;

@@ -1,6 +1,6 @@
 //! Tests the gate in `pre-receive` alone, behind stand-ins that start hooks as each forge does.
 
-use git_quorum::id::Oid;
+use git_quorum_core::id::Oid;
 use testutils::fixtures::gate::forges::{GITEA, hosted, on_server};
 use testutils::server::*;
 

@@ -1,7 +1,7 @@
 //! Symbolic refs on the server.
 
-use git_quorum::charter::Charter;
-use git_quorum::id::Oid;
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::Oid;
 use testutils::fixtures::gate::links::{link, refused_everywhere};
 use testutils::formats::Formats;
 use testutils::lab::*;

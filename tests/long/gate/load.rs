@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::charter::Charter;
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{Review, Statement, Verdict};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{Review, Statement, Verdict};
 use testutils::fixtures::gate::load::{proposing, start, times, trace};
 use testutils::lab::*;
 use testutils::server::*;
@@ -409,7 +409,7 @@ fn a_thousand_open_proposals_cost_commands_no_more_processes_than_one() {
     let few = [&["status", "--json"][..], &["log", "--json"]].map(|args| processes(&site, args).0);
     let ledger = site.lab.ledger;
     for n in 0..999 {
-        let rival = Statement::Propose(git_quorum::ledger::RefProposal {
+        let rival = Statement::Propose(git_quorum_core::ledger::RefProposal {
             title: format!("rival {n}"),
             ..one.clone()
         });
@@ -459,7 +459,7 @@ fn the_gate_never_holds_a_whole_large_file_in_memory() {
         &["mktree"],
         format!("100644 blob {blob}\tlarge\n").as_bytes(),
     );
-    let second: git_quorum::id::Oid = site
+    let second: git_quorum_core::id::Oid = site
         .git(
             &desk,
             &["commit-tree", "-m", "x", "-p", &first.to_string(), &tree],

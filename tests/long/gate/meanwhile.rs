@@ -1,6 +1,6 @@
 //! The long stories that go with `tests/program/gate/meanwhile.rs`.
 
-use git_quorum::id::Oid;
+use git_quorum_core::id::Oid;
 use testutils::lab::*;
 use testutils::server::*;
 

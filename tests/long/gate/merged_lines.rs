@@ -1,7 +1,7 @@
 //! Tests that the gate and `verify` compute merged files themselves. No entry binds them.
 
-use git_quorum::ledger::Statement;
-use git_quorum::lines::{FILE_BYTES, TOTAL_BYTES};
+use git_quorum_core::ledger::Statement;
+use git_quorum_core::lines::{FILE_BYTES, TOTAL_BYTES};
 use testutils::fixtures::gate::merged_lines::{DIFFERS, Shared};
 use testutils::server::*;
 

@@ -1,7 +1,7 @@
 //! Names that look like protected ones, names that change the meaning of others, and unusual
 //! commands.
 
-use git_quorum::id::Oid;
+use git_quorum_core::id::Oid;
 use testutils::lab::*;
 use testutils::server::*;
 

@@ -1,7 +1,7 @@
 //! The complete messages that a pusher reads.
 
-use git_quorum::id::Oid;
-use git_quorum::ledger::Verdict;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Verdict;
 use testutils::lab::*;
 use testutils::server::*;
 

@@ -1,6 +1,6 @@
 //! Input that is too large.
 
-use git_quorum::repo::RepoError;
+use git_quorum_repository::repo::RepoError;
 use testutils::world::World;
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
-use git_quorum::id::Digest;
+use git_quorum_core::id::Digest;
 use serde_json::json;
 use testutils::past::Shape;
 use testutils::world::{Seat, id};

@@ -1,6 +1,6 @@
 //! What gets past the quorum, and how both verifiers report it.
 
-use git_quorum::ledger::Receipt;
+use git_quorum_core::ledger::Receipt;
 use git_quorum_forge::CheckState;
 use serde_json::json;
 use testutils::fixtures::requests::hosted::{Hosted, STATUS};

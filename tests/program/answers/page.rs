@@ -1,6 +1,6 @@
 //! `docs/reference/json.md` lists every code with its exit status, and nothing else.
 
-use git_quorum::client::{Code, Exit};
+use git_quorum_team::{Code, Exit};
 
 const PAGE: &str = include_str!("../../../docs/reference/json.md");
 

@@ -1,7 +1,7 @@
 //! `git quorum check-certificate`: which forms of a certificate count, and whose signatures.
 
-use git_quorum::audit::certificate::{Agreed, Certificate, CertificateError, certify, check};
-use git_quorum::ledger::Statement;
+use git_quorum_audit::certificate::{Agreed, Certificate, CertificateError, certify, check};
+use git_quorum_core::ledger::Statement;
 use serde_json::{Value, json};
 use testutils::lab::{Lab, propose};
 

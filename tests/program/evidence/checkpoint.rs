@@ -1,10 +1,10 @@
 //! `git quorum checkpoint`, and `compare` with such a file: what a new clone learns from it, and
 //! what a forged file can do.
 
-use git_quorum::audit::Relation;
-use git_quorum::audit::checkpoint::{Checkpoint, SeenEntry};
-use git_quorum::audit::dsse::{Envelope, EnvelopeSignature};
-use git_quorum::id::EntryId;
+use git_quorum_audit::Relation;
+use git_quorum_audit::checkpoint::{Checkpoint, SeenEntry};
+use git_quorum_audit::dsse::{Envelope, EnvelopeSignature};
+use git_quorum_core::id::EntryId;
 use testutils::lab::{Lab, name, public_key, signing_key};
 
 /// The checkpoint of a clone that had seen these entries of the lab.

@@ -1,8 +1,8 @@
 //! `git quorum compare` finds copies that contradict each other. It accuses nobody without a
 //! signature.
 
-use git_quorum::audit::{LaneComparison, Relation, compare_lanes};
-use git_quorum::id::EntryId;
+use git_quorum_audit::{LaneComparison, Relation, compare_lanes};
+use git_quorum_core::id::EntryId;
 use testutils::lab::Lab;
 
 /// Compares two copies whose lanes end at these entries. Returns the lane of a member.

@@ -1,10 +1,10 @@
 //! Tests disguised entries: copies, second signatures, colliding parents, and a genesis by somebody
 //! else.
 
-use git_quorum::charter::FORMAT_VERSION;
-use git_quorum::consensus::Tally;
-use git_quorum::id::{EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::charter::FORMAT_VERSION;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{
     GenesisPayload, Payload, RejectReason, encode, encode_genesis, parse, signed_data,
 };
 use testutils::fixtures::false_decisions::FOUR;
@@ -134,7 +134,10 @@ fn two_parents_with_one_commit_id_change_no_history() {
     let above_raw = lab.made.last().unwrap().raw.clone();
 
     let mut liar = before.clone();
-    let hidden = liar.say("d", vec![review(p, git_quorum::ledger::Verdict::Reject)]);
+    let hidden = liar.say(
+        "d",
+        vec![review(p, git_quorum_core::ledger::Verdict::Reject)],
+    );
     let hidden_raw = liar.made.last().unwrap().raw.clone();
     assert_ne!(shown, hidden);
     // A reader that got the other entry under the same commit id.

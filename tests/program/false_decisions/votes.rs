@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::audit::{Backing, Place, Policy, Violation, audit_ref, verify};
-use git_quorum::charter::{Charter, ProposedCharter, Removal};
-use git_quorum::consensus::{
+use git_quorum_audit::{Backing, Location, Strictness, Violation, audit_ref, verify};
+use git_quorum_core::charter::{Charter, ProposedCharter, Removal};
+use git_quorum_core::consensus::{
     Draft, DueVote, Patience, agreement_statement, pre_authentication_encoding,
 };
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{
     CharterProposal, Precommit, RejectReason, Round, Statement, Verdict, Withdraw,
 };
 use testutils::fixtures::false_decisions::FOUR;
@@ -169,7 +169,7 @@ fn signatures_of_different_statements_make_no_certificate() {
         let body = pre_authentication_encoding(
             &agreement_statement(&lab.tally, lab.ledger, v, Round::new(round)).unwrap(),
         );
-        let signed_by = |key: &git_quorum::charter::PublicKey| {
+        let signed_by = |key: &git_quorum_core::charter::PublicKey| {
             signatures.iter().any(|s| key.verifies(&body, s))
         };
         charter
@@ -255,7 +255,13 @@ fn a_decision_about_a_ref_that_lost_its_protection_is_still_audited() {
 
     let world = World::new();
     let objects = world.open(&world.server("server.git")).objects().unwrap();
-    let found = verify(&lab.tally, &objects, vec![], Policy::default(), |_, _| ());
+    let found = verify(
+        &lab.tally,
+        &objects,
+        vec![],
+        Strictness::default(),
+        |_, _| (),
+    );
     let audited: BTreeSet<_> = found.decisions.iter().map(|d| d.proposal).collect();
     assert_eq!(audited, BTreeSet::from([p, x]));
 }
@@ -315,14 +321,14 @@ fn a_charter_in_the_middle_of_the_chain_that_no_quorum_decided_fails_verificatio
         let forged = lab.entry("c", last, &parents, vec![Statement::Propose(forged)]);
         agree_under(&mut lab, last, &forgers, forged);
 
-        let place = Place::Remote("origin".to_owned());
+        let place = Location::Remote("origin".to_owned());
         let audit = audit_ref(&lab.tally, &main, place, value).unwrap();
         assert_eq!(audit.backing, backing, "{deciders:?}");
         let found = verify(
             &lab.tally,
             &objects,
             vec![audit],
-            Policy::default(),
+            Strictness::default(),
             |_, _| (),
         );
         let is_about_main = |found: &Violation| matches!(found, Violation::NotBacked { .. });

@@ -1,6 +1,6 @@
 //! Tests that the gate refuses false renewals and batches. Nobody reviews their commits.
 
-use git_quorum::ledger::{Statement, Withdraw};
+use git_quorum_core::ledger::{Statement, Withdraw};
 use testutils::fixtures::gate::batches::Waiting;
 use testutils::server::*;
 

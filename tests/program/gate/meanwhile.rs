@@ -1,8 +1,8 @@
 //! Something changes after a client or the gate has looked at it, and before the push moves
 //! anything.
 
-use git_quorum::id::Digest;
-use git_quorum::ledger::Statement;
+use git_quorum_core::id::Digest;
+use git_quorum_core::ledger::Statement;
 use testutils::fixtures::gate::load::trace;
 use testutils::lab::*;
 use testutils::server::*;

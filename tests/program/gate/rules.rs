@@ -1,8 +1,8 @@
 //! Every refusal of the rules, each beside a push that the gate accepts.
 
-use git_quorum::charter::{Charter, Removal};
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{CharterProposal, LedgerRefs, Statement, Withdraw};
+use git_quorum_core::charter::{Charter, Removal};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{CharterProposal, LedgerRefs, Statement, Withdraw};
 use testutils::formats::Formats;
 use testutils::lab::*;
 use testutils::server::*;
@@ -12,7 +12,7 @@ fn other_ledger() -> Lab {
 }
 
 fn propose_charter(base: EntryId, charter: Charter) -> Statement {
-    let charter = git_quorum::charter::ProposedCharter::Known(Box::new(charter));
+    let charter = git_quorum_core::charter::ProposedCharter::Known(Box::new(charter));
     Statement::ProposeCharter(CharterProposal {
         base,
         charter,
@@ -564,7 +564,7 @@ fn an_entry_that_is_not_what_was_signed_is_refused() {
     let (g, p) = (site.oid(genesis).to_string(), site.oid(a1).to_string());
     let stranger = site.lab.payload("a", genesis, &[a1], vec![]);
     let unsigned_entry =
-        git_quorum::ledger::encode(&stranger, &[site.oid(a1)], 1_700_000_099).unwrap();
+        git_quorum_core::ledger::encode(&stranger, &[site.oid(a1)], 1_700_000_099).unwrap();
     let forged = String::from_utf8(sign(&unsigned_entry, "b")).unwrap();
     for (what, bytes, code) in [
         ("unsigned", unsigned, "NO_SIGNATURE"),
@@ -1169,7 +1169,8 @@ fn forged_entries_are_refused_without_the_lock() {
     let (mut site, _) = Site::new();
     let genesis = site.lab.ledger;
     let said = site.lab.payload("a", genesis, &[genesis], vec![]);
-    let unsigned = git_quorum::ledger::encode(&said, &[site.oid(genesis)], 1_700_000_099).unwrap();
+    let unsigned =
+        git_quorum_core::ledger::encode(&said, &[site.oid(genesis)], 1_700_000_099).unwrap();
     let forged = site.store(&sign(&unsigned, "b"));
     let lock = std::fs::File::create(site.server().join("quorum/gate.lock")).unwrap();
     lock.lock().unwrap();

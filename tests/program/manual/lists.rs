@@ -11,7 +11,7 @@ use regex_lite::Regex;
 use super::generated::check;
 use super::read;
 
-const GUARDED: &str = "crates/team/src/client/charter/guarded_files.rs";
+const GUARDED: &str = "crates/team/src/charter/guarded_files.rs";
 const WIDTH: usize = 96;
 
 /// Returns the first group of each match. There must be one.
@@ -74,7 +74,7 @@ fn the_files_that_guards_know_are_listed() {
     );
     check_list("reference/guards", "lock files", first_column(&locks));
     let formats = constants(
-        "crates/team/src/client/changes/hazards/binaries.rs",
+        "crates/team/src/changes/hazards/binaries.rs",
         "MEDIA|OTHER_FORMATS",
     );
     check_list("reference/guards", "binary formats", words(&formats));
@@ -144,7 +144,7 @@ fn the_names_that_matter_to_a_review_are_listed() {
         words(&network),
     );
     let directories = find_in(
-        "crates/team/src/client/changes/checks/test_files.rs",
+        "crates/team/src/changes/checks/test_files.rs",
         r#"directories: (".*")"#,
     );
     check_list(

@@ -8,8 +8,8 @@
 //! of them would be an earlier one of that kind. The rule asks for one round so that a pair of
 //! votes is enough as evidence.
 
-use git_quorum::charter::Threshold;
-use git_quorum::mutation::Mutation;
+use git_quorum_core::charter::Threshold;
+use git_quorum_core::mutation::Mutation;
 
 use crate::model::long;
 use crate::model::reduced::{Setup, Violation, Vote, Way, search};

@@ -13,12 +13,12 @@
 
 use std::collections::VecDeque;
 
-use git_quorum::charter::{
+use git_quorum_core::charter::{
     Charter, Condition, Holders, MemberKind, MemberName, ProposedCharter, Removal, Threshold,
 };
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{CharterProposal, EntryIndex, RefProposal, Statement};
-use git_quorum::mutation::Mutation;
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{CharterProposal, EntryIndex, RefProposal, Statement};
+use git_quorum_core::mutation::Mutation;
 use testutils::lab::{self, approve, name, propose, public_key, voter};
 
 use crate::model::long;

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::charter::Version;
-use git_quorum::mutation::Mutation;
+use git_quorum_core::charter::Version;
+use git_quorum_core::mutation::Mutation;
 use testutils::lab::name;
 use testutils::rng::{cases, with_overlapping_streams};
 

@@ -8,10 +8,10 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
-use git_quorum::consensus::{Draft, DueVote, Patience, Slot, Timer, parents_for};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Statement, Verdict};
-use git_quorum::mutation::Mutation;
+use git_quorum_core::consensus::{Draft, DueVote, Patience, Slot, Timer, parents_for};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_core::mutation::Mutation;
 use testutils::lab::{approve, name, propose, review};
 
 use crate::model::long;

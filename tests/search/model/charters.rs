@@ -32,13 +32,13 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt;
 use std::time::{Duration, Instant};
 
-use git_quorum::charter::{
+use git_quorum_core::charter::{
     Charter, CharterRules, MemberName, ProposedCharter, Removal, Threshold, Version, Workflow,
 };
-use git_quorum::consensus::{Draft, Slot};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{CharterProposal, EntryIndex, Prevote, Round, Statement};
-use git_quorum::mutation::Mutation;
+use git_quorum_core::consensus::{Draft, Slot};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CharterProposal, EntryIndex, Prevote, Round, Statement};
+use git_quorum_core::mutation::Mutation;
 use testutils::lab::{approve, name, propose, public_key, voter};
 use testutils::rng::Rng;
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use git_quorum::consensus::{Draft, DueVote, Patience, Slot, Subject, Timer, TimerEvent};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{EntryIndex, Round};
+use git_quorum_core::consensus::{Draft, DueVote, Patience, Slot, Subject, Timer, TimerEvent};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{EntryIndex, Round};
 use testutils::lab::{Lab, approve, name, prevote, propose};
 
 /// A tool must not prevote in a round in which its member has precommitted (duties.md).

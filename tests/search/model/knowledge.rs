@@ -12,9 +12,9 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use git_quorum::consensus::Slot;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::EntryIndex;
+use git_quorum_core::consensus::Slot;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::EntryIndex;
 use testutils::lab::{approve, propose};
 use testutils::rng::{Rng, cases};
 

@@ -1,8 +1,8 @@
 //! Honest members reach a decision. Without one of these duties they can fail to: the round leader,
 //! its shorter timeout, relaying, or entering rounds.
 
-use git_quorum::charter::Threshold;
-use git_quorum::mutation::Mutation;
+use git_quorum_core::charter::Threshold;
+use git_quorum_core::mutation::Mutation;
 use testutils::rng::cases;
 
 use crate::model::long;

@@ -27,10 +27,10 @@ use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::{Duration, Instant};
 
-use git_quorum::charter::Threshold;
-use git_quorum::consensus::{Draft, DueVote, Patience, Slot, Timer, TimerEvent};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{EntryIndex, Statement};
+use git_quorum_core::charter::Threshold;
+use git_quorum_core::consensus::{Draft, DueVote, Patience, Slot, Timer, TimerEvent};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{EntryIndex, Statement};
 use testutils::lab::{approve, name, propose};
 
 use crate::model::reduced::{Vote, orders};

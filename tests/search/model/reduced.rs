@@ -36,9 +36,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::time::{Duration, Instant};
 
-use git_quorum::consensus::{Draft, Slot, agreement_statement};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{EntryIndex, Override, Round, Verdict};
+use git_quorum_core::consensus::{Draft, Slot, agreement_statement};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{EntryIndex, Override, Round, Verdict};
 use testutils::lab::{approve, name, propose, review};
 
 use crate::model::policy::team::Team;

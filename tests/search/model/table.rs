@@ -3,10 +3,10 @@
 //! The entries, their bytes and the tally are real. Only the signatures are empty: `insert_checked`
 //! takes entries whose signature somebody has already checked.
 
-use git_quorum::charter::Charter;
-use git_quorum::consensus::{Slot, Subject, Tally};
-use git_quorum::id::{EntryId, ObjectFormat};
-use git_quorum::ledger::{
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::{Slot, Subject, Tally};
+use git_quorum_core::id::{EntryId, ObjectFormat};
+use git_quorum_core::ledger::{
     EntryIndex, GenesisPayload, Payload, Precommit, Prevote, Round, Statement, encode,
     encode_genesis, parse, parse_again,
 };

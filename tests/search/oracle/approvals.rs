@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::charter::{ApprovalRule, MemberName};
-use git_quorum::consensus::{Slot, Subject, Tally};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::Statement;
+use git_quorum_core::charter::{ApprovalRule, MemberName};
+use git_quorum_core::consensus::{Slot, Subject, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
 
 use super::{Oracle, Place, decisions};
 

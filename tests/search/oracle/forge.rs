@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::charter::{MemberName, RefName, Threshold};
-use git_quorum::consensus::{Signed, Tally};
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{self, ForgeStatement, PullRequest, RefProposal, Statement, Verdict};
+use git_quorum_core::charter::{MemberName, RefName, Threshold};
+use git_quorum_core::consensus::{Signed, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{self, ForgeStatement, PullRequest, RefProposal, Statement, Verdict};
 
 use super::{Code, Mutant, Oracle, Place};
 

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::slice::from_ref;
 
-use git_quorum::charter::{MemberName, Threshold};
-use git_quorum::consensus::Tally;
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{Statement, Verdict};
+use git_quorum_core::charter::{MemberName, Threshold};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{Statement, Verdict};
 
 use super::{Oracle, Place};
 

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::consensus::Tally;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement};
 
 use super::{Oracle, Place, Vote, decisions};
 

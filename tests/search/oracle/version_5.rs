@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum::consensus::Tally;
-use git_quorum::id::EntryId;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
 #[cfg(debug_assertions)]
-use git_quorum::mutation::LaterMutation;
+use git_quorum_core::mutation::LaterMutation;
 use testutils::needs::has_time;
 use testutils::random_ledgers::ledger_of_version_5;
 use testutils::rng::{Rng, cases};

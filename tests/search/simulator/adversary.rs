@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::charter::ProposedCharter;
-use git_quorum::client::Clock;
-use git_quorum::consensus::{Draft, Slot, Tally, parents_for};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{
+use git_quorum_core::charter::ProposedCharter;
+use git_quorum_core::consensus::{Draft, Slot, Tally, parents_for};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{
     CharterProposal, EntryIndex, Prevote, Review, Round, Statement, Verdict, Withdraw, limits,
 };
+use git_quorum_team::Clock;
 use testutils::lab;
 
 use crate::simulator::archive::{No, Replica};
@@ -120,7 +120,7 @@ pub fn show(world: &mut World, seat: usize, (server, side): (usize, usize), no: 
 /// Returns approvals of up to 8 proposals that the member has not approved yet.
 fn approvals(
     tally: &Tally,
-    name: &git_quorum::charter::MemberName,
+    name: &git_quorum_core::charter::MemberName,
     charter: EntryId,
 ) -> Vec<Statement> {
     let new = |id: &EntryId| {
@@ -176,7 +176,7 @@ fn counting_vote(
 fn vote(
     world: &mut World,
     tally: &Tally,
-    name: &git_quorum::charter::MemberName,
+    name: &git_quorum_core::charter::MemberName,
     charter: EntryId,
     (proposal, round): (EntryId, Round),
 ) -> Statement {
@@ -335,7 +335,7 @@ fn flood(world: &mut World, seat: usize) {
 fn noise(
     world: &mut World,
     tally: &Tally,
-    name: &git_quorum::charter::MemberName,
+    name: &git_quorum_core::charter::MemberName,
     charter: EntryId,
     proposals: &[EntryId],
 ) -> Statement {

@@ -4,14 +4,14 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use git_quorum::charter::{Charter, FORMAT_VERSION, MemberName};
-use git_quorum::consensus::{Tally, Timer};
-use git_quorum::id::{EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::charter::{Charter, FORMAT_VERSION, MemberName};
+use git_quorum_core::consensus::{Tally, Timer};
+use git_quorum_core::id::{EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{
     GenesisPayload, ParsedEntry, Payload, Precommit, Reject, Round, Statement, encode,
     encode_genesis, parse, parse_again,
 };
-use git_quorum::mutation::{ActiveMutation, Mutation};
+use git_quorum_core::mutation::{ActiveMutation, Mutation};
 use testutils::lab;
 
 /// The number of an entry in its archive; the genesis is 0.

@@ -3,12 +3,12 @@
 //! There are no Git objects here. The id of a commit shows whether the commit is the one that the
 //! rules determine. Some members never get the objects of some batches.
 
-use git_quorum::charter::MemberName;
-use git_quorum::client::runtime::tick::Merges;
-use git_quorum::client::{Error, Workspace as _};
-use git_quorum::consensus::{Slot, Tally};
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement, limits};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{Slot, Tally};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement, limits};
+use git_quorum_team::runtime::tick::Merges;
+use git_quorum_team::{Error, Workspace as _};
 
 use crate::simulator::member::Desk;
 use crate::simulator::plan::Plan;

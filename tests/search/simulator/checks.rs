@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::{MemberName, Threshold};
-use git_quorum::consensus::{DiscountReason, Evidence, Slot, Subject, Tally};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Round, Statement};
-use git_quorum::wording::discount_detail;
+use git_quorum_core::charter::{MemberName, Threshold};
+use git_quorum_core::consensus::{DiscountReason, Evidence, Slot, Subject, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Round, Statement};
+use git_quorum_repository::wording::discount_detail;
 
 use crate::simulator::archive::Replica;
 use crate::simulator::member::Seat;
@@ -91,7 +91,7 @@ fn nobody_honest_is_convicted(world: &World, evidence: &[Evidence]) -> Result<()
                 format!(
                     "{}: {} by e{entries:?}",
                     e.member,
-                    git_quorum::wording::fault_kind(e.rule.into())
+                    git_quorum_repository::wording::fault_kind(e.rule.into())
                 ),
             ))
         }

@@ -1,7 +1,7 @@
 //! Checks that the simulator finds bugs. Without a rule or without sign states, it must find a
 //! broken promise within a few seeds.
 
-use git_quorum::mutation::{LaterMutation, Mutation};
+use git_quorum_core::mutation::{LaterMutation, Mutation};
 use testutils::rng::cases;
 
 use crate::simulator::plan::Plan;

@@ -7,19 +7,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use git_quorum::charter::{Charter, MemberName, ProposedCharter, RefName, Removal, Threshold};
-use git_quorum::client::runtime::events::Event;
-use git_quorum::client::runtime::tick::{Node, Ticker};
-use git_quorum::client::{Clock, Code, Error, Note, Remote, Timers, Workspace, Writer};
-use git_quorum::consensus::{
+use git_quorum_core::charter::{Charter, MemberName, ProposedCharter, RefName, Removal, Threshold};
+use git_quorum_core::consensus::{
     Admission, Draft, Proposal, ShownLanes, Slot, State, Subject, Tally, UnpublishedBranch,
     lanes_to_relay, own_tips,
 };
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{
     CharterProposal, Content, RefProposal, Review, Round, Statement, Verdict, Withdraw, limits,
 };
-use git_quorum::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate};
+use git_quorum_repository::store::{HomeLane, Lacking, NewEntry, PushOutcome, RefUpdate};
+use git_quorum_team::runtime::events::Event;
+use git_quorum_team::runtime::tick::{Node, Ticker};
+use git_quorum_team::{Clock, Code, Error, Note, Remote, Timers, Workspace, Writer};
 use testutils::lab;
 
 use crate::simulator::archive::{Archive, No, Replica};
@@ -194,7 +194,7 @@ impl Seat {
         &mut self,
         archive: &Archive,
         (clone, log): (usize, usize),
-        home: Home,
+        home: HomeLane,
     ) -> Option<Lacking> {
         let (replica, Some(&last)) = (&mut self.clones[clone], self.logs[log].last()) else {
             return Some(Lacking::Nothing);
@@ -210,9 +210,9 @@ impl Seat {
         let tally = &replica.tally;
         let branch = UnpublishedBranch::collect(tally, archive.minted[last].id, signed);
         let end = match home {
-            Home::OutOfReach if branch.votes() => return Some(Lacking::Withheld),
-            Home::Remote(end) => end.and_then(|oid| tally.dag().find_oid(oid)),
-            Home::Here | Home::OutOfReach => None,
+            HomeLane::OutOfReach if branch.votes() => return Some(Lacking::Withheld),
+            HomeLane::Remote(end) => end.and_then(|oid| tally.dag().find_oid(oid)),
+            HomeLane::Here | HomeLane::OutOfReach => None,
         };
         if branch.votes() && end.is_some_and(|end| branch.has_lost(tally, end)) {
             return Some(Lacking::Buried(branch.judgements(tally, &self.name)));
@@ -812,7 +812,7 @@ impl Workspace for Desk<'_> {
         &self.me().clones[self.clone].tally
     }
 
-    fn catch_up(&mut self, home: Home) -> Result<Lacking, Error> {
+    fn catch_up(&mut self, home: HomeLane) -> Result<Lacking, Error> {
         let log = self.world.log_of(self.seat, self.clone);
         let before = self.replica().clone();
         let (seat, world) = (self.seat, &mut *self.world);

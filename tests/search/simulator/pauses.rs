@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use git_quorum::client::runtime::events::{Event, EventKind};
-use git_quorum::client::runtime::tick::{Node, Ticker};
-use git_quorum::client::{Code, Error};
-use git_quorum::consensus::Tally;
+use git_quorum_core::consensus::Tally;
+use git_quorum_team::runtime::events::{Event, EventKind};
+use git_quorum_team::runtime::tick::{Node, Ticker};
+use git_quorum_team::{Code, Error};
 use testutils::lab::{self, Lab};
 
 use crate::simulator::member::{Desk, SeatWriter, Shown};

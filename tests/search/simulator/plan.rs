@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::Threshold;
+use git_quorum_core::charter::Threshold;
 use testutils::rng::Rng;
 
 use crate::simulator::policy::Cast;

@@ -1,10 +1,10 @@
 //! Simulates ledgers of format version 3: what honest members judge, how liars abuse objections and
 //! renewals, and what must hold. The checks read entries, and never ask the core who objects.
 
-use git_quorum::charter::{Charter, Holders, MemberName, Threshold};
-use git_quorum::consensus::{Admission, Proposal, Tally, parents_for};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{EntryIndex, Override, Overrule, Statement, Verdict, Withdraw};
+use git_quorum_core::charter::{Charter, Holders, MemberName, Threshold};
+use git_quorum_core::consensus::{Admission, Proposal, Tally, parents_for};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{EntryIndex, Override, Overrule, Statement, Verdict, Withdraw};
 use testutils::lab;
 use testutils::rng::Rng;
 

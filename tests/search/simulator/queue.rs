@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use git_quorum::client::runtime::events::Event;
-use git_quorum::client::runtime::tick::{Node, Ticker};
-use git_quorum::client::{Error, Workspace as _};
-use git_quorum::consensus::{Slot, State, Tally};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Statement, Withdraw};
+use git_quorum_core::consensus::{Slot, State, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Withdraw};
+use git_quorum_team::runtime::events::Event;
+use git_quorum_team::runtime::tick::{Node, Ticker};
+use git_quorum_team::{Error, Workspace as _};
 use testutils::lab;
 use testutils::needs::has_time;
 use testutils::rng::{Rng, cases};

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use git_quorum::consensus::Discount;
+use git_quorum_core::consensus::Discount;
 use serde_json::Value;
 use testutils::aftermath::{
     assert_published, assert_whole, faulty, install, kill_after, locks_in, remove_locks, settle,

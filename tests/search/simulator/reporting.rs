@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::{Charter, Condition, Holders, MemberKind, MemberName};
-use git_quorum::consensus::{ConditionKind, Proposal, State, Tally, parents_for};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{CheckReport, Statement};
+use git_quorum_core::charter::{Charter, Condition, Holders, MemberKind, MemberName};
+use git_quorum_core::consensus::{ConditionKind, Proposal, State, Tally, parents_for};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CheckReport, Statement};
 use serde_json::json;
 use testutils::lab;
 

@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use git_quorum::charter::{
+use git_quorum_core::charter::{
     Approval, ApprovalRule, Charter, Holders, Member, MemberKind, MemberName,
 };
-use git_quorum::consensus::Tally;
-use git_quorum::id::EntryId;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
 use serde_json::json;
 use testutils::lab;
 use testutils::rng::Rng;

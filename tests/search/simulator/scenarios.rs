@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum::charter::{Charter, ProposedCharter, Removal};
-use git_quorum::consensus::{Admission, Draft, Patience, Slot, Subject, parents_for};
-use git_quorum::ledger::{CharterProposal, Statement};
+use git_quorum_core::charter::{Charter, ProposedCharter, Removal};
+use git_quorum_core::consensus::{Admission, Draft, Patience, Slot, Subject, parents_for};
+use git_quorum_core::ledger::{CharterProposal, Statement};
 use testutils::lab::{Lab, approve, charter, name, prevote, propose, public_key};
 use testutils::rng::cases;
 
@@ -372,7 +372,7 @@ fn the_same_seed_gives_the_same_run() {
         let here = history(seed);
         let there = std::thread::spawn(move || history(seed)).join().unwrap();
         assert_eq!(here, there, "seed {seed}");
-        all.insert(git_quorum::id::Digest::of(here.1.as_bytes()), seed);
+        all.insert(git_quorum_core::id::Digest::of(here.1.as_bytes()), seed);
     }
     assert_eq!(all.len(), 12, "different seeds must give different runs");
 }

@@ -1,9 +1,9 @@
 //! Simulates stacks: members build on changes that are not decided, and liars try to land the upper
 //! change first.
 
-use git_quorum::consensus::{Tally, parents_for};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::consensus::{Tally, parents_for};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement};
 use testutils::lab;
 
 use crate::simulator::adversary::{numbers, show, sign, somewhere};

@@ -1,9 +1,9 @@
 //! Checks successor ledgers (`ledger-spec/succession.md`). At the end of a run every member creates
 //! a successor of the ledger, and every clone judges it.
 
-use git_quorum::consensus::{NotASuccessor, Subject, Tally};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{LastDecision, Succession};
+use git_quorum_core::consensus::{NotASuccessor, Subject, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{LastDecision, Succession};
 use testutils::lab;
 
 use crate::simulator::timeline::{Violation, World};

@@ -4,9 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::MemberName;
-use git_quorum::consensus::Tally;
-use git_quorum::ledger::{Reject, Round, Statement};
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::{Reject, Round, Statement};
 use testutils::lab;
 use testutils::rng::Rng;
 
@@ -105,7 +105,7 @@ pub fn name_of(member: usize) -> MemberName {
 }
 
 /// The charter with which the run of a plan begins.
-pub fn first_charter(plan: &Plan) -> git_quorum::charter::Charter {
+pub fn first_charter(plan: &Plan) -> git_quorum_core::charter::Charter {
     let (n, refs) = (plan.n, plan.refs);
     let names: Vec<_> = (0..n).map(|member| name_of(member).to_string()).collect();
     let names: Vec<_> = names.iter().map(String::as_str).collect();
@@ -118,7 +118,8 @@ pub fn first_charter(plan: &Plan) -> git_quorum::charter::Charter {
             .push(reporting::check_of(charter.threshold().f + 1));
     }
     let members = charter.members().to_vec();
-    let mut charter = git_quorum::charter::Charter::new(members, protect, vec![], rules).unwrap();
+    let mut charter =
+        git_quorum_core::charter::Charter::new(members, protect, vec![], rules).unwrap();
     if plan.checks_batches {
         charter = reporting::with_command(&charter);
     }

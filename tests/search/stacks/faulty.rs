@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum::charter::History;
-use git_quorum::id::EntryId;
+use git_quorum_core::charter::History;
+use git_quorum_core::id::EntryId;
 use testutils::needs::has_time;
 use testutils::rng::{Rng, cases};
 
@@ -250,7 +250,7 @@ fn main_gets_only_what_was_approved_once_and_no_reverted_edit() {
 #[cfg(debug_assertions)]
 #[test]
 fn a_reverted_edit_returns_without_the_rule_on_the_edits_of_others() {
-    let _active = git_quorum::mutation::LaterMutation::EditsOfOthers.activate();
+    let _active = git_quorum_core::mutation::LaterMutation::EditsOfOthers.activate();
     let mut results = (0..100).map(|seed| (seed, promises::check(&Story::of(seed).project)));
     let found = results.find(|(_, result)| result.is_err());
     println!("{found:?}");

@@ -1,6 +1,6 @@
 //! An honest stack of three changes that edit the same line, while other changes land.
 
-use git_quorum::id::EntryId;
+use git_quorum_core::id::EntryId;
 use testutils::needs::has_time;
 use testutils::rng::{Rng, cases};
 

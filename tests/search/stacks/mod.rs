@@ -12,7 +12,7 @@ mod regressions;
 
 use std::ops::Range;
 
-use git_quorum::charter::History;
+use git_quorum_core::charter::History;
 use testutils::rng::cases;
 
 fn seeds(count: u64) -> Range<u64> {

@@ -4,12 +4,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use git_quorum::charter::{Charter, History};
-use git_quorum::consensus::Subject;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement};
-use git_quorum::repo::Objects;
-use git_quorum::store::{Carrier, ProposedMove, check_binding, compute_binding, merge_parts};
+use git_quorum_core::charter::{Charter, History};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement};
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::store::{
+    Carrier, ProposedMove, check_binding, compute_binding, merge_parts,
+};
 use serde_json::json;
 use testutils::forgery::merge_like;
 use testutils::formats::Formats;

@@ -1,6 +1,6 @@
 //! What the searches have found.
 
-use git_quorum::charter::History;
+use git_quorum_core::charter::History;
 
 use super::files::{Edit, Files, heading};
 use super::project::Project;

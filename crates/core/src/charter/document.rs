@@ -191,13 +191,11 @@ impl Charter {
     }
 
     /// Returns the members that hold a requirement or a check.
-    #[doc(hidden)]
     pub fn holders_of(&self, rule: &Condition) -> impl Iterator<Item = &Member> {
         self.members().iter().filter(|it| rule.by.include(it))
     }
 
     /// Returns the `run` of a check, which is a line for a shell.
-    #[doc(hidden)]
     pub fn command_of(&self, check: &CheckName) -> Option<&str> {
         self.workflow().step(check)?.run.as_deref()
     }

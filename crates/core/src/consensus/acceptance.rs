@@ -127,7 +127,6 @@ impl Tally {
     /// Returns whether a member's approval would count for the approval rule or a requirement under a
     /// charter only because its fault domain wrote the change under an earlier name. Tools leave such
     /// an approval out (`ledger-spec/duties.md`, "The last word").
-    #[doc(hidden)]
     pub fn counts_only_with_new_key(
         &self,
         charter: EntryId,

@@ -47,7 +47,6 @@ impl Tally {
     }
 
     /// The same for all first versions that have had a rejection.
-    #[doc(hidden)]
     pub fn rejected_latest_first(&self) -> impl Iterator<Item = EntryId> {
         self.rejected_from(Reverse(u64::MAX))
     }

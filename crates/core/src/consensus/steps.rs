@@ -71,7 +71,6 @@ impl ProposalReport {
 
     /// Returns whether the proposal has the approvals that its charter asks of every proposal, or an
     /// override. That can be a single approval, and says nothing about requirements.
-    #[doc(hidden)]
     pub fn meets_approval_rule(&self) -> bool {
         let mut conditions = self.conditions.iter();
         conditions.any(|condition| condition.kind == ConditionKind::Quorum && condition.satisfied)

@@ -19,7 +19,6 @@ mod sshsig;
 mod statement;
 mod succession;
 #[cfg(any(test, feature = "testing"))]
-#[doc(hidden)]
 #[allow(clippy::unwrap_used, reason = "only tests call it")]
 pub mod testing;
 

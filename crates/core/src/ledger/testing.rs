@@ -8,8 +8,11 @@ use crate::id::{EntryId, LedgerNonce, ObjectFormat, Oid};
 
 /// A ledger of one member whose lane is a line of entries.
 pub struct SignedLine {
+    /// The id of the ledger.
     pub ledger: EntryId,
+    /// Its only member.
     pub member: MemberName,
+    /// The commit of the first entry.
     pub genesis: Oid,
     /// The commit of the last entry.
     pub tip: Oid,

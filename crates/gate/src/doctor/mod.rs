@@ -15,10 +15,8 @@ mod sharing;
 mod single_hook;
 mod targets;
 
-#[doc(hidden)]
 pub use bare_clone::examine_bare_clone;
 pub use clone::examine_clone;
-#[doc(hidden)]
 pub use clone::{examine_landing_account, examine_member_clone};
 pub use findings::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 pub use server::examine_server;

@@ -3,7 +3,7 @@
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use crate::start::forge_remote;
 

@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::masking::is_name_of_secret;
-use git_quorum_team::client::{Code, Error, Result, parse_name};
 use git_quorum_team::host::{Host, Installation};
+use git_quorum_team::masking::is_name_of_secret;
+use git_quorum_team::{Code, Error, Result, parse_name};
 
 use super::provider::{Route, route};
 use crate::reviewer::export::Exports;

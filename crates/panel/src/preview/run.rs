@@ -8,9 +8,9 @@ use std::time::Duration;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::changes::reviewing::findings::Finding;
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::changes::reviewing::findings::Finding;
 use git_quorum_team::host::Host;
+use git_quorum_team::{Error, Result};
 
 use super::reviewers::Reviewer;
 use super::selection::{Change, Selection};

@@ -10,8 +10,8 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::{Objects, Repo, valid_ref_name};
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::excerpt::clipped;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::excerpt::clipped;
+use git_quorum_team::{Code, Error, Result};
 
 use super::default_branch::DefaultBranch;
 

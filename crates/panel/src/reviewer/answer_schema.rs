@@ -1,7 +1,7 @@
 //! The JSON Schema of an answer, which reviewer programs pass on to their providers.
 
-use git_quorum_team::client::Error;
-use git_quorum_team::client::reviewer_answer::Answer;
+use git_quorum_team::Error;
+use git_quorum_team::reviewer_answer::Answer;
 use schemars::generate::SchemaSettings;
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use git_quorum_team::client::changes::reviewing::finding_likeness::{is_same, repeats};
-use git_quorum_team::client::changes::reviewing::finding_state::TrackedFinding;
-use git_quorum_team::client::changes::reviewing::findings::Finding;
-use git_quorum_team::client::reviewer_answer::{Answer, signed_text};
+use git_quorum_team::changes::reviewing::finding_likeness::{is_same, repeats};
+use git_quorum_team::changes::reviewing::finding_state::TrackedFinding;
+use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::reviewer_answer::{Answer, signed_text};
 
 use super::material::Material;
 use super::no_result::{NoResult, RunResult};
@@ -107,7 +107,7 @@ fn looks_dismissed(finding: &Finding, assignment: &Assignment) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use git_quorum_team::client::changes::reviewing::finding_state::FindingState;
+    use git_quorum_team::changes::reviewing::finding_state::FindingState;
 
     use super::*;
 

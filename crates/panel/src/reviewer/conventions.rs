@@ -11,7 +11,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::reader::to_text_lossy;
 use git_quorum_repository::repo::{ChangedFile, Destination, ObjectKind, Objects, TreeFile};
-use git_quorum_team::client::excerpt::clipped;
+use git_quorum_team::excerpt::clipped;
 
 use includes::included_paths;
 

@@ -3,9 +3,9 @@
 
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_team::client::design::{Design, DesignDecision, is_design_decision};
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::design::{Design, DesignDecision, is_design_decision};
+use git_quorum_team::session::Session;
+use git_quorum_team::{Error, Result};
 
 use super::briefing;
 use super::export::DESIGN_DIRECTORY;

@@ -4,7 +4,7 @@
 //! replaces the model also replaces its server.
 
 use git_quorum_forge::{GitAddress, UrlParts};
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 
 use super::settings::ReviewerSettings;
 

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_repository::confine::Confinement;
 use git_quorum_repository::repo::{Repo, runner_prefix};
-use git_quorum_team::client::file::create_private_directory;
-use git_quorum_team::client::runtime::jobs::runner;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::file::create_private_directory;
 use git_quorum_team::host::{Host, secrets_of_clone};
+use git_quorum_team::runtime::jobs::runner;
+use git_quorum_team::{Code, Error, Result};
 
 use super::settings::ReviewerSettings;
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum_team::client::excerpt::start_of;
+use git_quorum_team::excerpt::start_of;
 use serde_json::Value;
 
 #[derive(Debug, Clone, Copy)]

@@ -1,8 +1,8 @@
 //! Why a reviewer program gave no verdict, and what follows from that.
 
 use git_quorum_repository::repo::RepoError;
-use git_quorum_team::client::Error;
-use git_quorum_team::client::reviewer_answer::Malformed;
+use git_quorum_team::Error;
+use git_quorum_team::reviewer_answer::Malformed;
 
 /// How many characters of a program's message stand in the status of its reviewer.
 const MESSAGE_CHARS: usize = 300;

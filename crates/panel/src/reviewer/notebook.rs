@@ -1,6 +1,6 @@
 //! Takes the outputs out of a Jupyter notebook. They are often plots, and most of its bytes.
 
-use git_quorum_team::client::changes::hazards::binaries::has_ending;
+use git_quorum_team::changes::hazards::binaries::has_ending;
 use serde_json::Value;
 
 /// The most commas and opening brackets in a notebook that is parsed. Each can cost hundreds of

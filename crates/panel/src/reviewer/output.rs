@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use git_quorum_repository::repo::Ending;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::reviewer_answer::loose_json::text_of;
-use git_quorum_team::client::reviewer_answer::{ANSWER_BYTES, has_answer};
+use git_quorum_team::reviewer_answer::loose_json::text_of;
+use git_quorum_team::reviewer_answer::{ANSWER_BYTES, has_answer};
 use serde_json::Value;
 
 use super::no_result::{NoResult, Reaction};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::{Code, Error, Result};
 use git_quorum_team::host::Host;
+use git_quorum_team::{Code, Error, Result};
 
 use super::settings::{ApiKey, ReviewerSettings};
 

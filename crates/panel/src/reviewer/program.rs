@@ -13,11 +13,11 @@ use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::quote;
 use git_quorum_repository::reader::read_bytes;
 use git_quorum_repository::repo::{Ending, Filtered, IsolatedCommand, Repo, Scratch};
-use git_quorum_team::client::file::directory_of;
-use git_quorum_team::client::reviewer_answer::{ANSWER_BYTES, Answer, one_line};
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::file::directory_of;
 use git_quorum_team::host::toolchains::toolchain_variables;
 use git_quorum_team::host::{Host, Installation};
+use git_quorum_team::reviewer_answer::{ANSWER_BYTES, Answer, one_line};
+use git_quorum_team::{Error, Result};
 
 use super::answer_schema::answer_schema;
 use super::conclusion::conclusion;

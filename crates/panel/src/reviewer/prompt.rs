@@ -7,18 +7,18 @@ use git_quorum_core::ledger::RefProposal;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::objects::patch::{HistoryOnly, Span};
 use git_quorum_repository::repo::{Ancestry, Repo};
-use git_quorum_team::client::changes::checks::test_result::{TestedAs, test_results};
-use git_quorum_team::client::changes::forge::inherited_findings::open_findings;
-use git_quorum_team::client::changes::reviewing::background::Background;
-use git_quorum_team::client::changes::reviewing::finding_likeness::{is_same, latest_forms};
-use git_quorum_team::client::changes::reviewing::finding_state::{
+use git_quorum_team::changes::checks::test_result::{TestedAs, test_results};
+use git_quorum_team::changes::forge::inherited_findings::open_findings;
+use git_quorum_team::changes::reviewing::background::Background;
+use git_quorum_team::changes::reviewing::finding_likeness::{is_same, latest_forms};
+use git_quorum_team::changes::reviewing::finding_state::{
     FindingState, TrackedFinding, dismissed_findings, findings_without_maintainers,
 };
-use git_quorum_team::client::changes::reviewing::history::history_only;
-use git_quorum_team::client::changes::state::versions::replaced_changes;
-use git_quorum_team::client::design::{Design, DesignText, is_design_decision};
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::changes::reviewing::history::history_only;
+use git_quorum_team::changes::state::versions::replaced_changes;
+use git_quorum_team::design::{Design, DesignText, is_design_decision};
+use git_quorum_team::session::Session;
+use git_quorum_team::{Error, Result};
 
 use super::briefing;
 use super::conventions;
@@ -396,7 +396,7 @@ impl Prompt {
 
 #[cfg(test)]
 mod tests {
-    use git_quorum_team::client::reviewer_answer::signed_text_of;
+    use git_quorum_team::reviewer_answer::signed_text_of;
 
     use super::*;
 

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use git_quorum_team::client::{Error, Result};
 use git_quorum_team::host::{Host, Installation};
+use git_quorum_team::{Error, Result};
 
 use super::isolation::Isolation;
 use super::settings::ReviewerSettings;

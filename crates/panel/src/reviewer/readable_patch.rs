@@ -6,8 +6,8 @@ use std::cmp::Reverse;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::objects::patch::{FileChange, visible};
 use git_quorum_repository::repo::{ObjectKind, Objects, TreeFile};
-use git_quorum_team::client::changes::hazards::binaries::{has_binary_name, has_media_name};
-use git_quorum_team::client::excerpt::start_of;
+use git_quorum_team::changes::hazards::binaries::{has_binary_name, has_media_name};
+use git_quorum_team::excerpt::start_of;
 
 use super::export::size_of;
 use super::lock_files::{self, is_lock_file};

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::Objects;
 use git_quorum_repository::repo::objects::patch::FileChange;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::session::Session;
+use git_quorum_team::Result;
+use git_quorum_team::session::Session;
 
 /// Why a patch leaves out an exempt file. Ledgers and remembered verdicts hold this word.
 pub(super) const GENERATED: &str = "generated";

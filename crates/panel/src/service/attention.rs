@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::changes::attention::{
+use git_quorum_team::changes::attention::{
     Need, NeedKind, needs_in_ledger, owner_here, pause_step, replacement_notices,
 };
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::session::machines::Machine;
-use git_quorum_team::client::{NextStep, Result};
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::session::Session;
+use git_quorum_team::session::machines::Machine;
+use git_quorum_team::{NextStep, Result};
 
 use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::health::{Dismissed, PanelHealth};

@@ -12,9 +12,9 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::failpoint;
 use git_quorum_repository::repo::{Keeper, Repo};
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::changes::state::versions::replaced_changes;
-use git_quorum_team::client::{Code, Error, NextStep, Result, pinned_ledger};
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::versions::replaced_changes;
+use git_quorum_team::{Code, Error, NextStep, Result, pinned_ledger};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

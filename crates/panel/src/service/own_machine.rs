@@ -1,9 +1,9 @@
 //! Adds to the list of machines what only the files on this one show.
 
-use git_quorum_team::client::changes::forge::roster::{LocalFacts, MachineRoster};
-use git_quorum_team::client::session::identity::OWNER_KEY_SETTING;
-use git_quorum_team::client::session::machines::Machine;
-use git_quorum_team::client::{Result, Session, public_key};
+use git_quorum_team::changes::forge::roster::{LocalFacts, MachineRoster};
+use git_quorum_team::session::identity::OWNER_KEY_SETTING;
+use git_quorum_team::session::machines::Machine;
+use git_quorum_team::{Result, Session, public_key};
 
 use crate::service::state::PanelHome;
 

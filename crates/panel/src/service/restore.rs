@@ -15,9 +15,9 @@ use git_quorum_core::ledger::{Dag, LaneRef};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Environment, Repo};
 use git_quorum_repository::store::push_others;
-use git_quorum_team::client::changes::landing::land::land;
-use git_quorum_team::client::error::path_setting;
-use git_quorum_team::client::{
+use git_quorum_team::changes::landing::land::land;
+use git_quorum_team::error::path_setting;
+use git_quorum_team::{
     Code, Context, Error, Participant, Result, Session, WriteOptions, parse_name,
 };
 use rustix::io::Errno;

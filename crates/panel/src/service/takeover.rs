@@ -2,9 +2,9 @@
 
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::changes::attention::Need;
-use git_quorum_team::client::changes::attention::takeover::notice;
-use git_quorum_team::client::{Context, Result, Session};
+use git_quorum_team::changes::attention::Need;
+use git_quorum_team::changes::attention::takeover::notice;
+use git_quorum_team::{Context, Result, Session};
 
 use crate::service::state::{Home, StateFile};
 

@@ -6,20 +6,20 @@
 use git_quorum_core::charter::{ProposedCharter, Version};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::CharterProposal;
-use git_quorum_team::client::changes::proposing::draft::approval;
-use git_quorum_team::client::changes::proposing::propose::Proposed;
-use git_quorum_team::client::changes::reviewing::overruling::ReviewOptions;
-use git_quorum_team::client::changes::reviewing::review::review_with;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::forge::ForgeEdit;
-use git_quorum_team::client::charter::propose::FurtherEdits;
-use git_quorum_team::client::charter::propose::{
+use git_quorum_team::changes::proposing::draft::approval;
+use git_quorum_team::changes::proposing::propose::Proposed;
+use git_quorum_team::changes::reviewing::overruling::ReviewOptions;
+use git_quorum_team::changes::reviewing::review::review_with;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::forge::ForgeEdit;
+use git_quorum_team::charter::propose::FurtherEdits;
+use git_quorum_team::charter::propose::{
     NextCharter, ProposeCharter, propose_charter_with, submit,
 };
-use git_quorum_team::client::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
-use git_quorum_team::client::runtime::sync::sync;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Answer, Code, Error, Participant, Result, WriteOptions, Writer};
+use git_quorum_team::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
+use git_quorum_team::runtime::sync::sync;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Answer, Code, Error, Participant, Result, WriteOptions, Writer};
 
 use super::lost_entries::ensure_may_vote;
 use super::owner::Owner;

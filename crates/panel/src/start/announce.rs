@@ -1,10 +1,10 @@
 //! Tells the owner that a panel is about to be replaced or removed. Whoever has a terminal can do
 //! both without her key.
 
-use git_quorum_team::client::file::json_line;
-use git_quorum_team::client::runtime::events::{Event, EventKind};
-use git_quorum_team::client::{Result, Session};
+use git_quorum_team::file::json_line;
 use git_quorum_team::host::Notifier;
+use git_quorum_team::runtime::events::{Event, EventKind};
+use git_quorum_team::{Result, Session};
 
 use super::request::Site;
 use crate::service::panel::PanelEvent;

@@ -1,8 +1,8 @@
 //! Signs the maintainers of a single panel into its ledger (`ledger-spec/records.md`, section 7).
 
-use git_quorum_team::client::changes::messages::notice_format::Notice;
-use git_quorum_team::client::evidence::records::maintainers::{Maintainer, maintainer_lists};
-use git_quorum_team::client::{Result, Session, Writer};
+use git_quorum_team::changes::messages::notice_format::Notice;
+use git_quorum_team::evidence::records::maintainers::{Maintainer, maintainer_lists};
+use git_quorum_team::{Result, Session, Writer};
 
 use super::amend::restate_first_charter;
 use super::document::Document;

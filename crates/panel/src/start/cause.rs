@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use git_quorum_repository::quote;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use git_quorum_team::detection::files::Project;
 use git_quorum_team::detection::patterns::{lines_of, matches, table, words};
 use git_quorum_team::host::Host;

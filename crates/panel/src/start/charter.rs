@@ -6,14 +6,14 @@ use git_quorum_core::charter::{
 };
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::file::{RulesInput, assemble_in, broken_rule};
-use git_quorum_team::client::charter::guarded_files;
-use git_quorum_team::client::charter::merged_lines::merge_all_but;
-use git_quorum_team::client::file::{directory_of, remove_if_present};
-use git_quorum_team::client::session::service::FORGE_MEMBER;
-use git_quorum_team::client::{Result, parse_name, public_key};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::file::{RulesInput, assemble_in, broken_rule};
+use git_quorum_team::charter::guarded_files;
+use git_quorum_team::charter::merged_lines::merge_all_but;
 use git_quorum_team::detection::links::cover_targets;
+use git_quorum_team::file::{directory_of, remove_if_present};
+use git_quorum_team::session::service::FORGE_MEMBER;
+use git_quorum_team::{Result, parse_name, public_key};
 
 use super::document::{Document, TESTER};
 use super::forge::ci::CiChoice;
@@ -250,7 +250,7 @@ impl Wishes<'_> {
     }
 }
 
-fn other_key(name: &MemberName) -> git_quorum_team::client::Error {
+fn other_key(name: &MemberName) -> git_quorum_team::Error {
     let message = format!("The charter lists {name} with a key that is not here.");
     let next = "choose another name; after a lost key, run: git quorum start --again";
     usage(message, next)

@@ -8,11 +8,11 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::background::{Manager, linger_command};
-use git_quorum_team::client::error::path_setting;
-use git_quorum_team::client::session::identity::note_on_owner_keys;
-use git_quorum_team::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use git_quorum_team::detection::ci::Coverage;
 use git_quorum_team::detection::patterns::matches;
+use git_quorum_team::error::path_setting;
+use git_quorum_team::session::identity::note_on_owner_keys;
+use git_quorum_team::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -2,9 +2,9 @@
 
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::{Answer, Result};
 use git_quorum_team::detection::ci::{Ci, Coverage};
 use git_quorum_team::detection::files::Tests;
+use git_quorum_team::{Answer, Result};
 
 use super::charter::check_of;
 use super::detect::{self, with_project};

@@ -8,11 +8,9 @@ use std::path::{Path, PathBuf};
 use git_quorum_core::id::Digest;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::list_directory;
-use git_quorum_team::client::error::path_setting;
-use git_quorum_team::client::file::{
-    create_private_directory, directory_of, remove_if_present, replace,
-};
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::error::path_setting;
+use git_quorum_team::file::{create_private_directory, directory_of, remove_if_present, replace};
+use git_quorum_team::{Error, Result};
 
 use super::request::{Site, usage};
 use crate::service::state::{PanelHome, SignedSettings};

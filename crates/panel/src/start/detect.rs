@@ -7,8 +7,8 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::{counted, with_and};
-use git_quorum_team::client::Result;
-use git_quorum_team::client::charter::file::parse_pattern;
+use git_quorum_team::Result;
+use git_quorum_team::charter::file::parse_pattern;
 use git_quorum_team::detection::files::{Project, in_commit};
 use git_quorum_team::host::{Host, Installation, find_program};
 

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use git_quorum_repository::confine::MANAGERS;
-use git_quorum_team::client::file::directory_of;
 use git_quorum_team::detection::test_variables::{TOOLS, tool_variables};
+use git_quorum_team::file::directory_of;
 use git_quorum_team::host::network::NETWORK;
 use git_quorum_team::host::toolchains::manager_roots;
 

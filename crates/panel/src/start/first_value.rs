@@ -1,6 +1,6 @@
 //! Signs where the branch of a new panel starts (`ledger-spec/accounts.md`, section 5).
 
-use git_quorum_team::client::{Result, Writer};
+use git_quorum_team::{Result, Writer};
 
 use super::owner::Owner;
 use super::request::Site;

@@ -2,11 +2,9 @@
 //! (`ledger-spec/pull-requests.md`, "Setting up a panel").
 
 use git_quorum_core::charter::{Charter, Condition, Holders, PathPattern};
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::guarded_files::{
-    self, ci_and_agents, normalize, review_rules,
-};
-use git_quorum_team::client::{Result, parse_name};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::guarded_files::{self, ci_and_agents, normalize, review_rules};
+use git_quorum_team::{Result, parse_name};
 
 use super::names::OWNER;
 use super::owners::give_role_to_owners_and_forge;

@@ -6,11 +6,11 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::changes::forge::inherited::last_without_history;
-use git_quorum_team::client::changes::forge::standing_rejections::standing_rejections;
-use git_quorum_team::client::changes::messages::notice_format::{InheritedRejection, Notice};
-use git_quorum_team::client::excerpt::{REASON, start_of};
-use git_quorum_team::client::{Result, Session, Writer};
+use git_quorum_team::changes::forge::inherited::last_without_history;
+use git_quorum_team::changes::forge::standing_rejections::standing_rejections;
+use git_quorum_team::changes::messages::notice_format::{InheritedRejection, Notice};
+use git_quorum_team::excerpt::{REASON, start_of};
+use git_quorum_team::{Result, Session, Writer};
 
 use super::forge::access::forge_error;
 use super::forge::connection::Connection;

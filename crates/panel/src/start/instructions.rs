@@ -11,9 +11,9 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
 use git_quorum_repository::reader::read_bytes;
 use git_quorum_repository::repo::{ObjectKind, Objects};
-use git_quorum_team::client::session::project::{LEDGER_FILE, Naming, ledger_file};
-use git_quorum_team::client::{Error, Note, Result};
 use git_quorum_team::detection::links::{Way, follow};
+use git_quorum_team::session::project::{LEDGER_FILE, Naming, ledger_file};
+use git_quorum_team::{Error, Note, Result};
 
 use super::request::Site;
 use super::subject::in_style_of;

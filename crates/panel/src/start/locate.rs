@@ -2,8 +2,8 @@
 
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Keeper, PANEL_KEY, Repo};
-use git_quorum_team::client::session::{Session, configured_member, pinned_ledger};
-use git_quorum_team::client::{Code, Error, NextStep, Result, parse_name};
+use git_quorum_team::session::{Session, configured_member, pinned_ledger};
+use git_quorum_team::{Code, Error, NextStep, Result, parse_name};
 
 use super::detect::forge_remote;
 use super::document::Document;

@@ -1,7 +1,7 @@
 //! What `start` does so that a restored panel signs nothing twice.
 
 use git_quorum_repository::repo::{Environment, Repo};
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::request::Site;
 use crate::service::forge::MirrorSettings;

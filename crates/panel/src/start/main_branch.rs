@@ -1,8 +1,8 @@
 //! A panel's main branch, which has the line for agents and is the only one in direct mode.
 
 use git_quorum_core::charter::RefPattern;
-use git_quorum_team::client::charter::file::parse_pattern;
-use git_quorum_team::client::{Result, Session};
+use git_quorum_team::charter::file::parse_pattern;
+use git_quorum_team::{Result, Session};
 
 use super::detect::forge_remote;
 use super::document::Document;

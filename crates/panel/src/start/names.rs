@@ -1,7 +1,7 @@
 //! The names that `start` gives to members and remotes.
 
-use git_quorum_team::client::session::remote_choice::PANEL_REMOTE;
-use git_quorum_team::client::session::service::OWNER_MEMBER;
+use git_quorum_team::session::remote_choice::PANEL_REMOTE;
+use git_quorum_team::session::service::OWNER_MEMBER;
 
 /// The person, and the author of her first clone.
 pub(super) const OWNER: &str = OWNER_MEMBER;

@@ -7,11 +7,11 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_gate::clone::POLL_HEADER;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
-use git_quorum_team::client::changes::state::status::Blocker;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::session::project::{LEDGER_FILE, Naming, WAYS_IN};
-use git_quorum_team::client::{Code, Error, Note, Result, Writer};
+use git_quorum_team::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
+use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::session::Session;
+use git_quorum_team::session::project::{LEDGER_FILE, Naming, WAYS_IN};
+use git_quorum_team::{Code, Error, Note, Result, Writer};
 
 use super::detect::{self, forge_remote};
 use super::forge::connection::Connection;

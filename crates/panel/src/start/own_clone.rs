@@ -5,9 +5,9 @@ use std::path::Path;
 
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Damage, Repo, remove_all};
-use git_quorum_team::client::file::create_private_directory;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::file::create_private_directory;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Error, Result};
 
 use super::request::Site;
 use super::running::last_record;

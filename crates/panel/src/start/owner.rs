@@ -6,9 +6,9 @@ use git_quorum_core::charter::{Charter, MemberName, PublicKey};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::remove_all;
 use git_quorum_repository::signer::{Signer, SignerError, keygen};
-use git_quorum_team::client::file::directory_of;
-use git_quorum_team::client::session::identity::{OWNER_KEY_SETTING, owner_signer};
-use git_quorum_team::client::{Code, Error, Result, WriteOptions, parse_name, public_key};
+use git_quorum_team::file::directory_of;
+use git_quorum_team::session::identity::{OWNER_KEY_SETTING, owner_signer};
+use git_quorum_team::{Code, Error, Result, WriteOptions, parse_name, public_key};
 
 use super::names::OWNER;
 use super::owners::owners_of;

@@ -3,10 +3,10 @@
 //! The first owner is named in the rules. With a second one, a role takes the place of that name.
 
 use git_quorum_core::charter::{Charter, Holders, Member, MemberKind, MemberName, PublicKey};
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::session::machines::witnesses;
-use git_quorum_team::client::session::service::FORGE_MEMBER;
-use git_quorum_team::client::{Result, parse_name};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::session::machines::witnesses;
+use git_quorum_team::session::service::FORGE_MEMBER;
+use git_quorum_team::{Result, parse_name};
 
 use super::document::TESTER;
 use super::names::{AUTHOR, OWNER};

@@ -7,11 +7,11 @@ use git_quorum_core::id::EntryId;
 use git_quorum_forge::Account;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::session::participant::Participant;
-use git_quorum_team::client::setup::join::{Join, join};
-use git_quorum_team::client::{Code, Context, Error, Result, WriteOptions, parse_name};
 use git_quorum_team::host::Host;
+use git_quorum_team::session::Session;
+use git_quorum_team::session::participant::Participant;
+use git_quorum_team::setup::join::{Join, join};
+use git_quorum_team::{Code, Context, Error, Result, WriteOptions, parse_name};
 use zeroize::Zeroizing;
 
 use super::names::OWNER;

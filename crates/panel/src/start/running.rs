@@ -6,8 +6,8 @@ use git_quorum_core::charter::{MemberName, Threshold};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::signer::Signer;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::file::replace;
-use git_quorum_team::client::{Code, Error, NextStep, Result};
+use git_quorum_team::file::replace;
+use git_quorum_team::{Code, Error, NextStep, Result};
 
 use super::charter::key_in;
 use super::copies::named_in;

@@ -5,9 +5,9 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::PANEL_KEY;
 use git_quorum_repository::store::find_ledgers;
 use git_quorum_team::background::Stopped;
-use git_quorum_team::client::runtime::events::EventKind;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Answer, Note, Result};
+use git_quorum_team::runtime::events::EventKind;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Answer, Note, Result};
 
 use super::announce::announce;
 use super::attach::detach;
@@ -137,7 +137,7 @@ fn release_clone(site: &Site<'_>, ledger: EntryId) -> Result<Option<Note>> {
     announce(site, &session, EventKind::Removing, plan.concat())?;
     if has_home && find_ledgers(site.repo)?.contains(&ledger) {
         // By its path, because the service may be down.
-        let path = git_quorum_team::client::error::path_setting(&panel.repository())?;
+        let path = git_quorum_team::error::path_setting(&panel.repository())?;
         Session::open(site.repo.clone(), site.context)?.fetch(&path)?;
         site.repo.fetch(&path, std::slice::from_ref(&branch))?;
     }

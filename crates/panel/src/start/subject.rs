@@ -2,7 +2,7 @@
 
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 /// How many commits show the style of a project.
 const SAMPLE: usize = 20;

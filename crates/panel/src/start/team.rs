@@ -5,10 +5,10 @@ use std::rc::Rc;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::charter::propose::{ProposeCharter, propose_charter};
-use git_quorum_team::client::file::create_private_directory;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Note, Result, WriteOptions, Writer, choose_remote};
+use git_quorum_team::charter::propose::{ProposeCharter, propose_charter};
+use git_quorum_team::file::create_private_directory;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Note, Result, WriteOptions, Writer, choose_remote};
 
 use super::amend::edited;
 use super::charter::Wishes;
@@ -80,7 +80,7 @@ pub(super) fn update(
     if Some(&*document.text()) != signed {
         site.confirm(&changes)?;
         create_private_directory(&panel.0)?;
-        let identity = git_quorum_team::client::Identity::resolve(site.repo, &options)?;
+        let identity = git_quorum_team::Identity::resolve(site.repo, &options)?;
         let (_, signer) = identity.signer(writer.session(), site.context)?;
         save_settings(site, (ledger, &panel), &document, &signer)?;
     }

@@ -5,14 +5,12 @@ use std::rc::Rc;
 use git_quorum_core::charter::{Charter, RefName};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote;
-use git_quorum_team::client::changes::forge::ending_approvals::{
-    ended_by_charter, ended_by_settings,
-};
-use git_quorum_team::client::charter::propose::plan_charter;
-use git_quorum_team::client::file::remove_if_present;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::setup::install::{Install, install};
-use git_quorum_team::client::{Code, Error, Note, Result};
+use git_quorum_team::changes::forge::ending_approvals::{ended_by_charter, ended_by_settings};
+use git_quorum_team::charter::propose::plan_charter;
+use git_quorum_team::file::remove_if_present;
+use git_quorum_team::session::Session;
+use git_quorum_team::setup::install::{Install, install};
+use git_quorum_team::{Code, Error, Note, Result};
 
 use super::amend::{amend, edited, upgrade};
 use super::attach::{Link, attach, authors};

@@ -6,8 +6,8 @@ use git_quorum_forge::{Address, Forge};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::runtime::jobs::ci::{CiReader, TOKEN_FILE_KEY, token_file, unchecked};
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::runtime::jobs::ci::{CiReader, TOKEN_FILE_KEY, token_file, unchecked};
+use git_quorum_team::{Error, Result};
 
 use super::failed_read::failed_read;
 use super::results::ForgeCi;

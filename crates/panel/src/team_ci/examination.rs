@@ -6,8 +6,8 @@ use git_quorum_core::charter::{CI_BRANCHES, CiNames};
 use git_quorum_core::id::Oid;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::runtime::jobs::ci::CiReader as _;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::runtime::jobs::ci::CiReader as _;
+use git_quorum_team::{Code, Error, Result};
 
 use super::connection::{address_of, log_in};
 use super::failed_read::failed_read;

@@ -2,8 +2,8 @@
 
 use git_quorum_forge::{self as api, Kind};
 use git_quorum_repository::quote;
-use git_quorum_team::client::runtime::jobs::ci::unchecked;
-use git_quorum_team::client::{Error, Retry};
+use git_quorum_team::runtime::jobs::ci::unchecked;
+use git_quorum_team::{Error, Retry};
 
 use crate::service::forge::code_of_api_error;
 

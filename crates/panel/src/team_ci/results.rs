@@ -4,8 +4,8 @@ use git_quorum_core::charter::{CI_BRANCHES, CiName, CiNames, RefName};
 use git_quorum_core::id::Oid;
 use git_quorum_forge::ci::error_excerpt;
 use git_quorum_forge::{self as api, CheckState, Forge, Run};
-use git_quorum_team::client::Result;
-use git_quorum_team::client::runtime::jobs::ci::{CiFailure, CiPass, CiReader, CiReading, CiState};
+use git_quorum_team::Result;
+use git_quorum_team::runtime::jobs::ci::{CiFailure, CiPass, CiReader, CiReading, CiState};
 
 use super::failed_read::failed_read;
 

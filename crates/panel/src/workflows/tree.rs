@@ -4,7 +4,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_forge::Kind;
 use git_quorum_repository::reader;
 use git_quorum_repository::repo::{ObjectKind, Objects};
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use git_quorum_team::detection::ci::yaml;
 
 use super::files::Workflows;

@@ -29,7 +29,6 @@ pub enum Edits {
 
 impl Repo {
     /// Stores a commit that writes these files, with the user's name and signature. No ref moves.
-    #[doc(hidden)]
     pub fn commit_files(
         &self,
         parent: Oid,
@@ -58,7 +57,6 @@ impl Repo {
     }
 
     /// Runs the `commit-msg` hooks on a message. Returns it with their edits, or their output if they refuse it.
-    #[doc(hidden)]
     pub fn message_after_hooks(&self, message: &str) -> Result<Result<String, String>, RepoError> {
         // Some hooks read this file, whichever one they are given.
         let file = self.worktree_git_dir().join("COMMIT_EDITMSG");
@@ -80,7 +78,6 @@ impl Repo {
 
     /// Moves a branch forward, with the files if it is checked out here. It stays if that
     /// would lose a commit, an edit or an ignored file, or if another working tree has the branch.
-    #[doc(hidden)]
     pub fn fast_forward(&self, branch: &str, to: Oid) -> Result<Moved, RepoError> {
         let trees = self.checkouts()?.iter().filter(|it| it.0 == branch).count();
         self.advance(branch, to, trees)
@@ -129,7 +126,6 @@ impl Repo {
     /// Moves a branch forward, in whichever working tree has it. It stays if that tree has
     /// uncommitted changes that `edits` does not allow, or is in the middle of a command such as a
     /// merge or a bisection.
-    #[doc(hidden)]
     pub fn catch_up(&self, branch: &str, to: Oid, edits: Edits) -> Result<Moved, RepoError> {
         if self.read(branch)? == Some(to) {
             return Ok(Ok(()));
@@ -200,7 +196,6 @@ impl Repo {
 
     /// Returns whether tracked files differ from `HEAD`. A submodule does not count: it lags after
     /// each landing that moves it. Nor do the files of `goal`, which Git leaves if it is killed.
-    #[doc(hidden)]
     pub fn has_edits(&self, goal: Oid) -> Result<bool, RepoError> {
         let changed = self.uncommitted()?.changed;
         if changed
@@ -217,7 +212,6 @@ impl Repo {
 
     /// Returns the short names of the tags that `tip` contains and `other` does not, each with
     /// the option of `git tag` that makes its kind: `a`, `s`, or none.
-    #[doc(hidden)]
     pub fn tags_between(&self, other: Oid, tip: Oid) -> Result<Vec<(String, String)>, RepoError> {
         let kind = "%(if)%(contents:signature)%(then)s%(else)%(if)%(tag)%(then)a%(end)%(end)";
         let output = self
@@ -233,7 +227,6 @@ impl Repo {
     }
 
     /// Returns a remote's default branch, or its branch of this name, that contains a commit.
-    #[doc(hidden)]
     pub fn main_line_with(&self, commit: Oid, branch: &str) -> Result<Option<String>, RepoError> {
         let output = self
             .git("for-each-ref")
@@ -245,7 +238,6 @@ impl Repo {
 
     /// Returns the subjects of the commits in `from..to` that change these paths, beginning with
     /// the first one that `from` conflicts with there.
-    #[doc(hidden)]
     pub fn subjects_of_conflict(
         &self,
         from: Oid,
@@ -280,7 +272,6 @@ impl Repo {
     }
 
     /// Returns the subjects of up to `count` commits from `tip` back, without those of merges.
-    #[doc(hidden)]
     pub fn recent_subjects(&self, tip: Oid, count: usize) -> Result<Vec<String>, RepoError> {
         let output = self
             .git("log")
@@ -291,7 +282,6 @@ impl Repo {
     }
 
     /// Returns the full names that a branch had before `git branch -m`, the latest first.
-    #[doc(hidden)]
     pub fn earlier_names(&self, branch: &str) -> Result<Vec<String>, RepoError> {
         let command = self
             .git("log")
@@ -307,7 +297,6 @@ impl Repo {
 
     /// Returns up to `most` values that a branch or `HEAD` had before `tip`, the latest first. The
     /// list ends where the user began other work there, by a checkout or a reset to another ref.
-    #[doc(hidden)]
     pub fn earlier_tips(&self, name: &str, tip: Oid, most: usize) -> Result<Vec<Oid>, RepoError> {
         let command =
             self.git("log")
@@ -332,7 +321,6 @@ impl Repo {
 
     /// Returns the commits that `git commit` has made in this working tree, as far as the last `most`
     /// lines of its reflog say.
-    #[doc(hidden)]
     pub fn commits_made_here(&self, most: usize) -> Result<Vec<Oid>, RepoError> {
         if self.resolve("HEAD")?.is_none() {
             return Ok(Vec::new());
@@ -352,14 +340,12 @@ impl Repo {
     }
 
     /// Removes a remote with its tracking refs, and ends the tracking of its branches.
-    #[doc(hidden)]
     pub fn remove_remote(&self, name: &str) -> Result<(), RepoError> {
         self.git("remote").args(["remove", name]).run()?;
         Ok(())
     }
 
     /// Stores a commit without parents that has one file. No ref leads to it.
-    #[doc(hidden)]
     pub fn commit_of_one_file(&self, name: &str, text: &str) -> Result<Oid, RepoError> {
         let objects = self.objects()?;
         let blob = objects.write_blob(text.as_bytes())?;

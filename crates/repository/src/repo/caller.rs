@@ -132,7 +132,6 @@ impl Repo {
     }
 
     /// Returns the same repository, which reads its settings again.
-    #[doc(hidden)]
     pub fn with_present_settings(&self) -> Repo {
         Repo {
             settings: SettingsCache::default(),
@@ -142,7 +141,6 @@ impl Repo {
 
     /// Returns a command line that names this repository, if it is bare and the user has named it.
     /// Git may not find it otherwise.
-    #[doc(hidden)]
     pub fn as_user_names_it(&self, line: &str) -> String {
         if self.bare && self.env.dropped("GIT_DIR").is_some() {
             return in_bare_repository(line, self.git_dir());

@@ -24,7 +24,6 @@ pub struct CloneLock {
 
 impl Repo {
     /// Opens the lock of this name, which all worktrees share. Does not acquire it.
-    #[doc(hidden)]
     pub fn clone_lock(&self, name: &str) -> CloneLock {
         let path = self.quorum_dir().join(name);
         CloneLock {

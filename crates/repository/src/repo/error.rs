@@ -138,7 +138,6 @@ pub enum RepoError {
 
 /// Returns `None` if this repository lacks an object that was read. Any other error stays one, so
 /// that a failed read is never taken for an answer.
-#[doc(hidden)]
 pub fn if_here<T>(read: Result<T, RepoError>) -> Result<Option<T>, RepoError> {
     match read {
         Ok(value) => Ok(Some(value)),
@@ -149,7 +148,6 @@ pub fn if_here<T>(read: Result<T, RepoError>) -> Result<Option<T>, RepoError> {
 
 /// The same as [`if_here`] for the objects of another member's proposal, who can also name some that
 /// are malformed or too large. No tool approves such a proposal, so it counts as absent.
-#[doc(hidden)]
 pub fn if_usable<T>(read: Result<T, RepoError>) -> Result<Option<T>, RepoError> {
     match read {
         Err(error) if error.is_about_content() => Ok(None),

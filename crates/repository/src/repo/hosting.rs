@@ -107,7 +107,6 @@ impl Drop for RunningCall {
 
 impl Repo {
     /// Creates a bare repository with these refspecs of this one. `branch` is a full name.
-    #[doc(hidden)]
     pub fn copy_to_bare(
         &self,
         path: &Path,
@@ -120,7 +119,6 @@ impl Repo {
     }
 
     /// Writes all refs with their objects to a bundle.
-    #[doc(hidden)]
     pub fn bundle_all(&self, file: &Path) -> Result<(), RepoError> {
         let command = self.git("bundle").args(["create", "--quiet"]);
         command.arg(file).arg("--all").run()?;
@@ -128,7 +126,6 @@ impl Repo {
     }
 
     /// Creates a bare repository with all refs of a bundle, in the object format of this one.
-    #[doc(hidden)]
     pub fn unbundle_to_bare(
         &self,
         path: &Path,
@@ -163,13 +160,11 @@ impl Repo {
     }
 
     /// Opens another git directory, with the environment of this repository.
-    #[doc(hidden)]
     pub fn open_other(&self, git_dir: &Path) -> Result<Repo, RepoError> {
         Repo::open_with(git_dir, self.with_lasting_settings().env)
     }
 
     /// Gives a bare repository these refspecs of this one.
-    #[doc(hidden)]
     pub fn copy_into(&self, bare: &Repo, refspecs: &[String]) -> Result<(), RepoError> {
         fetch_options(bare.git("fetch"))
             // Old histories have flaws, and she has these objects already.

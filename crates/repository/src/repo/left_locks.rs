@@ -49,7 +49,6 @@ const SHARED_LOCKS: [&str; 3] = [
 impl Repo {
     /// Removes the stale locks that would stop a sync in a person's clone. Returns whether there were
     /// any. Does nothing where processes cannot be seen.
-    #[doc(hidden)]
     pub fn remove_stale_locks(&self) -> bool {
         // The command that meets such a lock names it.
         self.try_removing_stale_locks().unwrap_or_else(|_| {

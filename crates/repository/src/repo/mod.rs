@@ -33,7 +33,6 @@ mod sharing;
 mod snapshot;
 mod sources;
 #[cfg(any(test, feature = "testing"))]
-#[doc(hidden)]
 pub mod testing;
 mod text;
 mod warm;
@@ -96,13 +95,10 @@ pub use refs::transaction::{Expect, RefEdit, RefError};
 pub use refs::{RefValue, valid_ref_name};
 pub use remotes::configured::remote_label;
 pub use remotes::configured::{TrackingRef, public_address};
-#[doc(hidden)]
 pub use remotes::downloads::{Downloads, NotFetched, Obstacle};
 pub use remotes::error::TransportError;
-#[doc(hidden)]
 pub use remotes::lfs::LfsUpload;
 pub use remotes::lfs::lfs_address;
-#[doc(hidden)]
 pub use remotes::pre_push::{BranchPush, PROPOSED_COMMIT};
 pub use remotes::push::RefPush;
 pub use remotes::push_report::{PushReport, PushStatus};
@@ -119,6 +115,3 @@ pub use sharing::{FileKind, Sharing};
 pub use sharing::{QUORUM_DIR, STACKS_DIR};
 pub use text::{clean_text, is_unprintable};
 pub use warm::{Checkout, Keeping, WarmDirectory, Warmth, prune_cache};
-
-// The released name.
-pub use WorkDone as Progress;

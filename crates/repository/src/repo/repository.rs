@@ -98,7 +98,6 @@ impl Repo {
 
     /// Opens a directory that the user or this program has named: a working tree, or a bare
     /// repository. With `safe.bareRepository`, Git would not discover the latter.
-    #[doc(hidden)]
     pub fn at(directory: &Path, env: Environment) -> Result<Repo, RepoError> {
         if directory.join("HEAD").is_file() && !directory.join(".git").exists() {
             return Self::open_with(directory, env);
@@ -145,7 +144,6 @@ impl Repo {
     }
 
     /// Returns whether the repository was moved or deleted since it was opened.
-    #[doc(hidden)]
     pub fn is_gone(&self) -> bool {
         !self.work_dir.exists() || !has_head(&self.own_dir)
     }
@@ -236,7 +234,6 @@ impl Repo {
     }
 
     /// Returns the same repository, in which a revision resolves as it does now, even if it moves.
-    #[doc(hidden)]
     pub fn pinning(&self, rev: &str) -> Result<Repo, RepoError> {
         Ok(Repo {
             pinned: self
@@ -283,7 +280,6 @@ impl Repo {
     }
 
     /// Returns the tree that the last merge in this working tree has computed.
-    #[doc(hidden)]
     pub fn merged_tree(&self) -> Result<Option<Oid>, RepoError> {
         self.rev_parse("AUTO_MERGE", "^{tree}")
     }

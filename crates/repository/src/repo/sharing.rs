@@ -43,7 +43,6 @@ pub enum FileKind {
 
 impl Repo {
     /// Returns the directory of our own files that all worktrees share. It may not exist yet.
-    #[doc(hidden)]
     pub fn quorum_dir(&self) -> PathBuf {
         self.git_dir().join(QUORUM_DIR)
     }
@@ -56,7 +55,6 @@ impl Repo {
     }
 
     /// Replaces a file that only saves work. A failure costs time, so it is only logged.
-    #[doc(hidden)]
     pub fn write_cache(&self, path: &Path, bytes: &[u8]) {
         let sharing = self.sharing().map_err(io::Error::other);
         if let Err(error) = sharing.and_then(|sharing| sharing.write(path, bytes)) {

@@ -13,7 +13,6 @@ use super::{Repo, RepoError};
 impl Repo {
     /// Returns the directory whose files Git reads in place of this working tree, because of
     /// `core.worktree`. `None` if Git reads this working tree.
-    #[doc(hidden)]
     pub fn redirected_work_tree(&self) -> Result<Option<PathBuf>, RepoError> {
         if self.config("core.worktree")?.is_none() {
             return Ok(None);
@@ -27,7 +26,6 @@ impl Repo {
     }
 
     /// Lists the files that Git neither tracks nor ignores, without nested repositories.
-    #[doc(hidden)]
     pub fn untracked_files(&self) -> Result<Vec<PathBuf>, RepoError> {
         let listing = self
             .git("ls-files")
@@ -41,7 +39,6 @@ impl Repo {
 
     /// Lists the submodules with edits or another commit, and the untracked repositories. A
     /// snapshot has none of their files.
-    #[doc(hidden)]
     pub fn edited_repositories(&self) -> Result<Vec<PathBuf>, RepoError> {
         let private = self.directory_with_index()?;
         let status = self
@@ -63,7 +60,6 @@ impl Repo {
 
     /// Commits the tracked and the staged files as they are on disk. Returns the commit, and a view of
     /// this repository that has it among its temporary objects.
-    #[doc(hidden)]
     pub fn snapshot(&self, parent: Option<Oid>) -> Result<(Repo, Oid), RepoError> {
         let repo = self.with_scratch_objects()?;
         let directory = self.directory_with_index()?;

@@ -12,7 +12,6 @@ use super::{Lacking, Repo, RepoError};
 
 impl Repo {
     /// Returns the same repository, which also finds what these git directories have.
-    #[doc(hidden)]
     pub fn with_sources(self, git_dirs: impl IntoIterator<Item = PathBuf>) -> Repo {
         let mut sources: Vec<Repo> = Vec::new();
         for git_dir in git_dirs {
@@ -28,7 +27,6 @@ impl Repo {
     }
 
     /// Returns the working tree of the first source, where people bring what is missing.
-    #[doc(hidden)]
     pub fn source_directory(&self) -> Option<&Path> {
         self.sources.first().map(Repo::work_dir)
     }
@@ -43,7 +41,6 @@ impl Repo {
     ///
     /// People leave out submodules and large files that their tests do not need. So a check runs
     /// without what the first source lacks too, unless the change touches it.
-    #[doc(hidden)]
     pub fn needed_of(
         &self,
         lacking: &Lacking,

@@ -25,7 +25,6 @@ pub struct WayBack {
 impl Repo {
     /// Finds the way back before HEAD moves to `next`, and gives a ref to commits that have none.
     /// After several checkouts in a row, the way leads to where HEAD was before the first one.
-    #[doc(hidden)]
     pub fn keep_way_back(&self, next: Oid) -> Result<WayBack, RefError> {
         let mut way = WayBack::default();
         let Some(head) = self.resolve("HEAD")? else {
@@ -62,7 +61,6 @@ impl Repo {
 
     /// Records that HEAD is at `commit` for inspection. Without the record, the next way back is
     /// only one step long, so a failure is ignored.
-    #[doc(hidden)]
     pub fn record_look(&self, commit: Oid, way: &WayBack) {
         if let Some(place) = &way.place {
             let _ = fs::write(self.own_dir.join(FILE), format!("{commit} {place}"));

@@ -18,7 +18,6 @@ pub struct Uncommitted {
 }
 
 impl Repo {
-    #[doc(hidden)]
     pub fn uncommitted(&self) -> Result<Uncommitted, RepoError> {
         let mut found = Uncommitted::default();
         if self.is_bare() {
@@ -61,19 +60,16 @@ impl Repo {
     }
 
     /// Returns whether a merge or a rebase has stopped halfway in this working tree.
-    #[doc(hidden)]
     pub fn is_merging(&self) -> bool {
         IN_PROGRESS.iter().any(|it| self.own_dir.join(it).exists())
     }
 
     /// Returns whether a merge, a rebase, a cherry-pick or a revert has stopped here.
-    #[doc(hidden)]
     pub fn is_halfway(&self) -> bool {
         self.is_merging() || self.is_picking()
     }
 
     /// Returns whether such a command has stopped at a conflict that is not resolved yet.
-    #[doc(hidden)]
     pub fn is_at_conflict(&self) -> Result<bool, RepoError> {
         if !self.is_halfway() {
             return Ok(false);
@@ -83,7 +79,6 @@ impl Repo {
     }
 
     /// Returns `cherry-pick` or `revert`, if that command has stopped here before its last commit.
-    #[doc(hidden)]
     pub fn unfinished_sequence(&self) -> Option<&'static str> {
         // Here and below, a missing file means that the command is not under way.
         let todo = std::fs::read(self.own_dir.join("sequencer/todo")).ok()?;
@@ -95,20 +90,17 @@ impl Repo {
     }
 
     /// Returns whether `git am` is under way here.
-    #[doc(hidden)]
     pub fn is_applying_patches(&self) -> bool {
         self.own_dir.join("rebase-apply/applying").exists()
     }
 
     /// Returns whether `git commit PATH` runs here, which commits from an index of its own.
-    #[doc(hidden)]
     pub fn is_committing_paths(&self) -> bool {
         let mut files = self.own_dir.read_dir().into_iter().flatten().flatten();
         files.any(|it| it.file_name().to_string_lossy().starts_with("next-index-"))
     }
 
     /// Returns the last value in the reflog that `git branch -m` has put aside.
-    #[doc(hidden)]
     pub fn commit_of_renamed_branch(&self) -> Option<Oid> {
         let log = std::fs::read(self.git_dir().join("logs/refs/.tmp-renamed-log")).ok()?;
         let text = String::from_utf8_lossy(&log);
@@ -116,7 +108,6 @@ impl Repo {
     }
 
     /// Returns the tip of the branch that `git merge --squash` has staged here.
-    #[doc(hidden)]
     pub fn squashed_commit(&self) -> Option<Oid> {
         let message = std::fs::read(self.own_dir.join("SQUASH_MSG")).ok()?;
         let text = String::from_utf8_lossy(&message);
@@ -125,7 +116,6 @@ impl Repo {
     }
 
     /// Returns whether a cherry-pick or a revert has stopped here.
-    #[doc(hidden)]
     pub fn is_picking(&self) -> bool {
         // Every landing asks several times, so only refs in tables are worth a process.
         let exists = |name: &str| match self.refs_are_files() {
@@ -139,7 +129,6 @@ impl Repo {
 
     /// Checks out a commit, and moves the current branch there. Git refuses to overwrite a file that
     /// is in no commit.
-    #[doc(hidden)]
     pub fn move_head(&self, to: Oid) -> Result<(), RepoError> {
         let head = self.head()?;
         let place = match head.as_ref().and_then(|it| it.strip_prefix("refs/heads/")) {

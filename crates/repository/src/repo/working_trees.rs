@@ -28,7 +28,6 @@ impl Repo {
     /// Returns the names that the main branch may have, the most likely first. Asks no remote.
     ///
     /// The branch that is checked out may be a topic, so it comes last.
-    #[doc(hidden)]
     pub fn likely_main_branches(&self, remote: &str) -> Result<Vec<String>, RepoError> {
         let usual = ["main", "master"].map(str::to_owned);
         let default = self.default_branch(remote)?.into_iter();
@@ -39,7 +38,6 @@ impl Repo {
     }
 
     /// Returns the top directories of all working trees, also of deleted ones.
-    #[doc(hidden)]
     pub fn working_tree_paths(&self) -> Result<Vec<PathBuf>, RepoError> {
         let list = self.git("worktree").args(["list", "--porcelain", "-z"]);
         let text = list.run()?.text();
@@ -50,7 +48,6 @@ impl Repo {
     }
 
     /// Returns whether `directory` is the top of a working tree.
-    #[doc(hidden)]
     pub fn is_working_tree(directory: &Path) -> bool {
         let git = directory.join(".git");
         git.is_file() || has_head(&git)
@@ -85,7 +82,6 @@ impl Repo {
     /// Makes a linked working tree again whose directory was deleted or emptied. Its HEAD, reflog,
     /// index and settings are still in the git directory. Returns `None` if Git knows none at
     /// `directory`.
-    #[doc(hidden)]
     pub fn restore_worktree(&self, directory: &Path) -> Result<Option<Repo>, RepoError> {
         fs::create_dir_all(directory).map_err(RepoError::io(directory))?;
         let wanted = directory.canonicalize().map_err(RepoError::io(directory))?;
@@ -125,7 +121,6 @@ impl Repo {
 
     /// Clones for a panel, without a checkout, the user's templates and her hooks. `is_local` says
     /// that `remote` is the path of the panel's repository, whose files are then copied.
-    #[doc(hidden)]
     pub fn clone_for_panel(
         &self,
         (remote, is_local): (&str, bool),

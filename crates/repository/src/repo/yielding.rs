@@ -29,7 +29,6 @@ const RETRIES: usize = 5;
 
 impl Repo {
     /// Returns the same repository, except that it yields to the user's fetches.
-    #[doc(hidden)]
     pub fn yielding_to_fetches(&self) -> Repo {
         if self.yields_to.is_some() {
             return self.clone();
@@ -54,7 +53,6 @@ impl Repo {
     }
 
     /// Returns whether the last sync has left a move of remote-tracking refs for the next one.
-    #[doc(hidden)]
     pub fn has_postponed_tracking(&self) -> bool {
         let fetches = self.yields_to.as_ref();
         fetches.is_some_and(|it| it.has_postponed_tracking.load(Ordering::Relaxed))

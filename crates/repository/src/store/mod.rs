@@ -4,13 +4,11 @@
 mod append;
 mod caches;
 mod changes;
-mod deprecated;
 mod read;
 mod refs;
 mod requests;
 mod sync;
 #[cfg(any(test, feature = "testing"))]
-#[doc(hidden)]
 pub mod testing;
 
 pub use crate::parallel::processors;
@@ -37,8 +35,6 @@ pub use changes::overlap::{Overlap, overlap};
 pub use changes::renewal::RenewalCommit;
 pub use changes::renewal::{commit_message, is_well_formed, well_formed_author};
 pub use changes::soundness::{Soundness, determined_commit, examine};
-#[allow(deprecated)]
-pub use deprecated::{Train, make_train, meets_later_change, push};
 pub use read::budget::Budget;
 pub use read::incoming::load_with_incoming;
 pub use read::inherited::inherited_entries;
@@ -75,6 +71,3 @@ pub use sync::ref_update::RefUpdate;
 pub use sync::refused::MemberPush;
 pub use sync::refused::RefusedProposal;
 pub use sync::tracking::Untracked;
-
-// The released names.
-pub use {Appender as Author, HomeLane as Home};

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use git_quorum_repository::repo::is_same_directory;
 
 use super::login::user_id;
-use crate::client::Result;
+use crate::Result;
 
 /// The time between two attempts to load the agent.
 const PAUSE: Duration = Duration::from_millis(250);

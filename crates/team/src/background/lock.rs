@@ -5,8 +5,8 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::client::file::{create_private_directory, directory_of};
-use crate::client::{Error, Result};
+use crate::file::{create_private_directory, directory_of};
+use crate::{Error, Result};
 
 /// Locks a file until the value is dropped. Returns `None` if another process keeps it locked.
 pub fn acquire(path: &Path) -> Result<Option<File>> {

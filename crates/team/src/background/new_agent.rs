@@ -10,7 +10,7 @@ use git_quorum_repository::repo::Repo;
 
 use super::registration::Registration;
 use super::watcher::BackgroundWatcher;
-use crate::client::session::watch_report::may_need_agent;
+use crate::session::watch_report::may_need_agent;
 
 /// How often the reports of the watcher are read.
 const INTERVAL: Duration = Duration::from_secs(10);

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use git_quorum_repository::failpoint;
 
 use super::units::Unit;
-use crate::client::{Code, Error, Result};
 use crate::host::Host;
+use crate::{Code, Error, Result};
 
 /// How long a process may take to show that it runs.
 pub const START_TIME: Duration = Duration::from_secs(30);

@@ -12,9 +12,9 @@ use super::launchd;
 use super::login::{self, user_id};
 use super::process::{Daemon, response_time, silent_command, wait_for};
 use super::units::{self, AGENT_SOCKET, Unit};
-use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
-use crate::client::{Code, Error, Note, Result};
+use crate::file::{create_private_directory, directory_of, remove_if_present, replace};
 use crate::host::Host;
+use crate::{Code, Error, Note, Result};
 
 /// What keeps the service running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]

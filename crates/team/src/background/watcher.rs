@@ -18,10 +18,10 @@ use super::process::{
 };
 use super::registration::{Manager, Registration};
 use super::units::{AGENT_SOCKET, Unit};
-use crate::client::excerpt::{REASON, start_of};
-use crate::client::file::{create_private_directory, json_line, remove_if_present, replace};
-use crate::client::{Code, Error, Exit, Note, Result};
+use crate::excerpt::{REASON, start_of};
+use crate::file::{create_private_directory, json_line, remove_if_present, replace};
 use crate::host::Host;
+use crate::{Code, Error, Exit, Note, Result};
 
 /// The variables that lead to the member's key and sign state. One key must have one sign state.
 const OF_MEMBER: [&str; 5] = [

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use super::ci::{Ci, Proposal};
 use super::files::{Project, Tests};
 use super::patterns::{lines_of, matches, table, words};
-use crate::client::Result;
+use crate::Result;
 
 /// How many directories below the top a project may lie.
 const DEPTH: usize = 5;

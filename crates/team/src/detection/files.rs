@@ -7,7 +7,7 @@ use git_quorum_repository::reader::to_text_lossy;
 use git_quorum_repository::repo::{ObjectKind, Repo};
 
 use super::links::follow;
-use crate::client::Result;
+use crate::Result;
 
 /// The largest file that is read to find the tests, in bytes.
 const FILE_BYTES: u64 = 1 << 23;

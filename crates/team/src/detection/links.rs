@@ -3,7 +3,7 @@
 use git_quorum_core::charter::PathPattern;
 use git_quorum_core::id::Oid;
 
-use crate::client::Result;
+use crate::Result;
 pub use git_quorum_repository::repo::Way;
 use git_quorum_repository::repo::{Destination, Links, Objects};
 

@@ -4,7 +4,7 @@ use git_quorum_core::charter::wildcard;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::client::{Error, Result};
+use crate::{Error, Result};
 
 /// Parses a table that is part of this program.
 pub fn table<T: DeserializeOwned>(text: &str) -> Result<T> {

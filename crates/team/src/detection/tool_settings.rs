@@ -10,10 +10,10 @@ use git_quorum_repository::quote;
 use serde::Deserialize;
 
 use super::patterns::{lines_of, matches, table, words};
-use crate::client::Result;
-use crate::client::masking::is_name_of_secret;
+use crate::Result;
 use crate::host::Host;
 use crate::host::toolchains::in_home;
+use crate::masking::is_name_of_secret;
 
 /// Some registries have a token in the path of their address. No name is as long, in bytes.
 const TOKEN_BYTES: usize = 16;

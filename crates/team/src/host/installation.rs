@@ -12,7 +12,7 @@ use git_quorum_repository::repo::is_executable;
 
 use super::Host;
 use super::words::Words;
-use crate::client::{Code, Error, Result};
+use crate::{Code, Error, Result};
 
 /// The largest script whose digest stands for its version, in bytes.
 const SCRIPT_BYTES: usize = 1 << 20;

@@ -12,9 +12,9 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_repository::repo::Repo;
 
-use crate::client::Result;
-use crate::client::runtime::jobs::ci::TOKEN_FILE_KEY;
-use crate::client::runtime::jobs::{RunOptions, Surroundings};
+use crate::Result;
+use crate::runtime::jobs::ci::TOKEN_FILE_KEY;
+use crate::runtime::jobs::{RunOptions, Surroundings};
 pub use installation::{Installation, find_program};
 pub use notifier::Notifier;
 pub use words::Words;

@@ -11,8 +11,8 @@ use git_quorum_repository::repo::{Ending, IsolatedCommand};
 use super::Host;
 use super::installation::Installation;
 use super::words::Words;
-use crate::client::Result;
-use crate::client::excerpt::{REASON, start_of};
+use crate::Result;
+use crate::excerpt::{REASON, start_of};
 
 /// How long the command may take for one event.
 const TIME_LIMIT: Duration = Duration::from_secs(30);

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use git_quorum::consensus::Tally;
-use git_quorum::id::{ObjectFormat, Oid};
-use git_quorum::ledger::LedgerRefs;
-use git_quorum::repo::{Environment, Repo};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::{ObjectFormat, Oid};
+use git_quorum_core::ledger::LedgerRefs;
+use git_quorum_repository::repo::{Environment, Repo};
 
 use super::git_objects::write_loose;
 use crate::lab::oid_of;

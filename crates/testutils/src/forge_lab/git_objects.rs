@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use flate2::Compression;
 use flate2::write::ZlibEncoder;
-use git_quorum::id::{Digest, ObjectFormat, Oid};
+use git_quorum_core::id::{Digest, ObjectFormat, Oid};
 
 /// The text of each file, by its path.
 pub type Files = BTreeMap<String, String>;

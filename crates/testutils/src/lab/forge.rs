@@ -1,8 +1,8 @@
 //! Charters and statements of format version 4. A commit is given as the byte that its id repeats.
 
-use git_quorum::charter::{Charter, RefName};
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{Acknowledge, Head, PullRequest, Receipt, Revoke, Statement, Tip};
+use git_quorum_core::charter::{Charter, RefName};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{Acknowledge, Head, PullRequest, Receipt, Revoke, Statement, Tip};
 use serde_json::json;
 
 use super::{charter_with_steps, edited, in_version_3};

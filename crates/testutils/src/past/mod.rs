@@ -9,9 +9,9 @@ mod story;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use git_quorum::ledger::limits::RENEWAL_DISTANCE;
-use git_quorum::ledger::{LaneRef, LedgerRefs};
-use git_quorum::store::{Trust, find_ledgers, load};
+use git_quorum_core::ledger::limits::RENEWAL_DISTANCE;
+use git_quorum_core::ledger::{LaneRef, LedgerRefs};
+use git_quorum_repository::store::{Trust, find_ledgers, load};
 
 pub use self::story::Story;
 use crate::fixtures::solo::REVIEWER;

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use git_quorum::charter::Charter;
-use git_quorum::consensus::Subject;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{LedgerRefs, RefProposal, Statement, Verdict};
-use git_quorum::repo::Objects;
-use git_quorum::store::{Carrier, ProposedMove, Trust, compute_binding, load, merge_parts};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{LedgerRefs, RefProposal, Statement, Verdict};
+use git_quorum_repository::repo::Objects;
+use git_quorum_repository::store::{
+    Carrier, ProposedMove, Trust, compute_binding, load, merge_parts,
+};
 use serde_json::json;
 
 use super::{MAIN, MEMBERS, Shape, new_world};

@@ -4,10 +4,10 @@
 //! Members a, b and c decide. Members e and f have no vote. Member d votes at random, so the verdicts
 //! on its prevotes and tips show what is accepted.
 
-use git_quorum::charter::{Charter, ProposedCharter};
-use git_quorum::consensus::Subject;
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{CharterProposal, RefProposal, Statement, Tip, Verdict};
+use git_quorum_core::charter::{Charter, ProposedCharter};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{CharterProposal, RefProposal, Statement, Tip, Verdict};
 use serde_json::json;
 
 use crate::lab::forge::*;

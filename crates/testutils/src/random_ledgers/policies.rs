@@ -4,9 +4,9 @@
 //! Members a, b and c decide what f proposes. Members e and f have no vote. Member d prevotes on
 //! branches that nobody builds on, so the verdicts on its prevotes show what is accepted.
 
-use git_quorum::charter::{Charter, ProposedCharter};
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{CharterProposal, RefProposal, Statement, Verdict};
+use git_quorum_core::charter::{Charter, ProposedCharter};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{CharterProposal, RefProposal, Statement, Verdict};
 use serde_json::json;
 
 use crate::lab::*;

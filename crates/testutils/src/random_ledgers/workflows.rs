@@ -4,9 +4,9 @@
 //! Members a, b and c decide, and e has no vote. Member d prevotes proposals on branches that
 //! nobody builds on. So the verdict on each of its prevotes shows whether a proposal is accepted.
 
-use git_quorum::charter::{Charter, ProposedCharter};
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{CharterProposal, RefProposal, Statement};
+use git_quorum_core::charter::{Charter, ProposedCharter};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{CharterProposal, RefProposal, Statement};
 use serde_json::json;
 
 use crate::lab::*;

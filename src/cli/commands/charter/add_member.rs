@@ -3,11 +3,11 @@
 use super::edit_args::{EditArgs, kind_of, propose_derived};
 pub use super::propose::DATA;
 use git_quorum_core::charter::{Member, MemberKind};
-use git_quorum_team::client::charter::approvers::{add_approvers, has_people};
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::roles::roles_of_new_voter;
-use git_quorum_team::client::charter::workflow::parse_names;
-use git_quorum_team::client::{Code, parse_name, pasted_key};
+use git_quorum_team::charter::approvers::{add_approvers, has_people};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::roles::roles_of_new_voter;
+use git_quorum_team::charter::workflow::parse_names;
+use git_quorum_team::{Code, parse_name, pasted_key};
 
 use crate::cli::table::Examples;
 use crate::cli::{CommandResult, Failure};

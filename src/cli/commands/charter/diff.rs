@@ -1,6 +1,6 @@
 //! `git quorum charter diff`: compares two charters.
 
-use git_quorum_team::client::charter::show::{CharterDiff, charter_diff};
+use git_quorum_team::charter::show::{CharterDiff, charter_diff};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};

@@ -12,8 +12,8 @@ use git_quorum_repository::interrupt;
 use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::reader::read_text;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::charter::file::{FILE_BYTES, to_toml};
-use git_quorum_team::client::{Code, Error};
+use git_quorum_team::charter::file::{FILE_BYTES, to_toml};
+use git_quorum_team::{Code, Error};
 
 use super::propose::{DraftArgs, propose_next, read_next};
 use crate::cli::table::Examples;

@@ -1,15 +1,15 @@
 //! Shared arguments and steps of the commands that change one thing in the charter.
 
 use git_quorum_core::charter::{Charter, Condition, Holders, MemberKind, MemberName};
-use git_quorum_team::client::charter::approvals::Approvals;
-use git_quorum_team::client::charter::approvers::requirements_for;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::file::ConditionTable;
-use git_quorum_team::client::charter::merged_lines::default_lines;
-use git_quorum_team::client::charter::policy::parse_kind;
-use git_quorum_team::client::charter::propose::NextCharter;
-use git_quorum_team::client::charter::workflow::parse_names;
-use git_quorum_team::client::{Code, Error, parse_name};
+use git_quorum_team::charter::approvals::Approvals;
+use git_quorum_team::charter::approvers::requirements_for;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::file::ConditionTable;
+use git_quorum_team::charter::merged_lines::default_lines;
+use git_quorum_team::charter::policy::parse_kind;
+use git_quorum_team::charter::propose::NextCharter;
+use git_quorum_team::charter::workflow::parse_names;
+use git_quorum_team::{Code, Error, parse_name};
 
 use super::propose::{DraftArgs, propose_after_fetch};
 use crate::cli::text_input::parse_line;

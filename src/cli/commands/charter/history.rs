@@ -2,8 +2,8 @@
 
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::charter::show::{CharterHistory, charter_history};
-use git_quorum_team::client::evidence::register::model::CharterPeriod;
+use git_quorum_team::charter::show::{CharterHistory, charter_history};
+use git_quorum_team::evidence::register::model::CharterPeriod;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::Code;
-use git_quorum_team::client::charter::import::{Import, ImportedCharter, Source, import_charter};
+use git_quorum_team::Code;
+use git_quorum_team::charter::import::{Import, ImportedCharter, Source, import_charter};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};

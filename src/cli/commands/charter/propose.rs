@@ -3,15 +3,15 @@
 use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::Charter;
-use git_quorum_team::client::changes::proposing::propose::Proposed;
-use git_quorum_team::client::charter::approvals::Approvals;
-use git_quorum_team::client::charter::file::CharterFile;
-use git_quorum_team::client::charter::merged_lines::repeats_default;
-use git_quorum_team::client::charter::propose::FurtherEdits;
-use git_quorum_team::client::charter::propose::{
+use git_quorum_team::changes::proposing::propose::Proposed;
+use git_quorum_team::charter::approvals::Approvals;
+use git_quorum_team::charter::file::CharterFile;
+use git_quorum_team::charter::merged_lines::repeats_default;
+use git_quorum_team::charter::propose::FurtherEdits;
+use git_quorum_team::charter::propose::{
     CharterPlan, NextCharter, ProposeCharter, plan_charter_with, propose_charter_with,
 };
-use git_quorum_team::client::{Answer, Error, Writer};
+use git_quorum_team::{Answer, Error, Writer};
 
 use crate::cli::commands::propose::proposed_text;
 use crate::cli::reply::{never, reply};

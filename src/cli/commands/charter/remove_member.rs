@@ -2,8 +2,8 @@
 
 use super::edit_args::{EditArgs, propose};
 pub use super::propose::DATA;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::parse_name;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::parse_name;
 
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;

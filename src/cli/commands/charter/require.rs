@@ -3,7 +3,7 @@
 use super::edit_args::{ConditionArgs, EditArgs, propose};
 pub use super::propose::DATA;
 use git_quorum_core::charter::Condition;
-use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::charter::edit::CharterEdit;
 
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;

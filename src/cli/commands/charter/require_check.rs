@@ -3,8 +3,8 @@
 use super::edit_args::{ConditionArgs, EditArgs, propose_with_lines};
 pub use super::propose::DATA;
 use git_quorum_core::charter::{CheckName, CiNames, Condition};
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::session::remote_choice::remote_for_ci;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::session::remote_choice::remote_for_ci;
 
 use crate::cli::commands::ci_args::{CiArgs, protected_commits};
 use crate::cli::output::note_if_possible;

@@ -2,9 +2,9 @@
 
 use super::edit_args::{EditArgs, propose_derived};
 pub use super::propose::DATA;
-use git_quorum_team::client::charter::roles::change_roles;
-use git_quorum_team::client::charter::workflow::parse_names;
-use git_quorum_team::client::parse_name;
+use git_quorum_team::charter::roles::change_roles;
+use git_quorum_team::charter::workflow::parse_names;
+use git_quorum_team::parse_name;
 
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;

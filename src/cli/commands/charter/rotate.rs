@@ -3,8 +3,8 @@
 use super::edit_args::{EditArgs, propose};
 pub use super::propose::DATA;
 use git_quorum_core::charter::MemberName;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::{parse_name, pasted_key};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::{parse_name, pasted_key};
 
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;

@@ -3,10 +3,10 @@
 use super::edit_args::{EditArgs, propose_with_lines};
 pub use super::propose::DATA;
 use git_quorum_core::charter::History;
-use git_quorum_team::client::charter::approvals::Approvals;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::policy::parse_holders;
-use git_quorum_team::client::charter::workflow::{parse_names, parse_paths};
+use git_quorum_team::charter::approvals::Approvals;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::policy::parse_holders;
+use git_quorum_team::charter::workflow::{parse_names, parse_paths};
 
 use crate::cli::CommandResult;
 use crate::cli::commands::policy_args::parse_history;

@@ -6,9 +6,9 @@ use git_quorum_repository::wording::{
     describe_condition, describe_forge, describe_policy, describe_threshold, describe_workflow,
     kind_name,
 };
-use git_quorum_team::client::charter::file::to_toml;
-use git_quorum_team::client::charter::roles::is_role_used;
-use git_quorum_team::client::charter::show::{CharterView, show_charter};
+use git_quorum_team::charter::file::to_toml;
+use git_quorum_team::charter::roles::is_role_used;
+use git_quorum_team::charter::show::{CharterView, show_charter};
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};

@@ -2,8 +2,8 @@
 
 pub use super::propose::DATA;
 use git_quorum_core::charter::Version;
-use git_quorum_team::client::Writer;
-use git_quorum_team::client::charter::upgrade::{
+use git_quorum_team::Writer;
+use git_quorum_team::charter::upgrade::{
     ProposeUpgrade, began_in_default, plan_upgrade_towards, propose_upgrade_towards,
 };
 

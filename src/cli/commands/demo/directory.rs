@@ -7,7 +7,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use git_quorum_repository::quote;
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 use rustix::fs::{Access, access, statvfs};
 use tempfile::{NamedTempFile, TempDir};
 

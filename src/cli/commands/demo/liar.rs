@@ -6,7 +6,7 @@ use git_quorum_core::charter::{MemberName, PublicKey, Version};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{LedgerRefs, Payload, Prevote, Round, Statement, encode, parse};
 use git_quorum_repository::signer::{PassphraseSource, Signer};
-use git_quorum_team::client::parse_name;
+use git_quorum_team::parse_name;
 
 use super::cue::Cue;
 use super::play::Play;

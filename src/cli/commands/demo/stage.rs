@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 
 use super::cue::{Cue, Tool};
 use crate::cli::{Failure, clean};

@@ -2,7 +2,7 @@
 
 use git_quorum_core::charter::{Charter, History};
 use git_quorum_gate::doctor::{Finding, Status, Weight};
-use git_quorum_team::client::charter::default_policy::lacks_objections;
+use git_quorum_team::charter::default_policy::lacks_objections;
 
 pub(super) fn findings(charter: &Charter) -> Vec<Finding> {
     let advice = |check, found: &str, command: &str| Finding {

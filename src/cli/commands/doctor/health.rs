@@ -1,7 +1,7 @@
 //! The finding of `doctor` that says whether changes can get through.
 
 use git_quorum_gate::doctor::{Finding, Status, Weight};
-use git_quorum_team::client::changes::forge::roster::MachineRoster;
+use git_quorum_team::changes::forge::roster::MachineRoster;
 
 use super::text::PANEL_HEALTH;
 use crate::cli::hints;

@@ -2,7 +2,7 @@
 
 use git_quorum_gate::doctor::{Finding, Status, Weight};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::changes::forge::roster::MachineRoster;
+use git_quorum_team::changes::forge::roster::MachineRoster;
 
 use crate::cli::texts::machines as words;
 

@@ -3,7 +3,7 @@
 use git_quorum_gate::doctor::{Diagnosis, Finding, Status, Weight};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::setup::server_view::LANDING_REFUSED;
+use git_quorum_team::setup::server_view::LANDING_REFUSED;
 
 use crate::cli::panel_health::WithPanel;
 use crate::cli::style::{Role, Text};

@@ -1,6 +1,6 @@
 //! The choreography as a flowchart of Mermaid, which forges draw in Markdown.
 
-use git_quorum_team::client::charter::flow::FlowView;
+use git_quorum_team::charter::flow::FlowView;
 
 use crate::cli::texts::flow::{deed, terms};
 

@@ -5,9 +5,9 @@ mod text;
 
 use std::path::{Path, PathBuf};
 
-use git_quorum_team::client::charter::file::CharterFile;
-use git_quorum_team::client::charter::flow::{FlowView, ShowFlow, flow, flow_of_file};
-use git_quorum_team::client::{Code, Error};
+use git_quorum_team::charter::file::CharterFile;
+use git_quorum_team::charter::flow::{FlowView, ShowFlow, flow, flow_of_file};
+use git_quorum_team::{Code, Error};
 
 use crate::cli::reply::reply;
 use crate::cli::table::{Data, Examples};

@@ -3,7 +3,7 @@
 use git_quorum_repository::analysis::flow::{FlowStep, Neighbour, Part, Routes, Silence};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::charter::flow::{FlowCheck, FlowView};
+use git_quorum_team::charter::flow::{FlowCheck, FlowView};
 
 use crate::cli::style::{Role, Text};
 use crate::cli::texts::flow::{deed, details, terms};

@@ -10,7 +10,7 @@ use git_quorum_gate::{NextCommand, Refusal};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{PROPOSED_COMMIT, Repo};
 use git_quorum_repository::store::despite_damage;
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 
 use crate::cli::{CommandResult, Failure, Reply};
 

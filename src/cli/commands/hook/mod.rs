@@ -5,7 +5,7 @@ mod server;
 
 use std::ffi::OsString;
 
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure};

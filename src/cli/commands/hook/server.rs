@@ -15,7 +15,7 @@ use git_quorum_gate::push::{ServerRepository, receive};
 use git_quorum_gate::shadow::{Arrival, observe};
 use git_quorum_gate::single_hook::{judge_push, judge_transaction};
 use git_quorum_repository::store::despite_damage;
-use git_quorum_team::client::{Code, rfc3339};
+use git_quorum_team::{Code, rfc3339};
 
 use crate::cli::{CommandResult, Failure, Reply, clean, shell};
 

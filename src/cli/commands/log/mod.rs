@@ -6,9 +6,9 @@ mod graph;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use git_quorum_repository::wording::fill_lines;
-use git_quorum_team::client::entry::EntryView;
-use git_quorum_team::client::evidence::log::{Log, LogView, log};
-use git_quorum_team::client::excerpt::start_of;
+use git_quorum_team::entry::EntryView;
+use git_quorum_team::evidence::log::{Log, LogView, log};
+use git_quorum_team::excerpt::start_of;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 
 use git_quorum_core::charter::{CiNames, RefPattern};
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::error::path_setting;
-use git_quorum_team::client::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY};
-use git_quorum_team::client::setup::team::{Team, starting_point};
+use git_quorum_team::Result;
+use git_quorum_team::error::path_setting;
+use git_quorum_team::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY};
+use git_quorum_team::setup::team::{Team, starting_point};
 
 use crate::cli::panel;
 

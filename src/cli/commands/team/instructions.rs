@@ -5,8 +5,8 @@ use git_quorum_repository::analysis::absences::{describe_absences, describe_mach
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::{counted, describe_approvals, with_and, with_or};
-use git_quorum_team::client::approver::{approvers, needs_no_watcher};
-use git_quorum_team::client::setup::team::Team;
+use git_quorum_team::approver::{approvers, needs_no_watcher};
+use git_quorum_team::setup::team::Team;
 
 pub(super) fn summary(team: &Team, charter: &Charter, steps: &[String]) -> String {
     let protected = charter.protected().iter();

@@ -2,8 +2,8 @@
 
 use git_quorum_core::charter::{MemberName, PublicKey};
 use git_quorum_repository::hint::{Hint, Rank};
-use git_quorum_team::client::setup::team::Elsewhere;
-use git_quorum_team::client::{Code, Error, Result, parse_name, pasted_key};
+use git_quorum_team::setup::team::Elsewhere;
+use git_quorum_team::{Code, Error, Result, parse_name, pasted_key};
 
 #[derive(Default)]
 pub(super) struct Members {

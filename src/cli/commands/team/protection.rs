@@ -1,10 +1,10 @@
 //! Makes sure that the tests of a new team can run on this machine, and says what they can reach.
 
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::runtime::jobs::{Confine, Protection, Protector, USE_RUNNER};
-use git_quorum_team::client::session::test_settings::UNCONFINED_KEY;
-use git_quorum_team::client::setup::team::Team;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::runtime::jobs::{Confine, Protection, Protector, USE_RUNNER};
+use git_quorum_team::session::test_settings::UNCONFINED_KEY;
+use git_quorum_team::setup::team::Team;
+use git_quorum_team::{Code, Error, Result};
 
 use crate::cli::run_options::host;
 use crate::cli::{shell, terminal};

@@ -1,8 +1,8 @@
 //! `git quorum team remove`: ends a membership, and then deletes the worktree and the key.
 
 use git_quorum_repository::quote;
-use git_quorum_team::client::parse_name;
-use git_quorum_team::client::setup::team::{Departure, RemoveFromTeam, remove_from_team};
+use git_quorum_team::parse_name;
+use git_quorum_team::setup::team::{Departure, RemoveFromTeam, remove_from_team};
 
 use crate::cli::reply::reply;
 use crate::cli::table::{Data, Examples};

@@ -4,11 +4,11 @@ use git_quorum_core::charter::Charter;
 use git_quorum_core::charter::limits::COMMAND_BYTES;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::options_of_check;
-use git_quorum_team::client::charter::merged_lines::has_default_lines;
-use git_quorum_team::client::setup::team::Team;
-use git_quorum_team::client::{Result, Session};
+use git_quorum_team::charter::merged_lines::has_default_lines;
 use git_quorum_team::detection::files::in_commit;
 use git_quorum_team::host::find_program;
+use git_quorum_team::setup::team::Team;
+use git_quorum_team::{Result, Session};
 
 use crate::cli::run_options::host;
 

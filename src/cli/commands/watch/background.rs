@@ -13,12 +13,12 @@ use git_quorum_repository::signer::PassphraseSource;
 use git_quorum_team::background::{
     BackgroundWatcher, Manager, WatchCommand, WatcherOptions, linger_command,
 };
-use git_quorum_team::client::runtime::watch::Watched;
-use git_quorum_team::client::session::configured_member;
-use git_quorum_team::client::session::watch_report::forget_end;
-use git_quorum_team::client::{Answer, Code, Exit, Identity, Note, Result, Session};
 use git_quorum_team::detection::test_variables::test_variables;
 use git_quorum_team::host::Host;
+use git_quorum_team::runtime::watch::Watched;
+use git_quorum_team::session::configured_member;
+use git_quorum_team::session::watch_report::forget_end;
+use git_quorum_team::{Answer, Code, Exit, Identity, Note, Result, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 

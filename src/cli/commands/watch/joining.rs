@@ -2,10 +2,10 @@
 
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::WatchCommand;
-use git_quorum_team::client::charter::workflow::parse_names;
-use git_quorum_team::client::setup::join::{Join, join};
-use git_quorum_team::client::setup::team::{MemberDirectory, enrol, member_directories};
-use git_quorum_team::client::{Code, Note, Session, pinned_ledger};
+use git_quorum_team::charter::workflow::parse_names;
+use git_quorum_team::setup::join::{Join, join};
+use git_quorum_team::setup::team::{MemberDirectory, enrol, member_directories};
+use git_quorum_team::{Code, Note, Session, pinned_ledger};
 
 use super::options::WatchOptions;
 use super::subject::Subject;

@@ -7,11 +7,11 @@ use std::time::Duration;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::{WatchCommand, WatcherOptions};
-use git_quorum_team::client::runtime::jobs::{Checker, Confine, Launcher, Protection};
-use git_quorum_team::client::session::test_settings::{CONFINE_KEY, WatcherTests};
-use git_quorum_team::client::session::watch_mark::{Mark, is_watching};
-use git_quorum_team::client::{Code, Result, WriteOptions};
 use git_quorum_team::host::{Host, Notifier, Words};
+use git_quorum_team::runtime::jobs::{Checker, Confine, Launcher, Protection};
+use git_quorum_team::session::test_settings::{CONFINE_KEY, WatcherTests};
+use git_quorum_team::session::watch_mark::{Mark, is_watching};
+use git_quorum_team::{Code, Result, WriteOptions};
 
 use crate::cli::confining::ConfineArgs;
 use crate::cli::run_options::{RunArgs, TIMEOUT, host};

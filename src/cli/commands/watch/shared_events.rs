@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::runtime::awaited_members::AwaitedWork;
-use git_quorum_team::client::runtime::watch::{EventKind, Found};
+use git_quorum_team::runtime::awaited_members::AwaitedWork;
+use git_quorum_team::runtime::watch::{EventKind, Found};
 
 use super::subject::Subject;
 

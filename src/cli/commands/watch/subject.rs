@@ -3,9 +3,9 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::runtime::landing::Lander;
-use git_quorum_team::client::setup::team::MemberDirectory;
-use git_quorum_team::client::{Error, Identity, Result, WriteOptions};
+use git_quorum_team::runtime::landing::Lander;
+use git_quorum_team::setup::team::MemberDirectory;
+use git_quorum_team::{Error, Identity, Result, WriteOptions};
 
 use super::options::WatchOptions;
 

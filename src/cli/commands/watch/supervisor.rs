@@ -11,15 +11,13 @@ use git_quorum_repository::interrupt;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::lazily_despite_damage;
 use git_quorum_repository::time::rfc3339_of_millis;
-use git_quorum_team::client::runtime::bookmark::Bookmark;
-use git_quorum_team::client::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
-use git_quorum_team::client::runtime::shared_polls::SharedPolls;
-use git_quorum_team::client::runtime::watch::{
-    Duties, Found, Watched, WatchedEvent, watch_in_full,
-};
-use git_quorum_team::client::setup::team::MemberDirectory;
-use git_quorum_team::client::{Code, Error, Identity, Note};
 use git_quorum_team::host::{Host, Notifier};
+use git_quorum_team::runtime::bookmark::Bookmark;
+use git_quorum_team::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
+use git_quorum_team::runtime::shared_polls::SharedPolls;
+use git_quorum_team::runtime::watch::{Duties, Found, Watched, WatchedEvent, watch_in_full};
+use git_quorum_team::setup::team::MemberDirectory;
+use git_quorum_team::{Code, Error, Identity, Note};
 use serde::Serialize;
 
 use super::event::{TaskEvent, TeamEvent, WaitingEvent, WithdrawnEvent, text_of};

@@ -6,12 +6,12 @@ use std::mem::ManuallyDrop;
 
 use git_quorum_audit::account::CommitStatus;
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::client::evidence::compat::why::WhyWithRecords;
-use git_quorum_team::client::evidence::explanation::explain;
-use git_quorum_team::client::evidence::explanation::model::{Explanation, Source, Why};
-use git_quorum_team::client::evidence::freshness::Freshness;
-use git_quorum_team::client::session::backend::fetch_published;
-use git_quorum_team::client::{Code, Error, NextStep, SHOWN, Session};
+use git_quorum_team::evidence::compat::why::WhyWithRecords;
+use git_quorum_team::evidence::explanation::explain;
+use git_quorum_team::evidence::explanation::model::{Explanation, Source, Why};
+use git_quorum_team::evidence::freshness::Freshness;
+use git_quorum_team::session::backend::fetch_published;
+use git_quorum_team::{Code, Error, NextStep, SHOWN, Session};
 
 use crate::cli::reply::{reply, with_hint};
 use crate::cli::style::Text;

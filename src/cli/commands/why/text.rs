@@ -6,14 +6,12 @@ use git_quorum_audit::account::{CommitStatus, Way};
 use git_quorum_audit::walk::CommitResult;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{counted, with_and};
-use git_quorum_team::client::evidence::explanation::model::{Explanation, Source};
-use git_quorum_team::client::evidence::merges::origins::ForgeOrigin;
-use git_quorum_team::client::evidence::records::{
-    ChangeRecord, ChangeState, CheckOutcome, DoubtKind,
-};
-use git_quorum_team::client::evidence::wording::phrases;
-use git_quorum_team::client::evidence::wording::rows::remarks_on_source;
-use git_quorum_team::client::{Bounded, SHOWN, Session};
+use git_quorum_team::evidence::explanation::model::{Explanation, Source};
+use git_quorum_team::evidence::merges::origins::ForgeOrigin;
+use git_quorum_team::evidence::records::{ChangeRecord, ChangeState, CheckOutcome, DoubtKind};
+use git_quorum_team::evidence::wording::phrases;
+use git_quorum_team::evidence::wording::rows::remarks_on_source;
+use git_quorum_team::{Bounded, SHOWN, Session};
 
 use crate::cli::report::parts::verdict::omissions;
 use crate::cli::report::terminal::indented;

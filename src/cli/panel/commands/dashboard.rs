@@ -7,14 +7,14 @@ use std::time::Duration;
 use git_quorum_panel::http::Token;
 use git_quorum_panel::start::dashboard_of;
 use git_quorum_repository::interrupt;
-use git_quorum_team::client::{Error, Session};
+use git_quorum_team::{Error, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::cli::output::print_one;
-use crate::cli::panel::dashboard::{Site, Source, bind};
 use crate::cli::panel::home::home;
 use crate::cli::table::{Data, Examples};
+use crate::cli::web::{Site, Source, bind};
 use crate::cli::{CommandResult, Failure, Reply, shell};
 
 /// Show changes, and what needs you, in a browser.

@@ -1,7 +1,7 @@
 //! The options about pull requests that `start` and `machines settings` share.
 
 use git_quorum_panel::start::RequestOptions;
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 
 use crate::cli::Failure;
 

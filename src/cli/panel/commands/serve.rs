@@ -13,12 +13,12 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Environment;
 
 use crate::cli::output::{note, print_one};
-use crate::cli::panel::dashboard::{Site, Source};
 use crate::cli::panel::home::home;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::event::goes_on;
 use crate::cli::texts::request::event_text;
+use crate::cli::web::{Site, Source};
 use crate::cli::{CommandResult, Reply, notes, shell};
 
 /// How long jobs may take to end and to remove their files after a signal.

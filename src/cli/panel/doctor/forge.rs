@@ -8,7 +8,7 @@ use git_quorum_panel::start::{
     examine_forge,
 };
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::{Result, Session};
+use git_quorum_team::{Result, Session};
 
 use crate::cli::panel::home::home;
 use crate::cli::run_options::host;

@@ -3,7 +3,7 @@
 use git_quorum_core::charter::{Charter, PathPattern};
 use git_quorum_gate::doctor::{Finding, Status, Weight};
 use git_quorum_panel::start::unguarded_paths;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 /// This is only advice, because the owner may have removed a pattern on purpose.
 pub(super) fn finding(charter: &Charter) -> Result<Option<Finding>> {

@@ -5,7 +5,7 @@ mod guarded_files;
 mod reviewers;
 
 use git_quorum_gate::doctor::Finding;
-use git_quorum_team::client::{Result, Session};
+use git_quorum_team::{Result, Session};
 
 use super::home::home;
 

@@ -3,7 +3,7 @@
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 
-use crate::cli::panel::dashboard::Ticket;
+use crate::cli::web::Ticket;
 
 /// Starts the browser that `BROWSER` or the desktop names. Returns `false` if there is none.
 ///

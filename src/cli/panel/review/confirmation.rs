@@ -6,25 +6,25 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::changes::checks::unusual_passes::unusual_passes;
-use git_quorum_team::client::changes::reviewing::change_view::{Extent, Reader, change_view};
-use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::client::changes::reviewing::remark_check::check_remarks;
-use git_quorum_team::client::changes::reviewing::remark_list::{MOST_REMARKS, TypedRemark};
-use git_quorum_team::client::changes::reviewing::review::ReviewOptions;
-use git_quorum_team::client::changes::reviewing::whole_review::{WholeReview, sign_reviews};
-use git_quorum_team::client::changes::state::proposal::{ProposalState, ProposalView};
-use git_quorum_team::client::setup::team::member_directories;
-use git_quorum_team::client::{Code, Error, Result, Session, Writer, check_may_judge};
+use git_quorum_team::changes::checks::unusual_passes::unusual_passes;
+use git_quorum_team::changes::reviewing::change_view::{Extent, Reader, change_view};
+use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
+use git_quorum_team::changes::reviewing::remark_check::check_remarks;
+use git_quorum_team::changes::reviewing::remark_list::{MOST_REMARKS, TypedRemark};
+use git_quorum_team::changes::reviewing::review::ReviewOptions;
+use git_quorum_team::changes::reviewing::whole_review::{WholeReview, sign_reviews};
+use git_quorum_team::changes::state::proposal::{ProposalState, ProposalView};
+use git_quorum_team::setup::team::member_directories;
+use git_quorum_team::{Code, Error, Result, Session, Writer, check_may_judge};
 
 use super::reviewer::Reviewer;
 use crate::cli::commands::review::text_of;
 use crate::cli::notes::{add_new, describe};
 use crate::cli::output::{note_if_possible, print_line};
-use crate::cli::panel::dashboard::{Choice, Desk, Draft, Handover, Outcome};
 use crate::cli::remark_args::place_lines;
 use crate::cli::style::{Role, Text};
 use crate::cli::text_input::plain_text;
+use crate::cli::web::{Choice, Desk, Draft, Handover, Outcome};
 use crate::cli::{Failure, hints, terminal};
 
 /// A draft that can be signed.

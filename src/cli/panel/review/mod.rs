@@ -16,17 +16,15 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::interrupt;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::changes::reviewing::unchanged_levels::levels_of_stack;
-use git_quorum_team::client::changes::state::versions::successor;
-use git_quorum_team::client::{Code, Error, NextStep, Session};
+use git_quorum_team::changes::reviewing::unchanged_levels::levels_of_stack;
+use git_quorum_team::changes::state::versions::successor;
+use git_quorum_team::{Code, Error, NextStep, Session};
 
 use self::confirmation::confirm_and_sign;
 use self::reviewer::Reviewer;
 use crate::cli::output::print_line;
-use crate::cli::panel::dashboard::{
-    Desk, Drafts, Links, Site, Source, Submission, Ticket, bind, headline,
-};
 use crate::cli::panel::interface::PageReview;
+use crate::cli::web::{Desk, Drafts, Links, Site, Source, Submission, Ticket, bind, headline};
 use crate::cli::{CommandResult, Failure, Reply, shell};
 
 /// The longest pause between two fetches.

@@ -7,9 +7,9 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::{PassphraseSource, Signer, SignerError};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::approver::{approvers, only_proposes};
-use git_quorum_team::client::session::own_key::OwnKey;
-use git_quorum_team::client::{
+use git_quorum_team::approver::{approvers, only_proposes};
+use git_quorum_team::session::own_key::OwnKey;
+use git_quorum_team::{
     Code, Context, Error, Identity, Result, Session, WriteOptions, configured_owner, parse_name,
 };
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::consensus::Subject;
 use git_quorum_repository::quote;
-use git_quorum_team::client::evidence::wording::phrases::day;
+use git_quorum_team::evidence::wording::phrases::day;
 use maud::{Markup, html};
 
 use super::inline::{Anchors, cell, said};

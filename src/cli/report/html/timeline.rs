@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use git_quorum_core::consensus::Subject;
 use git_quorum_repository::quote;
-use git_quorum_team::client::evidence::wording::phrases::day;
-use git_quorum_team::client::{parse_date, rfc3339};
+use git_quorum_team::evidence::wording::phrases::day;
+use git_quorum_team::{parse_date, rfc3339};
 use maud::{Markup, html};
 
 use crate::cli::report::document::{Decision, Decisions, Emphasis};

@@ -1,10 +1,10 @@
 //! What needs attention: the findings, each with the details of its change.
 
-use git_quorum_team::client::Bounded;
-use git_quorum_team::client::evidence::findings::model::AuditFinding;
-use git_quorum_team::client::evidence::records::checks::AuthorsPass;
-use git_quorum_team::client::evidence::wording::findings;
-use git_quorum_team::client::evidence::wording::labels::label;
+use git_quorum_team::Bounded;
+use git_quorum_team::evidence::findings::model::AuditFinding;
+use git_quorum_team::evidence::records::checks::AuthorsPass;
+use git_quorum_team::evidence::wording::findings;
+use git_quorum_team::evidence::wording::labels::label;
 
 use crate::cli::report::document::{Block, Cell, Item, Link, Section, Severity};
 use crate::cli::texts::{defects, records};

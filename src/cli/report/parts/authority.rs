@@ -9,13 +9,13 @@ use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::{
     counted, describe_approval_rules, kind_name, with_and, with_commas,
 };
-use git_quorum_team::client::evidence::records::MaintainerList;
-use git_quorum_team::client::evidence::register::Audited;
-use git_quorum_team::client::evidence::register::model::{CharterPeriod, ListedDecision, Register};
-use git_quorum_team::client::evidence::register::panels::PanelCounts;
-use git_quorum_team::client::evidence::wording::handovers::earlier_ledger;
-use git_quorum_team::client::evidence::wording::phrases::day;
-use git_quorum_team::client::evidence::wording::rules;
+use git_quorum_team::evidence::records::MaintainerList;
+use git_quorum_team::evidence::register::Audited;
+use git_quorum_team::evidence::register::model::{CharterPeriod, ListedDecision, Register};
+use git_quorum_team::evidence::register::panels::PanelCounts;
+use git_quorum_team::evidence::wording::handovers::earlier_ledger;
+use git_quorum_team::evidence::wording::phrases::day;
+use git_quorum_team::evidence::wording::rules;
 
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::texts::machines;

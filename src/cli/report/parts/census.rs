@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_repository::quote::{Untrusted, first_few};
 use git_quorum_repository::wording::{counted, with_or};
-use git_quorum_team::client::evidence::examination::Examination;
-use git_quorum_team::client::evidence::findings::model::{AuditFinding, Basis};
-use git_quorum_team::client::evidence::records::record::Tested;
-use git_quorum_team::client::evidence::records::{
+use git_quorum_team::evidence::examination::Examination;
+use git_quorum_team::evidence::findings::model::{AuditFinding, Basis};
+use git_quorum_team::evidence::records::record::Tested;
+use git_quorum_team::evidence::records::{
     ChangeRecord, ChangeState, DoubtKind, ExceptionKind, OtherPerson,
 };
-use git_quorum_team::client::evidence::wording::phrases;
+use git_quorum_team::evidence::wording::phrases;
 
 use crate::cli::texts::records::stand_ins;
 

@@ -4,16 +4,16 @@ use std::collections::{BTreeMap, HashSet};
 
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::{counted, with_and, with_commas};
-use git_quorum_team::client::Bounded;
-use git_quorum_team::client::evidence::examination::Examination;
-use git_quorum_team::client::evidence::findings::kind::FindingKind;
-use git_quorum_team::client::evidence::findings::model::{AuditFinding, Basis};
-use git_quorum_team::client::evidence::incidents::Outcome;
-use git_quorum_team::client::evidence::records::record::Tested;
-use git_quorum_team::client::evidence::records::{ChangeRecord, DoubtKind, ExceptionKind};
-use git_quorum_team::client::evidence::register::model::{Exception, Question};
-use git_quorum_team::client::evidence::wording::labels::{change_label, label};
-use git_quorum_team::client::evidence::wording::phrases;
+use git_quorum_team::Bounded;
+use git_quorum_team::evidence::examination::Examination;
+use git_quorum_team::evidence::findings::kind::FindingKind;
+use git_quorum_team::evidence::findings::model::{AuditFinding, Basis};
+use git_quorum_team::evidence::incidents::Outcome;
+use git_quorum_team::evidence::records::record::Tested;
+use git_quorum_team::evidence::records::{ChangeRecord, DoubtKind, ExceptionKind};
+use git_quorum_team::evidence::register::model::{Exception, Question};
+use git_quorum_team::evidence::wording::labels::{change_label, label};
+use git_quorum_team::evidence::wording::phrases;
 
 use super::commits;
 use crate::cli::report::document::{Block, Cell, Link, Row, Section, Table};

@@ -4,12 +4,12 @@ use git_quorum_audit::account::CommitStatus;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::time::rfc3339;
 use git_quorum_repository::wording::{counted, with_commas};
-use git_quorum_team::client::evidence::account_view::{AccountView, ListedCommit};
-use git_quorum_team::client::evidence::examination::Examination;
-use git_quorum_team::client::evidence::findings::index::FindingIndex;
-use git_quorum_team::client::evidence::wording::labels::label;
-use git_quorum_team::client::evidence::wording::phrases::{OPEN, day};
-use git_quorum_team::client::evidence::wording::rows;
+use git_quorum_team::evidence::account_view::{AccountView, ListedCommit};
+use git_quorum_team::evidence::examination::Examination;
+use git_quorum_team::evidence::findings::index::FindingIndex;
+use git_quorum_team::evidence::wording::labels::label;
+use git_quorum_team::evidence::wording::phrases::{OPEN, day};
+use git_quorum_team::evidence::wording::rows;
 
 use crate::cli::report::document::{Block, Row, Section, Table};
 

@@ -5,10 +5,10 @@ use std::iter::once;
 
 use git_quorum_audit::provenance::Provenance;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::client::changes::reviewing::finding_state::Mark;
-use git_quorum_team::client::evidence::merges::report::{ClearanceView, ForgeReport};
-use git_quorum_team::client::evidence::records::history::Records;
-use git_quorum_team::client::evidence::register::model::{ListedDecision, Question, Register};
+use git_quorum_team::changes::reviewing::finding_state::Mark;
+use git_quorum_team::evidence::merges::report::{ClearanceView, ForgeReport};
+use git_quorum_team::evidence::records::history::Records;
+use git_quorum_team::evidence::register::model::{ListedDecision, Question, Register};
 
 use crate::cli::report::document::{Block, Decision, Decisions, Emphasis, Event, Section};
 use crate::cli::style::Text;

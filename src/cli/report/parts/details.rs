@@ -5,10 +5,10 @@ use git_quorum_core::consensus::Subject;
 use git_quorum_repository::analysis::flow::StepKind;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::{counted, with_commas};
-use git_quorum_team::client::evidence::examination::Examination;
-use git_quorum_team::client::evidence::register::model::{Counts, Delays, Register, SubjectCount};
-use git_quorum_team::client::evidence::register::table::MergeTable;
-use git_quorum_team::client::evidence::wording::phrases;
+use git_quorum_team::evidence::examination::Examination;
+use git_quorum_team::evidence::register::model::{Counts, Delays, Register, SubjectCount};
+use git_quorum_team::evidence::register::table::MergeTable;
+use git_quorum_team::evidence::wording::phrases;
 
 use super::members;
 use crate::cli::report::document::{Block, Row, Section, Table};

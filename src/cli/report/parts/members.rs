@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::wording::kind_name;
-use git_quorum_team::client::evidence::register::model::{CharterMember, CharterPeriod};
-use git_quorum_team::client::evidence::wording::phrases::day;
+use git_quorum_team::evidence::register::model::{CharterMember, CharterPeriod};
+use git_quorum_team::evidence::wording::phrases::day;
 
 use crate::cli::report::document::{Block, Row, Section, Table};
 

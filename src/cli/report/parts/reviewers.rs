@@ -1,8 +1,8 @@
 //! The measures of the reviewers.
 
 use git_quorum_repository::analysis::reviewers::Reviewer;
-use git_quorum_team::client::evidence::register::model::Register;
-use git_quorum_team::client::evidence::wording::limits::REVIEWERS_NOT_SHOWN;
+use git_quorum_team::evidence::register::model::Register;
+use git_quorum_team::evidence::wording::limits::REVIEWERS_NOT_SHOWN;
 
 use super::details::duration;
 use crate::cli::report::document::{Block, Row, Section, Table};

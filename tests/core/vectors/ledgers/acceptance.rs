@@ -1,9 +1,9 @@
 //! Section 2 of `deciding.md`, from approvals to acceptance: requirements and checks that a charter
 //! adds to the quorum.
 
-use git_quorum::charter::{Charter, Condition, Holders, Member, MemberKind};
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{CheckReport, Statement};
+use git_quorum_core::charter::{Charter, Condition, Holders, Member, MemberKind};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{CheckReport, Statement};
 use testutils::lab::{approve, charter, name, prevote, propose_touching};
 
 use super::story::{BROKEN, FIVE, FOUR, KEPT, MAIN, Named, SIX, Story, known};

@@ -1,7 +1,7 @@
 //! The upgrade to format version 5, and its approval rules: `approvals.md`, section 2.
 
-use git_quorum::charter::Charter;
-use git_quorum::id::EntryId;
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::EntryId;
 use serde_json::{Value, json};
 use testutils::lab::{
     answer, approve, ask, charter, charter_with_steps, edited, in_version_3, override_of, prevote,

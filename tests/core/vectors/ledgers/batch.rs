@@ -1,9 +1,9 @@
 //! Section 2 of `deciding.md`, "Batches": one decision for the changes of several accepted
 //! proposals.
 
-use git_quorum::charter::{Charter, Condition, Holders, MemberKind};
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::charter::{Charter, Condition, Holders, MemberKind};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement};
 use testutils::lab::{charter, name, prevote};
 
 use super::story::{BROKEN, FOUR, KEPT, MAIN, Named, Story, carrying_nothing, protecting, without};

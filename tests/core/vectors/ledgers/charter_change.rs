@@ -1,6 +1,6 @@
 //! Rule 6: the freeze, and what one charter hands down to the next.
 
-use git_quorum::id::EntryId;
+use git_quorum_core::id::EntryId;
 use testutils::lab::{approve, charter, prevote};
 
 use super::story::{

@@ -1,7 +1,7 @@
 //! Rule 7 and section 4 of `deciding.md`: what convicts a member, what a verifier reports, and that
 //! more entries only add to it.
 
-use git_quorum::id::EntryId;
+use git_quorum_core::id::EntryId;
 use testutils::lab::{approve, charter, prevote};
 
 use super::judgement::with_observer;

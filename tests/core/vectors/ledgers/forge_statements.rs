@@ -1,7 +1,7 @@
 //! When requests, tips, revocations, receipts and acknowledgements count.
 
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{RefProposal, Statement, Tip};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement, Tip};
 use serde_json::json;
 use testutils::lab::forge::{
     OTHER_ACCOUNT, START, acknowledge, commit, forge_team, in_direct_mode, late_request, on_forge,

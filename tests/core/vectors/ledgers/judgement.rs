@@ -1,9 +1,9 @@
 //! Sections 1 and 2 of `deciding.md`: what a statement knows, proposals and their slots, approvals
 //! and views.
 
-use git_quorum::charter::{Charter, Member, ProposedCharter, Removal};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{RefProposal, Statement, Verdict, Withdraw};
+use git_quorum_core::charter::{Charter, Member, ProposedCharter, Removal};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement, Verdict, Withdraw};
 use testutils::lab::{approve, charter, name, prevote, public_key, review, voter};
 
 use super::story::{

@@ -1,6 +1,6 @@
 //! Rule 4: the order of a member's own votes, its lock, and votes on separate branches.
 
-use git_quorum::id::EntryId;
+use git_quorum_core::id::EntryId;
 use testutils::lab::prevote;
 
 use super::story::{BROKEN, FOUR, KEPT, Named, Story, THREE, TWO};

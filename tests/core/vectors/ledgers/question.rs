@@ -1,8 +1,8 @@
 //! Section 2 of `deciding.md`, "Questions": members answer a question by a decision, and proposals
 //! rest on answers.
 
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{AnswerProposal, Ask, RefProposal, Statement};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{AnswerProposal, Ask, RefProposal, Statement};
 use testutils::lab::name;
 
 use super::story::{BROKEN, FOUR, KEPT, MAIN, Named, Story};

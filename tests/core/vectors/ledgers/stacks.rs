@@ -1,8 +1,8 @@
 //! Stacked proposals: `stacks.md`, sections 1 and 2.
 
-use git_quorum::charter::Charter;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement};
 use serde_json::json;
 use testutils::lab::{charter, edited, in_version_3, prevote};
 

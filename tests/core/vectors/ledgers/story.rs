@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use ed25519_dalek::Signer as _;
-use git_quorum::charter::{Charter, ProposedCharter, Removal};
-use git_quorum::consensus::{agreement_statement, pre_authentication_encoding};
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{CharterProposal, Precommit, RefProposal, Round, Statement};
+use git_quorum_core::charter::{Charter, ProposedCharter, Removal};
+use git_quorum_core::consensus::{agreement_statement, pre_authentication_encoding};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{CharterProposal, Precommit, RefProposal, Round, Statement};
 use serde_json::{Value, json};
 use testutils::lab::{Lab, approve, charter, name, prevote, public_key, signing_key};
 use testutils::ledger_form::{LedgerVector, expected};

@@ -1,8 +1,8 @@
 //! The rules of version 2 that give verdicts on statements.
 
-use git_quorum::charter::{Charter, ProposedCharter};
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::charter::{Charter, ProposedCharter};
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{RefProposal, Statement};
 use serde_json::json;
 use testutils::lab::{
     answer, approve, ask, asking_for_answer, charter, charter_with_steps, comment_on, edited, name,

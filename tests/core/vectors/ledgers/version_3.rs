@@ -1,8 +1,8 @@
 //! The rules of format version 3 that give verdicts on statements.
 
-use git_quorum::charter::Charter;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement, Verdict};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement, Verdict};
 use serde_json::json;
 use testutils::lab::{
     UNKNOWN_VERSION, approve, charter, charter_with_steps, edited, guarded_by, in_version_3,

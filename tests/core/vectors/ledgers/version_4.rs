@@ -1,9 +1,9 @@
 //! The rules of format version 4 for charters, forge proposals and their authors.
 
-use git_quorum::charter::Charter;
-use git_quorum::consensus::AGREEMENT_TYPE;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::AGREEMENT_TYPE;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{RefProposal, Statement};
 use serde_json::{Value, json};
 use testutils::lab::forge::{
     BOBS_ACCOUNT, OTHER_ACCOUNT, START, forge_team, in_direct_mode, in_version_4, late_request,

@@ -1,9 +1,9 @@
 //! Section 3 of `deciding.md` up to rule 3, and rule 5a: who votes on what, what a vote needs, and
 //! what votes decide.
 
-use git_quorum::charter::Charter;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Precommit, Statement};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Precommit, Statement};
 use testutils::lab::{approve, charter, prevote};
 
 use super::judgement::with_observer;

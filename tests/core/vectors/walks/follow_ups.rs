@@ -1,7 +1,7 @@
 //! Walks in which the forge makes another tree than the cleared one.
 
-use git_quorum::id::Oid;
-use git_quorum::ledger::{Receipt, Statement};
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{Receipt, Statement};
 use testutils::forge_lab::{ForgeLab, LIAR, LINES, OWNER, PROPOSER, pull_request, veto};
 use testutils::lab::approve;
 

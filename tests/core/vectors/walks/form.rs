@@ -1,7 +1,7 @@
 //! The file of a walk vector, as `ledger-spec/vectors/README.md` describes it.
 
-use git_quorum::id::Oid;
-use git_quorum::ledger::Receipt;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Receipt;
 use serde_json::{Map, Value, json};
 use testutils::forge_lab::git_objects::{GitObject, GitObjects};
 use testutils::forge_lab::main_branch;

@@ -1,7 +1,7 @@
 //! Walks with squashes, merge commits and rebases, and with tips and receipts that do not fit.
 
-use git_quorum::id::{Digest, ObjectFormat, Oid};
-use git_quorum::ledger::Receipt;
+use git_quorum_core::id::{Digest, ObjectFormat, Oid};
+use git_quorum_core::ledger::Receipt;
 use serde_json::json;
 use testutils::forge_lab::{ForgeLab, HONEST, LIAR, Request, VOTERS, team, tip};
 use testutils::lab::{approve, edited};

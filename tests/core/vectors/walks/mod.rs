@@ -11,8 +11,8 @@ mod rewrites;
 
 use std::collections::BTreeMap;
 
-use git_quorum::id::Oid;
-use git_quorum::ledger::Receipt;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Receipt;
 use serde_json::{Value, json};
 use testutils::forge_lab::{ForgeLab, git_objects::Edits};
 use testutils::lab::Lab;

@@ -1,7 +1,7 @@
 //! Walks in which a proposal does not match its objects, or objects are odd, missing or damaged.
 
-use git_quorum::id::{Digest, Oid};
-use git_quorum::ledger::{Receipt, Statement};
+use git_quorum_core::id::{Digest, Oid};
+use git_quorum_core::ledger::{Receipt, Statement};
 use testutils::forge_lab::{ForgeLab, PROPOSER, Request, pull_request};
 
 use super::Is::{Backed, Checked, Intermediate, OpenGap};

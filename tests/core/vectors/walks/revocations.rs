@@ -1,6 +1,6 @@
 //! Walks with revocations, vetoes and reverts.
 
-use git_quorum::id::ObjectFormat;
+use git_quorum_core::id::ObjectFormat;
 use testutils::forge_lab::{
     ForgeLab, HONEST, LIAR, OWNER, Request, VOTERS, revocation, team, tip, veto,
 };

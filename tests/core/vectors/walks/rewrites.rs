@@ -1,6 +1,6 @@
 //! Walks with force-pushes, starting points and successors.
 
-use git_quorum::ledger::Receipt;
+use git_quorum_core::ledger::Receipt;
 use testutils::forge_lab::{ForgeLab, HONEST, LIAR, OWNER, acknowledge, tip, veto};
 
 use super::Is::{Checked, CoveredGap, OpenGap};

@@ -1,6 +1,6 @@
 //! A new key is the same person (`ledger-spec/duties.md`, "The last word").
 
-use git_quorum::id::EntryId;
+use git_quorum_core::id::EntryId;
 use serde_json::json;
 use testutils::fixtures::box_team::{BoxTeam, entry};
 use testutils::lab::{approve, name};

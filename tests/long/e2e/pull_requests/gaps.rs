@@ -1,6 +1,6 @@
 //! Commits that reach the branch without a clearance.
 
-use git_quorum::ledger::Acknowledge;
+use git_quorum_core::ledger::Acknowledge;
 use serde_json::{Value, json};
 use testutils::forge_desk::ForgeDesk;
 use testutils::lab::forge;

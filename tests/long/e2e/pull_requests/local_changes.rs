@@ -1,6 +1,6 @@
 //! A member's own changes, for which a panel opens the pull request.
 
-use git_quorum::id::EntryId;
+use git_quorum_core::id::EntryId;
 use serde_json::{Value, json};
 use testutils::forge_desk::{ForgeDesk, VOTER};
 
@@ -22,7 +22,7 @@ fn said(desk: &ForgeDesk, status: i32) -> String {
 }
 
 /// Proposes the branch, and takes its change to a clearance.
-fn cleared(desk: &ForgeDesk) -> (EntryId, git_quorum::id::Oid) {
+fn cleared(desk: &ForgeDesk) -> (EntryId, git_quorum_core::id::Oid) {
     let id = pending(desk);
     desk.approve(id);
     let head = desk.open_for(id, 17);

@@ -1,6 +1,6 @@
 //! Pull requests that a panel proposes.
 
-use git_quorum::ledger::{PullRequest, Receipt};
+use git_quorum_core::ledger::{PullRequest, Receipt};
 use serde_json::{Value, json};
 use testutils::fixtures::dashboard::client::text;
 use testutils::fixtures::dashboard::dashboard;

@@ -1,6 +1,6 @@
 //! The date of one commit stops nobody (`ledger-spec/duties.md`, "Dates").
 
-use git_quorum::ledger::{Prevote, Round, Statement};
+use git_quorum_core::ledger::{Prevote, Round, Statement};
 use testutils::world::{Seat, Team, id};
 
 use super::FOUR;

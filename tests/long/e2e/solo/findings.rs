@@ -22,7 +22,7 @@ case $prompt in *"Findings to judge"*) findings=; esac
 
 /// Returns the line that dismisses a finding of `a`.
 fn dismissal_of(finding: &str) -> String {
-    let digest = git_quorum::id::Digest::of(format!("a\n{finding}").as_bytes());
+    let digest = git_quorum_core::id::Digest::of(format!("a\n{finding}").as_bytes());
     format!("dismiss {:.8}", digest.to_string())
 }
 

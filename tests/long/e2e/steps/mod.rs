@@ -6,7 +6,7 @@
 use std::process::Command;
 use std::sync::LazyLock;
 
-use git_quorum::client::NextStep;
+use git_quorum_team::NextStep;
 use testutils::fixtures::solo::REVIEWER;
 use testutils::needs::present;
 use testutils::world::World;

@@ -1,8 +1,8 @@
 //! What readers make of a ledger that four machines sign. The first one is the liar.
 
-use git_quorum::charter::{Charter, Member};
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{CheckReport, Comment, Review, Statement, Verdict};
+use git_quorum_core::charter::{Charter, Member};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{CheckReport, Comment, Review, Statement, Verdict};
 use serde_json::{Value, json};
 use testutils::fixtures::dashboard::dashboard;
 use testutils::fixtures::evidence::merges::scene::{Scene, report};

@@ -3,7 +3,7 @@
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use git_quorum::ledger::LedgerRefs;
+use git_quorum_core::ledger::LedgerRefs;
 use serde_json::json;
 use testutils::fixtures::evidence::merges::scene::{
     Scene, add_four_gaps, column, failing, passing, report,

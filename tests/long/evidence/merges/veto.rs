@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use git_quorum::id::Oid;
-use git_quorum::ledger::Verdict;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::Verdict;
 use testutils::fixtures::evidence::merges::scene::{Scene, column, failing, passing};
 use testutils::forge_lab::OWNER;
 use testutils::lab::name;

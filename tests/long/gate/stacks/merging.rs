@@ -1,7 +1,7 @@
 //! Which renewals and batches of stacked changes match their objects.
 
-use git_quorum::lines::FILE_BYTES;
-use git_quorum::store::fitting_parts;
+use git_quorum_core::lines::FILE_BYTES;
+use git_quorum_repository::store::fitting_parts;
 
 use super::*;
 

@@ -5,10 +5,10 @@ mod evidence;
 mod merging;
 mod refs;
 
-use git_quorum::charter::Charter;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement};
-use git_quorum::store::{Carrier, Fit, check_binding};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement};
+use git_quorum_repository::store::{Carrier, Fit, check_binding};
 use serde_json::json;
 use testutils::forgery::merge_like;
 use testutils::lab::{charter_with_steps, edited, in_version_3, pass_tests};

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum::charter::Charter;
-use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{CheckReport, RefProposal, Statement};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::ledger::{CheckReport, RefProposal, Statement};
 use serde_json::{Value, json};
 use testutils::lab::{self, approve, edited, override_of};
 

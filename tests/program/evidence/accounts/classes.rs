@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::id::{EntryId, Oid};
+use git_quorum_core::id::{EntryId, Oid};
 
 use super::ledger::Ledger;
 

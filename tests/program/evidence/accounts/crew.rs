@@ -1,8 +1,8 @@
 //! A project of four agents that vote, and of people who approve.
 
-use git_quorum::charter::Charter;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Comment, Statement};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Statement};
 use serde_json::{Value, json};
 use testutils::lab::{self, approve};
 

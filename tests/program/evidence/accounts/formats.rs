@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum::id::{EntryId, Oid};
+use git_quorum_core::id::{EntryId, Oid};
 use serde_json::{Value, json};
 use testutils::lab::{approve, override_of, withdraw};
 use testutils::rng::{Rng, cases};

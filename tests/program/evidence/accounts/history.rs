@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement, Verdict};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement, Verdict};
 use testutils::lab::{review, withdraw};
 use testutils::rng::Rng;
 

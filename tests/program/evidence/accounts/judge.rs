@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use git_quorum::client::Outcome;
-use git_quorum::id::Oid;
 use git_quorum::{Context, Session, Why, why_with_records};
+use git_quorum_core::id::Oid;
+use git_quorum_team::Outcome;
 use serde_json::{Value, json};
 use testutils::world::World;
 

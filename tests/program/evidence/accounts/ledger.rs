@@ -5,10 +5,10 @@ use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 
-use git_quorum::charter::{Charter, MemberName, ProposedCharter};
-use git_quorum::consensus::Subject;
-use git_quorum::id::{Digest, EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{
+use git_quorum_core::charter::{Charter, MemberName, ProposedCharter};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{Digest, EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{
     CharterProposal, Comment, GenesisPayload, RefProposal, Statement, Succession,
 };
 use serde_json::{Value, json};

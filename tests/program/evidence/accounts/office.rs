@@ -1,8 +1,8 @@
 //! A team of two approvers whose rules ask every change for a second person and for tests.
 
-use git_quorum::charter::Charter;
-use git_quorum::id::{EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{GenesisPayload, RefProposal, Succession};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{GenesisPayload, RefProposal, Succession};
 use serde_json::{Value, json};
 use testutils::lab::{self, Lab, NONCE, approve};
 

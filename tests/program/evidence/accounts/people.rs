@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::audit::attestation::highest_level;
-use git_quorum::id::EntryId;
-use git_quorum::ledger::Verdict;
+use git_quorum_audit::attestation::highest_level;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use serde_json::{Value, json};
 use testutils::lab::{approve, review};
 use testutils::rng::{Rng, cases};

@@ -1,7 +1,7 @@
 //! What the report of a period lists (`ledger-spec/accounts.md`, section 4, "Periods").
 
-use git_quorum::charter::Charter;
-use git_quorum::client::{parse_date, rfc3339};
+use git_quorum_core::charter::Charter;
+use git_quorum_team::{parse_date, rfc3339};
 
 use super::borderline::with_tests;
 use super::ledger::MAIN;

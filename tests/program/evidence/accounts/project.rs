@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::process::Output;
 use std::sync::Arc;
 
-use git_quorum::charter::Charter;
-use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{Statement, Verdict};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{Statement, Verdict};
 use serde_json::Value;
 use testutils::lab::review;
 use testutils::world::World;

@@ -1,8 +1,8 @@
 //! Who counts as the second person of a change or a charter, and who is responsible for a rejection
 //! (`ledger-spec/records.md`, sections 6 to 10, and `accounts.md`, section 8).
 
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Statement, Verdict};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Statement, Verdict};
 use serde_json::{Value, json};
 use testutils::lab::{self, approve, override_of, prevote, review, withdraw};
 

@@ -1,6 +1,6 @@
 //! A report says nothing false about tags, blobs, deletions and witnesses, and hides no rejection.
 
-use git_quorum::ledger::RefProposal;
+use git_quorum_core::ledger::RefProposal;
 use serde_json::json;
 use testutils::lab::edited;
 

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use git_quorum::audit::certificate::{Certificate, check};
-use git_quorum::audit::dsse::Envelope;
+use git_quorum_audit::certificate::{Certificate, check};
+use git_quorum_audit::dsse::Envelope;
 use serde_json::{Value, json};
 use testutils::fixtures::evidence::merges::scene::{Scene, column, failing};
 use testutils::forge_lab::{OWNER, acknowledge};

@@ -1,8 +1,8 @@
 //! A new ledger takes over a branch that a forge merges.
 
-use git_quorum::charter::Charter;
-use git_quorum::id::Oid;
-use git_quorum::ledger::{GenesisPayload, LastDecision, Succession};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::id::Oid;
+use git_quorum_core::ledger::{GenesisPayload, LastDecision, Succession};
 use testutils::fixtures::evidence::merges::scene::Scene;
 use testutils::forge_lab::{OWNER, files, git_objects, main_branch, team, veto};
 use testutils::lab::{Lab, NONCE, name};

@@ -7,10 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use git_quorum::charter::ProposedCharter;
-use git_quorum::consensus::{Draft, Due, DueVote, Patience, Slot, Tally, Timer, parents_for};
-use git_quorum::id::{EntryId, ObjectFormat};
-use git_quorum::ledger::{
+use git_quorum_core::charter::ProposedCharter;
+use git_quorum_core::consensus::{Draft, Due, DueVote, Patience, Slot, Tally, Timer, parents_for};
+use git_quorum_core::id::{EntryId, ObjectFormat};
+use git_quorum_core::ledger::{
     CharterProposal, Comment, Override, Overrule, RefProposal, Statement, Verdict, Withdraw,
 };
 use testutils::lab::{self, approve, name};

@@ -1,8 +1,8 @@
 //! Liars that never stop: they do the same in every round, and object again after each overruling.
 //! A search of few moves cannot show that such a liar loses in the end.
 
-use git_quorum::ledger::Verdict;
-use git_quorum::mutation::Mutation;
+use git_quorum_core::ledger::Verdict;
+use git_quorum_core::mutation::Mutation;
 
 use super::game::{Act, Game, Move, Scene, Step, Way};
 use super::promises::{Broken, ENDS};

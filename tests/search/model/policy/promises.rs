@@ -4,8 +4,8 @@
 //! They are weaker than the rules on purpose. Between "must not be decided" and "must be decided"
 //! lie cases about which they say nothing.
 
-use git_quorum::consensus::Tally;
-use git_quorum::ledger::Verdict;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::ledger::Verdict;
 
 use super::game::{Act, Game, Said};
 

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum::ledger::Verdict::{self, Abstain, Approve, Reject};
-use git_quorum::mutation::Mutation;
+use git_quorum_core::ledger::Verdict::{self, Abstain, Approve, Reject};
+use git_quorum_core::mutation::Mutation;
 use testutils::rng::{Rng, cases};
 
 use super::game::{Act, Game, Move, Scene, Way};

@@ -1,6 +1,8 @@
 //! The members of a game, and their charter.
 
-use git_quorum::charter::{Charter, Condition, Holders, Member, MemberKind, Policy, Threshold};
+use git_quorum_core::charter::{
+    Charter, Condition, Holders, Member, MemberKind, Policy, Threshold,
+};
 use testutils::lab::{self, name};
 
 use crate::model::table::NAMES;

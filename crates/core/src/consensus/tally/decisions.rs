@@ -88,7 +88,6 @@ impl Tally {
     }
 
     /// Returns the entries with a valid prevote for a proposal, in any round and under any charter.
-    #[doc(hidden)]
     pub fn prevoting(&self, proposal: EntryId) -> Vec<EntryIndex> {
         let slot = self.proposal(proposal).map(|it| &it.slot);
         let Some(ballots) = slot.and_then(|it| self.ballots.get(it)) else {

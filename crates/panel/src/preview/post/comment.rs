@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::changes::reviewing::findings::Finding;
-use git_quorum_team::client::reviewer_answer::is_cut;
-use git_quorum_team::client::{Error, NextStep};
+use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::reviewer_answer::is_cut;
+use git_quorum_team::{Error, NextStep};
 
 use crate::preview::view::{Fate, Opinion, PreviewedChange, PreviewedReview};
 use crate::service::forge::requests::layout::{self, LIST_BYTES, PROBLEM_BYTES, Reported};

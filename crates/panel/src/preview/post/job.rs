@@ -10,8 +10,8 @@ use git_quorum_forge::{Address, Kind, Request, RequestState, Token};
 use git_quorum_repository::quote;
 use git_quorum_repository::reader::read_bytes;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::{Code, Error, Result};
 use git_quorum_team::host::Host;
+use git_quorum_team::{Code, Error, Result};
 use serde::Deserialize;
 
 /// The largest event that GitHub sends, in bytes.

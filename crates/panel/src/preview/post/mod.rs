@@ -11,8 +11,8 @@ use git_quorum_forge::{
     Account, Error as ApiError, Forge, Network, Post, PostKind, Request, connect_through,
 };
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::{Code, Error, Result};
 use git_quorum_team::host::Host;
+use git_quorum_team::{Code, Error, Result};
 
 use super::reviewers::name_in;
 use super::selection::Selection;

@@ -1,6 +1,6 @@
 //! The provider in the user's settings of Claude Code, which `--restricted` ignores.
 
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use git_quorum_team::host::Host;
 use serde_json::{Map, Value, json};
 

@@ -1,6 +1,6 @@
 //! The provider in the user's settings of Codex, which `--ignore-user-config` ignores.
 
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use git_quorum_team::host::Host;
 use toml_edit::{DocumentMut, InlineTable, Value};
 

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use git_quorum_repository::quote;
-use git_quorum_team::client::{Code, Error, Result};
 use git_quorum_team::host::Host;
+use git_quorum_team::{Code, Error, Result};
 use regex_lite::Regex;
 
 use super::route::{directory, read};

@@ -13,7 +13,7 @@ mod tests;
 
 use std::path::PathBuf;
 
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use git_quorum_team::host::Host;
 
 use crate::reviewer::settings::ReviewerSettings;

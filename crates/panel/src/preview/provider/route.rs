@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_repository::quote;
 use git_quorum_repository::reader::{read_bytes, to_text_lossy};
-use git_quorum_team::client::{Code, Error, Result};
 use git_quorum_team::host::Host;
+use git_quorum_team::{Code, Error, Result};
 
 /// The largest settings file, in bytes.
 const FILE_BYTES: usize = 8 << 20;

@@ -15,8 +15,8 @@ use git_quorum_core::ledger::{LaneRef, LedgerRefs};
 use git_quorum_gate::clone::POLL_HEADER;
 use git_quorum_gate::pkt_line;
 use git_quorum_repository::repo::{Environment, GitService, HttpCall};
-use git_quorum_team::client::changes::landing::conflict_queue::QUEUE_HEADER;
-use git_quorum_team::client::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADER};
+use git_quorum_team::changes::landing::conflict_queue::QUEUE_HEADER;
+use git_quorum_team::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADER};
 
 use crate::http::{Request, Response};
 use crate::service::panel::{Wake, Waker, Wakers};

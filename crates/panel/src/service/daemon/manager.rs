@@ -9,10 +9,10 @@ use git_quorum_team::background::process::{
     Daemon, START_TIME, passed_variables, response_time, silent_command, spawn_detached, wait_for,
 };
 use git_quorum_team::background::{Manager, Registration, Unit, lock};
-use git_quorum_team::client::excerpt::{REASON, start_of};
-use git_quorum_team::client::file::{create_private_directory, directory_of};
-use git_quorum_team::client::{Code, Error, Note, Result};
+use git_quorum_team::excerpt::{REASON, start_of};
+use git_quorum_team::file::{create_private_directory, directory_of};
 use git_quorum_team::host::Host;
+use git_quorum_team::{Code, Error, Note, Result};
 
 use crate::http::{Token, is_silent};
 use crate::service::state::home::{Address, Home};

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use git_quorum_team::background::lock::acquire;
-use git_quorum_team::client::file::create_private_directory;
-use git_quorum_team::client::{Code, Context, Error, NextStep, Result};
+use git_quorum_team::file::create_private_directory;
+use git_quorum_team::{Code, Context, Error, NextStep, Result};
 use rustix::process::{Resource, getrlimit, setrlimit};
 
 use super::git_server;

@@ -15,8 +15,8 @@ use std::time::{Duration, Instant};
 use git_quorum_core::id::Digest;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::lazily_despite_damage;
-use git_quorum_team::client::file::{directory_of, json_line};
-use git_quorum_team::client::{Context, Error, Result, Session, WriteOptions};
+use git_quorum_team::file::{directory_of, json_line};
+use git_quorum_team::{Context, Error, Result, Session, WriteOptions};
 
 use crate::service::forge::{DryPush, MirrorState, Standby};
 use crate::service::panel::opening::{fetched_session, open_clone};

@@ -4,13 +4,13 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, NumberedLine};
-use git_quorum_team::client::Session;
-use git_quorum_team::client::changes::reviewing::change_view::ChangeView;
-use git_quorum_team::client::changes::reviewing::cited_lines::SOURCE_CHARS;
-use git_quorum_team::client::changes::reviewing::earlier_rejections::Link;
-use git_quorum_team::client::changes::reviewing::findings::Finding;
-use git_quorum_team::client::changes::reviewing::remark::Remark;
-use git_quorum_team::client::excerpt::start_of;
+use git_quorum_team::Session;
+use git_quorum_team::changes::reviewing::change_view::ChangeView;
+use git_quorum_team::changes::reviewing::cited_lines::SOURCE_CHARS;
+use git_quorum_team::changes::reviewing::earlier_rejections::Link;
+use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::reviewing::remark::Remark;
+use git_quorum_team::excerpt::start_of;
 
 /// A remark, or a finding in the text of a review.
 pub struct Annotation {

@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_team::client::changes::attention::Need;
-use git_quorum_team::client::changes::forge::branches::ForgeBranchView;
-use git_quorum_team::client::changes::forge::roster::MachineRoster;
-use git_quorum_team::client::changes::state::dormant::Dormant;
-use git_quorum_team::client::changes::state::pending::{Knowledge, Waits};
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::changes::state::status::Duty;
-use git_quorum_team::client::design::is_design_decision;
-use git_quorum_team::client::evidence::fault_view::{FaultView, first_faults};
-use git_quorum_team::client::{Bounded, NextStep, Note, Result};
+use git_quorum_team::changes::attention::Need;
+use git_quorum_team::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::changes::forge::roster::MachineRoster;
+use git_quorum_team::changes::state::dormant::Dormant;
+use git_quorum_team::changes::state::pending::{Knowledge, Waits};
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::status::Duty;
+use git_quorum_team::design::is_design_decision;
+use git_quorum_team::evidence::fault_view::{FaultView, first_faults};
+use git_quorum_team::{Bounded, NextStep, Note, Result};
 
 use super::Reader;
 use super::progress::Progress;

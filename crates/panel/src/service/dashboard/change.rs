@@ -5,20 +5,20 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::ObjectKind;
-use git_quorum_team::client::changes::attention::{Need, need_of_change, owner_of};
-use git_quorum_team::client::changes::reviewing::change_view::{
+use git_quorum_team::changes::attention::{Need, need_of_change, owner_of};
+use git_quorum_team::changes::reviewing::change_view::{
     self, ChangeView, Extent, PatchView, change_view,
 };
-use git_quorum_team::client::changes::reviewing::finding_likeness::latest_forms;
-use git_quorum_team::client::changes::reviewing::finding_state::{TrackedFinding, findings_of};
-use git_quorum_team::client::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::client::changes::reviewing::shown_commits::{LastRead, last_read};
-use git_quorum_team::client::changes::reviewing::since::since_up_to;
-use git_quorum_team::client::changes::reviewing::unchanged_levels::levels_of_stack;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::changes::state::versions::replaced_changes;
-use git_quorum_team::client::evidence::facts::{ProposalFacts, proposal_facts};
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::changes::reviewing::finding_likeness::latest_forms;
+use git_quorum_team::changes::reviewing::finding_state::{TrackedFinding, findings_of};
+use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
+use git_quorum_team::changes::reviewing::shown_commits::{LastRead, last_read};
+use git_quorum_team::changes::reviewing::since::since_up_to;
+use git_quorum_team::changes::reviewing::unchanged_levels::levels_of_stack;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::versions::replaced_changes;
+use git_quorum_team::evidence::facts::{ProposalFacts, proposal_facts};
+use git_quorum_team::{Error, Result};
 
 use super::Reader;
 use super::annotations::{Annotation, annotations};

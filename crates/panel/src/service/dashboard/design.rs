@@ -1,8 +1,8 @@
 //! The design decisions of a ledger.
 
-use git_quorum_team::client::Bounded;
-use git_quorum_team::client::design::Design;
-use git_quorum_team::client::questions::design_list::DesignDecisionView;
+use git_quorum_team::Bounded;
+use git_quorum_team::design::Design;
+use git_quorum_team::questions::design_list::DesignDecisionView;
 
 use super::Reader;
 

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::changes::checks::test_result::{TestResult, TestedAs, test_results};
-use git_quorum_team::client::changes::forge::relayed::RelayedAct;
-use git_quorum_team::client::changes::landing::conflict_queue::QueuePlace;
-use git_quorum_team::client::changes::proposing::branch_claim::claimed_branch;
-use git_quorum_team::client::changes::reviewing::findings::SignedFinding;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
+use git_quorum_team::Result;
+use git_quorum_team::changes::checks::test_result::{TestResult, TestedAs, test_results};
+use git_quorum_team::changes::forge::relayed::RelayedAct;
+use git_quorum_team::changes::landing::conflict_queue::QueuePlace;
+use git_quorum_team::changes::proposing::branch_claim::claimed_branch;
+use git_quorum_team::changes::reviewing::findings::SignedFinding;
+use git_quorum_team::changes::state::proposal::ProposalView;
 
 use super::Reader;
 

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::changes::attention::Need;
-use git_quorum_team::client::changes::attention::takeover;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::{Clock, Context, Result, Session};
+use git_quorum_team::changes::attention::Need;
+use git_quorum_team::changes::attention::takeover;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::{Clock, Context, Result, Session};
 
 use crate::service::health::PanelHealth;
 use crate::service::state::RunningJob;

@@ -2,8 +2,8 @@
 
 use git_quorum_core::ledger::LedgerRefs;
 use git_quorum_repository::store::LedgerStamps;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::session::usual_remote;
+use git_quorum_team::Result;
+use git_quorum_team::session::usual_remote;
 
 use super::Reader;
 

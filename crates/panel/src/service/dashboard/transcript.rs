@@ -6,11 +6,11 @@ use std::path::PathBuf;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::changes::checks::test_result::test_results;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::evidence::facts::proposal_facts;
-use git_quorum_team::client::runtime::jobs::Logs;
-use git_quorum_team::client::{Code, Error, NextStep, Result};
+use git_quorum_team::changes::checks::test_result::test_results;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::evidence::facts::proposal_facts;
+use git_quorum_team::runtime::jobs::Logs;
+use git_quorum_team::{Code, Error, NextStep, Result};
 
 use super::Reader;
 use crate::reviewer::prompt::review_key;

@@ -2,9 +2,9 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::changes::attention::{NeedKind, needs_in_ledger};
-use git_quorum_team::client::changes::state::next::{TaskKind, next};
-use git_quorum_team::client::{Bypass, Result, Session};
+use git_quorum_team::changes::attention::{NeedKind, needs_in_ledger};
+use git_quorum_team::changes::state::next::{TaskKind, next};
+use git_quorum_team::{Bypass, Result, Session};
 
 use super::Reader;
 use super::progress::Progress;

@@ -1,7 +1,7 @@
 //! Maps the failures of a forge's API to our codes.
 
 use git_quorum_forge::Error as ApiError;
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 
 /// Returns the code for a call of the API that has failed.
 pub(crate) fn code_of_api_error(error: &ApiError) -> Code {

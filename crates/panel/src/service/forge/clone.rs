@@ -7,11 +7,11 @@ use git_quorum_core::consensus::Period;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::RefProposal;
 use git_quorum_repository::store::{ForgeDraft, request_proposal};
-use git_quorum_team::client::logs::{MaskedLog, store_log};
-use git_quorum_team::client::runtime::events::{Event, EventKind};
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::session::ref_choice::choose_ref;
-use git_quorum_team::client::{Context, NextStep, Result, WriteOptions};
+use git_quorum_team::logs::{MaskedLog, store_log};
+use git_quorum_team::runtime::events::{Event, EventKind};
+use git_quorum_team::session::Session;
+use git_quorum_team::session::ref_choice::choose_ref;
+use git_quorum_team::{Context, NextStep, Result, WriteOptions};
 
 use super::condition::MirrorCondition;
 use super::connection::Commits;

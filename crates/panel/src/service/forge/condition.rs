@@ -4,7 +4,7 @@ use std::mem::discriminant;
 
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::{FileObstacle, RepoError};
-use git_quorum_team::client::{Code, Error};
+use git_quorum_team::{Code, Error};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

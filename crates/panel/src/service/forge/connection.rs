@@ -8,7 +8,7 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
 use git_quorum_forge::Forge;
 use git_quorum_repository::repo::{Objects, RefPush, RepoError};
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::condition::ForgeResult;
 use super::intake::Findings;

@@ -9,7 +9,7 @@ use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_forge::Kind;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 
 use super::condition::MirrorCondition;
 use super::direct::mirror::{Mirror, MirrorClone};

@@ -8,7 +8,7 @@ use git_quorum_gate::settings::LEDGER_KEY;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{RefEdit, Repo};
 use git_quorum_repository::store::{Trust, load};
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 
 /// Sets a forge branch of the gated repository at `copy` to `value`, a commit that `clone` has
 /// fetched from the forge. The branch may be absent, and may move backwards.

@@ -14,8 +14,8 @@ use git_quorum_core::ledger::{
 use git_quorum_repository::repo::testing::Sandbox;
 use git_quorum_repository::repo::{RefEdit, Repo};
 use git_quorum_repository::store::{exchange, lane_of, push_kept};
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Code, Context, Result, WriteOptions};
+use git_quorum_team::session::Session;
+use git_quorum_team::{Code, Context, Result, WriteOptions};
 use serde_json::json;
 
 use super::clone::{CloneState, OpenClone};

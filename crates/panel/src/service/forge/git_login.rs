@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use git_quorum_forge::{self as api, Address, Installation, Kind};
 use git_quorum_repository::repo::{Login, Repo, TransportError};
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::{Error, Result};
 use zeroize::Zeroizing;
 
 use super::api_error::code_of_api_error;

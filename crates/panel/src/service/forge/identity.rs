@@ -9,7 +9,7 @@ use git_quorum_forge::{self as api, Address, App, Forge, Network, Token};
 use git_quorum_repository::quote;
 use git_quorum_repository::reader::{ReadError, read_text};
 use git_quorum_repository::repo::Environment;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 use zeroize::Zeroizing;
 
 /// No token has a space.

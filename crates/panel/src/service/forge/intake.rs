@@ -13,9 +13,9 @@ use git_quorum_core::ledger::{EntryIndex, LaneRef};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::RefPush;
 use git_quorum_repository::store::{is_genesis_name, keeper_of, lane_of};
-use git_quorum_team::client::Result;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::session::published::{Geneses, LEDGERS_NAMED};
+use git_quorum_team::Result;
+use git_quorum_team::session::Session;
+use git_quorum_team::session::published::{Geneses, LEDGERS_NAMED};
 
 use super::lacking::{GateView, RefGroup, commit_of, is_undecided, linked};
 use super::publication::{ever_had_forge_branch, is_for_machines, present_refs};

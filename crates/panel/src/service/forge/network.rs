@@ -10,8 +10,8 @@ use git_quorum_core::id::Oid;
 use git_quorum_forge::Forge;
 use git_quorum_repository::repo::{RefPush, Repo};
 use git_quorum_repository::store::lazily_despite_damage;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Context, Error, Result};
+use git_quorum_team::session::Session;
+use git_quorum_team::{Context, Error, Result};
 
 use super::condition::ForgeResult;
 use super::connection::{Commits, Connection, Listing};

@@ -8,12 +8,12 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::LaneRef;
 use git_quorum_repository::repo::RefPush;
 use git_quorum_repository::store::{Loaded, picked_versions};
-use git_quorum_team::client::Result;
-use git_quorum_team::client::changes::attention::{need_of_change, owner_of};
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::session::machines::Machine;
-use git_quorum_team::client::session::published::{Geneses, landed_ref};
-use git_quorum_team::client::session::{Session, usual_remote};
+use git_quorum_team::Result;
+use git_quorum_team::changes::attention::{need_of_change, owner_of};
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::session::machines::Machine;
+use git_quorum_team::session::published::{Geneses, landed_ref};
+use git_quorum_team::session::{Session, usual_remote};
 
 use super::lacking::{commit_of, is_undecided};
 

@@ -10,8 +10,8 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_repository::backoff::time_left;
 use git_quorum_repository::store::charter_in_force;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::session::machines::Machine;
+use git_quorum_team::Result;
+use git_quorum_team::session::machines::Machine;
 
 use super::connection::{Connection, Listing};
 use super::intake::Findings;

@@ -9,7 +9,7 @@ use git_quorum_repository::repo::{
     Expect, GitError, PushReport, PushStatus, RefPush, Repo, RepoError, TransportError,
     remote_label,
 };
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 
 use super::condition::{ForgeResult, MirrorCondition};
 use super::git_login::{GitLogin, Transfer};

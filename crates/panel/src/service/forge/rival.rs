@@ -7,7 +7,7 @@ use git_quorum_core::charter::{MemberName, PublicKey};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Dag;
 use git_quorum_repository::store::Loaded;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use crate::service::state::Rival;
 

@@ -9,10 +9,10 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::runtime::events::Event;
-use git_quorum_team::client::runtime::jobs::Alarm;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Error, NextStep, Result, choose_remote};
+use git_quorum_team::runtime::events::Event;
+use git_quorum_team::runtime::jobs::Alarm;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Error, NextStep, Result, choose_remote};
 
 use super::clone::{CloneState, OpenClone};
 use super::driver::{Driver, Step};

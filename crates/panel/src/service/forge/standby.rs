@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use git_quorum_team::client::{Context, Result, Session, choose_remote};
+use git_quorum_team::{Context, Result, Session, choose_remote};
 
 use super::condition::MirrorCondition;
 use super::connection::Connection as _;

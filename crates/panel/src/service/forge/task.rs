@@ -3,7 +3,7 @@
 //! A task changes no state of the panel. So nobody waits for it, and one that ends late does no harm.
 
 use git_quorum_repository::repo::RefPush;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::condition::ForgeResult;
 use super::connection::Connection;

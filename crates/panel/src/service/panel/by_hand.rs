@@ -7,17 +7,17 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_team::client::changes::reviewing::response::ProposalAnswer;
-use git_quorum_team::client::changes::reviewing::review::review;
-use git_quorum_team::client::changes::reviewing::withdrawn::check_not_withdrawn;
-use git_quorum_team::client::changes::state::stopped::kind_for_person;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{
-    Answer, Code, Context, Error, NextStep, Result, WriteOptions, Writer, parse_name,
-};
+use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::changes::reviewing::review::review;
+use git_quorum_team::changes::reviewing::withdrawn::check_not_withdrawn;
+use git_quorum_team::changes::state::stopped::kind_for_person;
 use git_quorum_team::host::Host;
 use git_quorum_team::host::network::NETWORK;
 use git_quorum_team::host::toolchains::manager_roots;
+use git_quorum_team::session::Session;
+use git_quorum_team::{
+    Answer, Code, Context, Error, NextStep, Result, WriteOptions, Writer, parse_name,
+};
 
 use super::planner::History;
 use super::repetition::fingerprint;

@@ -8,7 +8,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::{Scratch, remove_all};
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::{Error, Result};
 
 /// The caches of a panel, one for each check. Clones share them.
 #[derive(Debug, Clone)]

@@ -6,8 +6,8 @@ use std::time::{Duration, SystemTime};
 
 use git_quorum_core::id::{Digest, Oid};
 use git_quorum_repository::repo::{Keeping, Repo, WarmDirectory, Warmth};
-use git_quorum_team::client::Result;
-use git_quorum_team::client::file::create_private_directory;
+use git_quorum_team::Result;
+use git_quorum_team::file::create_private_directory;
 use serde::{Deserialize, Serialize};
 
 use crate::service::state::StateFile;

@@ -5,16 +5,14 @@ use std::time::{Duration, Instant};
 
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::store::LedgerStamps;
-use git_quorum_team::client::note::Note;
-use git_quorum_team::client::runtime::events::{Event, EventKind, Happening};
-use git_quorum_team::client::runtime::jobs::Job;
-use git_quorum_team::client::runtime::landing::Lander;
-use git_quorum_team::client::runtime::member_loop::{
-    CloneNode, LoopOptions, SHORTEST, glance_after,
-};
-use git_quorum_team::client::runtime::moment::Moment;
-use git_quorum_team::client::runtime::tick::{Tick, Ticker};
-use git_quorum_team::client::{Context, Error, Result, Session, WriteOptions};
+use git_quorum_team::note::Note;
+use git_quorum_team::runtime::events::{Event, EventKind, Happening};
+use git_quorum_team::runtime::jobs::Job;
+use git_quorum_team::runtime::landing::Lander;
+use git_quorum_team::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
+use git_quorum_team::runtime::moment::Moment;
+use git_quorum_team::runtime::tick::{Tick, Ticker};
+use git_quorum_team::{Context, Error, Result, Session, WriteOptions};
 
 use super::guards::Guards;
 use super::jobs::{Jobs, Permit, Surroundings};

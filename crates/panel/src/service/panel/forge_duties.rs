@@ -7,7 +7,7 @@ use git_quorum_core::consensus::{State, Tally};
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_core::ledger::{Content, Statement, limits};
 use git_quorum_repository::store::charter_in_force;
-use git_quorum_team::client::{Error, Remote, Result, Retry, Workspace, Writer};
+use git_quorum_team::{Error, Remote, Result, Retry, Workspace, Writer};
 
 use crate::service::forge::requests::SigningPlan;
 

@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::backoff::Backoff;
 use git_quorum_repository::repo::{Login, Repo, SubmodulePointer, submodule_url};
-use git_quorum_team::client::changes::hazards::binaries::BinaryGuard;
-use git_quorum_team::client::changes::hazards::guards::{Hazard, HazardKind, inspect};
-use git_quorum_team::client::runtime::jobs::{Alarm, Job};
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::changes::hazards::binaries::BinaryGuard;
+use git_quorum_team::changes::hazards::guards::{Hazard, HazardKind, inspect};
+use git_quorum_team::runtime::jobs::{Alarm, Job};
+use git_quorum_team::session::Session;
+use git_quorum_team::{Error, Result};
 
 use super::planner::{Guard, OpenChange};
 use crate::service::forge::{GitLogin, MirrorSettings};

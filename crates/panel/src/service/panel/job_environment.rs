@@ -3,9 +3,9 @@
 use std::ffi::OsString;
 
 use git_quorum_repository::confine::CACHES;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::runtime::jobs::shell_command;
+use git_quorum_team::Result;
 use git_quorum_team::host::Host;
+use git_quorum_team::runtime::jobs::shell_command;
 
 use super::settings::TesterSettings;
 use crate::reviewer::isolation::read_secrets;

@@ -7,11 +7,11 @@ use std::sync::atomic::AtomicBool;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, EntryId};
-use git_quorum_team::client::changes::checks::check::CheckOutcome;
-use git_quorum_team::client::runtime::events::{Event, EventKind};
-use git_quorum_team::client::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Clock, Error, Result};
+use git_quorum_team::changes::checks::check::CheckOutcome;
+use git_quorum_team::runtime::events::{Event, EventKind};
+use git_quorum_team::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
+use git_quorum_team::session::Session;
+use git_quorum_team::{Clock, Error, Result};
 
 use super::main_branch::run_on;
 use super::planner::{JobId, JobResult, Load, NewJob, Priority, ReviewKind, Work};

@@ -3,13 +3,11 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::ledger::{Statement, Verdict};
-use git_quorum_team::client::changes::reviewing::checked_verdict::{
-    check_objects, repeats_latest_review,
-};
-use git_quorum_team::client::changes::reviewing::last_word::check_may_still_count;
-use git_quorum_team::client::runtime::member_loop::CloneNode;
-use git_quorum_team::client::runtime::tick::Node as _;
-use git_quorum_team::client::{Code, Error, GitRemote, MemberClone, Participant, Result, Writer};
+use git_quorum_team::changes::reviewing::checked_verdict::{check_objects, repeats_latest_review};
+use git_quorum_team::changes::reviewing::last_word::check_may_still_count;
+use git_quorum_team::runtime::member_loop::CloneNode;
+use git_quorum_team::runtime::tick::Node as _;
+use git_quorum_team::{Code, Error, GitRemote, MemberClone, Participant, Result, Writer};
 
 use super::members::Keys;
 use super::settings::Settings;

@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use git_quorum_team::client::Result;
-use git_quorum_team::client::runtime::jobs::Logs;
-use git_quorum_team::client::session::Session;
+use git_quorum_team::Result;
+use git_quorum_team::runtime::jobs::Logs;
+use git_quorum_team::session::Session;
 
 use super::planner::{MainBranch, checks_with_commands};
 use super::survey::main_branch;

@@ -11,10 +11,10 @@ use git_quorum_core::consensus::{State, Tally};
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_repository::store::charter_in_force;
-use git_quorum_team::client::runtime::events::{Event, EventKind};
-use git_quorum_team::client::runtime::tick::{Merges, Node, Ticker};
-use git_quorum_team::client::session::test_queue::TestQueue;
-use git_quorum_team::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
+use git_quorum_team::runtime::events::{Event, EventKind};
+use git_quorum_team::runtime::tick::{Merges, Node, Ticker};
+use git_quorum_team::session::test_queue::TestQueue;
+use git_quorum_team::{Error, Remote, Result, Retry, Workspace as _, Writer};
 
 use super::forge_duties::{ForgeDuties, digest};
 use super::planner::is_due;

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use git_quorum_repository::repo::{Environment, Repo};
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{
+use git_quorum_team::host::Host;
+use git_quorum_team::session::Session;
+use git_quorum_team::{
     Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions,
 };
-use git_quorum_team::host::Host;
 
 use super::jobs::Programs;
 use super::queue::Waker;

@@ -6,7 +6,7 @@ use std::collections::btree_map::Entry;
 use git_quorum_core::consensus::{Slot, Subject, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::store::{ChangedPaths, overlap};
-use git_quorum_team::client::{Result, Session};
+use git_quorum_team::{Result, Session};
 
 #[derive(Default)]
 pub(super) struct Overlaps {

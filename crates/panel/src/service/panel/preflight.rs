@@ -5,9 +5,9 @@ use std::process::Command;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::{Code, Error, Result};
 use git_quorum_team::host::toolchains::toolchain_variables;
 use git_quorum_team::host::{Host, Installation};
+use git_quorum_team::{Code, Error, Result};
 
 use super::settings::Settings;
 use crate::reviewer::isolation::{Isolation, home_of, is_for_login, prepare_home};

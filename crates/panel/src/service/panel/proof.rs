@@ -6,9 +6,9 @@ use std::sync::atomic::AtomicBool;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::session::Session;
+use git_quorum_team::Result;
 use git_quorum_team::host::Host;
+use git_quorum_team::session::Session;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use git_quorum_team::host::Host;
 use git_quorum_team::host::network::{addresses_with_login, without_login};
 

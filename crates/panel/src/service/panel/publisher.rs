@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use git_quorum_team::client::changes::forge::request::Requests;
-use git_quorum_team::client::note::Note;
-use git_quorum_team::client::runtime::events::{Event, EventKind};
-use git_quorum_team::client::{Context, Error, Result};
+use git_quorum_team::changes::forge::request::Requests;
 use git_quorum_team::host::{Host, Notifier};
+use git_quorum_team::note::Note;
+use git_quorum_team::runtime::events::{Event, EventKind};
+use git_quorum_team::{Context, Error, Result};
 
 use super::runner::{Link, PanelEvent, PanelNews};
 use super::settings::Settings;

@@ -6,8 +6,8 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_repository::store::charter_in_force;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::changes::forge::roster::{LocalFacts, MachineRoster};
-use git_quorum_team::client::session::machines::Machine;
+use git_quorum_team::changes::forge::roster::{LocalFacts, MachineRoster};
+use git_quorum_team::session::machines::Machine;
 
 use crate::service::forge::driver::Driver;
 use crate::service::state::request::HeadState;

@@ -6,7 +6,7 @@ use std::path::Path;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::Digest;
 use git_quorum_repository::signer::new_nonce;
-use git_quorum_team::client::{Context, Result};
+use git_quorum_team::{Context, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -12,10 +12,10 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::Warmth;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::changes::checks::check::CheckOutcome;
-use git_quorum_team::client::changes::checks::retry::SECOND_RUN;
-use git_quorum_team::client::runtime::jobs::{CheckId, passed_again, unconfirmed_failure};
+use git_quorum_team::Result;
+use git_quorum_team::changes::checks::check::CheckOutcome;
+use git_quorum_team::changes::checks::retry::SECOND_RUN;
+use git_quorum_team::runtime::jobs::{CheckId, passed_again, unconfirmed_failure};
 
 use super::company::Company;
 
@@ -226,7 +226,7 @@ pub(crate) fn on_main_cold(commit: Oid, may_be_warm: bool, runs: &[Ended]) -> Ne
 mod tests {
     use Ending::{Fails, FailsColdAndAlone, Passes};
     use git_quorum_core::id::Digest;
-    use git_quorum_team::client::Code;
+    use git_quorum_team::Code;
 
     use super::*;
 

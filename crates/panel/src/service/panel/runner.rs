@@ -10,11 +10,11 @@ use std::time::Duration;
 
 use git_quorum_repository::repo::Environment;
 use git_quorum_repository::time::rfc3339_of_millis;
-use git_quorum_team::client::changes::forge::request::RequestView;
-use git_quorum_team::client::note::Note;
-use git_quorum_team::client::runtime::events::Event;
-use git_quorum_team::client::{Context, Error, Result};
+use git_quorum_team::changes::forge::request::RequestView;
 use git_quorum_team::host::Host;
+use git_quorum_team::note::Note;
+use git_quorum_team::runtime::events::Event;
+use git_quorum_team::{Context, Error, Result};
 use schemars::JsonSchema;
 use serde::Serialize;
 

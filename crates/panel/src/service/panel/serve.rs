@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use git_quorum_repository::store::lazily_despite_damage;
-use git_quorum_team::client::{Context, Result};
+use git_quorum_team::{Context, Result};
 
 use super::executor::{LoopEnd, Panel, Polling};
 use super::runner::{PanelNews, Runner, Serve, Wakers};

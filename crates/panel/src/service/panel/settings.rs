@@ -12,12 +12,12 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::reader::read_text;
 use git_quorum_repository::repo::{Environment, Keeping};
-use git_quorum_team::client::file::directory_of;
-use git_quorum_team::client::runtime::jobs::ExtraFiles;
-use git_quorum_team::client::{Code, Error, Result, WriteOptions};
+use git_quorum_team::file::directory_of;
 use git_quorum_team::host::network::{NETWORK, is_proxy};
 use git_quorum_team::host::toolchains::chooses_versions;
 use git_quorum_team::host::{Host, Words};
+use git_quorum_team::runtime::jobs::ExtraFiles;
+use git_quorum_team::{Code, Error, Result, WriteOptions};
 use serde::Deserialize;
 
 use super::proxy_logins::ProxyLogins;

@@ -6,7 +6,7 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 use git_quorum_repository::repo::Environment;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use git_quorum_team::host::Host;
 
 use crate::service::state::StateFile;

@@ -7,14 +7,14 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::State;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_repository::repo::objects::patch::Pathspecs;
-use git_quorum_team::client::changes::reviewing::finding_state::TrackedFinding;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::changes::state::status::Blocker;
-use git_quorum_team::client::changes::state::stopped::kind_for_person;
-use git_quorum_team::client::runtime::jobs::is_safe_to_check;
-use git_quorum_team::client::runtime::moment::Moment;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Clock, Code, Error, Result};
+use git_quorum_team::changes::reviewing::finding_state::TrackedFinding;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::changes::state::stopped::kind_for_person;
+use git_quorum_team::runtime::jobs::is_safe_to_check;
+use git_quorum_team::runtime::moment::Moment;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Clock, Code, Error, Result};
 
 use super::planner::{
     Guard, History, MainBranch, OpenChange, Roster, Situation, budget_holder,

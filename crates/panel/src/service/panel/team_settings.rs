@@ -4,9 +4,9 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_repository::quote;
 use git_quorum_repository::store::charter_in_force;
-use git_quorum_team::client::changes::messages::notice_format::TeamSettings;
-use git_quorum_team::client::session::machines::is_witness;
-use git_quorum_team::client::{Code, Error, Result, Session};
+use git_quorum_team::changes::messages::notice_format::TeamSettings;
+use git_quorum_team::session::machines::is_witness;
+use git_quorum_team::{Code, Error, Result, Session};
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use crate::service::state::{PanelHome, own_witness};

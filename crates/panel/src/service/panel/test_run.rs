@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::{Keeping, prune_cache};
-use git_quorum_team::client::Result;
-use git_quorum_team::client::changes::checks::check::CheckOutcome;
-use git_quorum_team::client::runtime::jobs::CheckRun;
+use git_quorum_team::Result;
+use git_quorum_team::changes::checks::check::CheckOutcome;
+use git_quorum_team::runtime::jobs::CheckRun;
 
 use super::cache::CacheCopy;
 use super::company::{CHECKS, Company};

@@ -9,13 +9,13 @@ use std::sync::Mutex;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Checkout, Keeping};
-use git_quorum_team::client::changes::checks::check::proposed_commit;
-use git_quorum_team::client::runtime::jobs::{
+use git_quorum_team::changes::checks::check::proposed_commit;
+use git_quorum_team::host::Host;
+use git_quorum_team::runtime::jobs::{
     CheckCommand, CheckRun, Logs, RunOptions, create_log, shell_command,
 };
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Error, Result};
-use git_quorum_team::host::Host;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Error, Result};
 
 use super::cache::{CacheCopy, Caches};
 use super::check_directory::CheckDirectory;

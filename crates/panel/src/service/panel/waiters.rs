@@ -10,9 +10,9 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::Session;
-use git_quorum_team::client::changes::state::proposal::ProposalView;
-use git_quorum_team::client::changes::state::status::Blocker;
+use git_quorum_team::Session;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::status::Blocker;
 
 /// How long a change is remembered after the last request about it.
 const REMEMBERED: Duration = Duration::from_secs(600);
@@ -163,7 +163,7 @@ fn is_on_its_way(view: &ProposalView) -> bool {
 mod tests {
     use std::sync::mpsc::channel;
 
-    use git_quorum_team::client::runtime::subscription::FIRST_STAMP;
+    use git_quorum_team::runtime::subscription::FIRST_STAMP;
 
     use super::*;
 

@@ -10,11 +10,9 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, Oid};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Checkout, Keeping, Warmth};
-use git_quorum_team::client::changes::checks::check::{
-    CheckOutcome, note_on_lacking, refuse_lacking_in,
-};
-use git_quorum_team::client::runtime::jobs::{CheckCommand, RunLog};
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::changes::checks::check::{CheckOutcome, note_on_lacking, refuse_lacking_in};
+use git_quorum_team::runtime::jobs::{CheckCommand, RunLog};
+use git_quorum_team::{Error, Result};
 
 use super::check_directory::{CheckDirectory, Pass};
 use super::company::CHECKS;

@@ -8,7 +8,7 @@ use git_quorum_gate::install::incomplete_gate_file;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Damage, Repo, remove_all_stale_locks};
 use git_quorum_repository::store::find_ledgers;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use crate::service::state::PanelHome;
 

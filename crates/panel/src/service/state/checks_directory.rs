@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use git_quorum_team::client::Result;
-use git_quorum_team::client::runtime::jobs::checks_directory;
+use git_quorum_team::Result;
+use git_quorum_team::runtime::jobs::checks_directory;
 
 use super::StateFile;
 

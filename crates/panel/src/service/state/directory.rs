@@ -10,10 +10,10 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Scratch, remove_all};
 use git_quorum_team::background::lock;
-use git_quorum_team::client::file::create_private_directory;
-use git_quorum_team::client::logs::without_colors;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::file::create_private_directory;
+use git_quorum_team::logs::without_colors;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Code, Error, Result};
 use serde::{Deserialize, Serialize};
 
 use super::health::Health;

@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::{failpoint, quote};
-use git_quorum_team::client::file::{directory_of, json_line, remove_if_present};
-use git_quorum_team::client::{Code, Error, NextStep, Result};
+use git_quorum_team::file::{directory_of, json_line, remove_if_present};
+use git_quorum_team::{Code, Error, NextStep, Result};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;

@@ -6,7 +6,7 @@ use git_quorum_core::charter::{MemberName, PublicKey};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::list_directory;
 use git_quorum_team::background::lock;
-use git_quorum_team::client::{Result, public_key};
+use git_quorum_team::{Result, public_key};
 use serde::{Deserialize, Serialize};
 
 use super::{SignedSettings, StateFile, for_repair};

@@ -1,8 +1,8 @@
 //! Whether a panel is one of a team's machines (`ledger-spec/team-settings.md`).
 
 use git_quorum_core::charter::{Charter, Member};
-use git_quorum_team::client::session::machines::is_witness;
-use git_quorum_team::client::{Result, Session, public_key};
+use git_quorum_team::session::machines::is_witness;
+use git_quorum_team::{Result, Session, public_key};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, EntryId};
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use serde::{Deserialize, Serialize};
 
 use super::StateFile;

@@ -1,7 +1,7 @@
 //! The record of a panel's last move between machines (`ledger-spec/steps.md`, "Moved panels").
 
 use git_quorum_core::id::LedgerNonce;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 use serde::{Deserialize, Serialize};
 
 use super::{PanelHome, StateFile};

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::{Code, Error, NextStep, Result};
+use git_quorum_team::{Code, Error, NextStep, Result};
 use serde::{Deserialize, Serialize};
 
 use super::StateFile;

@@ -12,10 +12,10 @@ use git_quorum_core::consensus::dsse_encoding;
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::Signer;
-use git_quorum_team::client::file::{digest_and_size, directory_of, json_line};
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::session::service::FORGE_MEMBER;
-use git_quorum_team::client::{Code, Error, NextStep, Result};
+use git_quorum_team::file::{digest_and_size, directory_of, json_line};
+use git_quorum_team::session::Session;
+use git_quorum_team::session::service::FORGE_MEMBER;
+use git_quorum_team::{Code, Error, NextStep, Result};
 use serde::{Deserialize, Serialize};
 
 use super::{StateFile, portable};

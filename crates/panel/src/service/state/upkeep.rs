@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::repo::{list_directory, remove_all};
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::session::Session;
+use git_quorum_team::{Error, Result};
 
 use super::{PanelHome, Record};
 use crate::reviewer::prompt::review_key;

@@ -8,7 +8,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{Head, Receipt, limits};
 use git_quorum_forge::Request;
 use git_quorum_repository::store::lists_authors;
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::{Error, Result};
 
 use super::git::{Git, tree_id};
 use super::site::Site;

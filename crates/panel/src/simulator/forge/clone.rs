@@ -7,7 +7,7 @@ use git_quorum_core::consensus::Period;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::{LedgerRefs, RefProposal};
 use git_quorum_repository::repo::RepoError;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 
 use super::branch::Branch;
 use super::git::Git;

@@ -10,7 +10,6 @@ use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::{LaneRef, LedgerRefs};
 use git_quorum_forge::Forge;
 use git_quorum_repository::repo::{Expect, RefPush, RepoError};
-use git_quorum_team::client;
 
 use super::api::Api;
 use crate::service::forge::condition::{ForgeResult, MirrorCondition};
@@ -43,7 +42,7 @@ fn update(name: &str, new: Option<Oid>) -> RefPush {
 }
 
 impl Connection for ModelConnection<'_> {
-    fn api(&self) -> client::Result<Arc<dyn Forge + '_>> {
+    fn api(&self) -> git_quorum_team::Result<Arc<dyn Forge + '_>> {
         Ok(self.api.clone())
     }
 
@@ -154,7 +153,7 @@ impl Connection for ModelConnection<'_> {
         Ok(updates)
     }
 
-    fn take_lanes(&self, listed: &Listing) -> client::Result<Findings> {
+    fn take_lanes(&self, listed: &Listing) -> git_quorum_team::Result<Findings> {
         let mut ledger = self.ledger.borrow_mut();
         let known = ledger.len();
         for (panel, entries) in &self.api.site().entries {

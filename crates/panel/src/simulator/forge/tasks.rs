@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::Error;
+use git_quorum_team::Error;
 use serde_json::json;
 
 use super::api::Api;

@@ -1,6 +1,6 @@
 //! Health is bad while a panel's reviewers keep changes from landing, and good afterwards.
 
-use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::messages::notice_format::Notice;
 
 use super::programs::{Habit, Quality};
 use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes};

@@ -16,9 +16,9 @@ use git_quorum_core::ledger::{
     GenesisPayload, Payload, Precommit, RefProposal, Round, Statement, Unsigned, encode,
     encode_genesis, parse, signed_data,
 };
-use git_quorum_repository::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate};
-use git_quorum_team::client::runtime::tick::Merges;
-use git_quorum_team::client::{Clock, Error, Note, Remote, Result, Timers, Workspace, Writer};
+use git_quorum_repository::store::{HomeLane, Lacking, NewEntry, PushOutcome, RefUpdate};
+use git_quorum_team::runtime::tick::Merges;
+use git_quorum_team::{Clock, Error, Note, Remote, Result, Timers, Workspace, Writer};
 
 use super::edits::conflicts;
 
@@ -181,7 +181,7 @@ impl Workspace for Desk {
         &self.ledger.tally
     }
 
-    fn catch_up(&mut self, _: Home) -> Result<Lacking> {
+    fn catch_up(&mut self, _: HomeLane) -> Result<Lacking> {
         Ok(Lacking::Nothing)
     }
 

@@ -7,11 +7,11 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::client::Error;
-use git_quorum_team::client::changes::checks::check::CheckOutcome;
-use git_quorum_team::client::changes::reviewing::finding_state::Mark;
-use git_quorum_team::client::design::Design;
-use git_quorum_team::client::runtime::jobs::CheckId;
+use git_quorum_team::Error;
+use git_quorum_team::changes::checks::check::CheckOutcome;
+use git_quorum_team::changes::reviewing::finding_state::Mark;
+use git_quorum_team::design::Design;
+use git_quorum_team::runtime::jobs::CheckId;
 
 use crate::reviewer::no_result::{NoResult, Reaction};
 use crate::reviewer::prompt::review_key;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use git_quorum_core::consensus::State;
 use git_quorum_core::ledger::{Statement, Verdict, Withdraw};
-use git_quorum_team::client::changes::checks::retry::due_retries;
-use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::checks::retry::due_retries;
+use git_quorum_team::changes::messages::notice_format::Notice;
 
 use super::edits::CONTESTED;
 use super::process::Disk;

@@ -13,13 +13,13 @@ use git_quorum_core::ledger::{
     CharterProposal, CheckReport, Comment, Override, RefProposal, Review, Statement, Verdict,
     Withdraw,
 };
-use git_quorum_team::client::changes::landing::renew::vote_and_renew;
-use git_quorum_team::client::changes::messages::notice_format::Notice;
-use git_quorum_team::client::changes::messages::notices::needs_person;
-use git_quorum_team::client::changes::proposing::draft::append_proposal;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::file::{RulesInput, assemble_in};
-use git_quorum_team::client::charter::workflow::parse_paths;
+use git_quorum_team::changes::landing::renew::vote_and_renew;
+use git_quorum_team::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::messages::notices::needs_person;
+use git_quorum_team::changes::proposing::draft::append_proposal;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::file::{RulesInput, assemble_in};
+use git_quorum_team::charter::workflow::parse_paths;
 
 use super::ledger::{Ledger, Power, SimWriter, commit, keys_of, name};
 use super::process::{Disk, MAIN, Machine, Process, millis};

@@ -11,11 +11,11 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{
     Acknowledge, CharterProposal, CheckReport, Override, RefProposal, Revoke, Statement, Verdict,
 };
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::file::{RulesInput, assemble_in};
-use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
-use git_quorum_team::client::charter::workflow::parse_paths;
-use git_quorum_team::client::runtime::events::EventKind;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::file::{RulesInput, assemble_in};
+use git_quorum_team::charter::forge::{ForgeEdit, with_forge_edits};
+use git_quorum_team::charter::workflow::parse_paths;
+use git_quorum_team::runtime::events::EventKind;
 
 use super::panel::Panel;
 use super::promises;

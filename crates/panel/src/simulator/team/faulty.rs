@@ -8,10 +8,10 @@ use git_quorum_core::ledger::{
     Ask, CharterProposal, Comment, Prevote, Round, Statement, Verdict, Withdraw,
 };
 use git_quorum_repository::store::NewEntry;
-use git_quorum_team::client::Workspace as _;
-use git_quorum_team::client::changes::checks::giving_way::cause;
-use git_quorum_team::client::changes::checks::no_result::notices_with_cause;
-use git_quorum_team::client::charter::edit::CharterEdit;
+use git_quorum_team::Workspace as _;
+use git_quorum_team::changes::checks::giving_way::cause;
+use git_quorum_team::changes::checks::no_result::notices_with_cause;
+use git_quorum_team::charter::edit::CharterEdit;
 
 use super::member::open_changes;
 use super::work::{Work, open_slot, report};

@@ -7,11 +7,11 @@ use git_quorum_core::charter::{Member, MemberKind, Policy, Version, Workflow};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::client::Timers;
-use git_quorum_team::client::changes::landing::renew::vote_and_renew;
-use git_quorum_team::client::charter::file::{RulesInput, assemble_in};
-use git_quorum_team::client::charter::first_check::with_tests;
-use git_quorum_team::client::runtime::tick::Ticker;
+use git_quorum_team::Timers;
+use git_quorum_team::changes::landing::renew::vote_and_renew;
+use git_quorum_team::charter::file::{RulesInput, assemble_in};
+use git_quorum_team::charter::first_check::with_tests;
+use git_quorum_team::runtime::tick::Ticker;
 
 use super::faulty::{Misbehaviour, removal};
 use super::member::{Machine, Watcher, review_next};

@@ -16,12 +16,12 @@ use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{Review, Statement, Verdict};
 use git_quorum_repository::repo::CommitHead;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::evidence::facts::signed_facts;
-use git_quorum_team::client::evidence::records::ChangeRecord;
-use git_quorum_team::client::evidence::records::commits::Commits;
-use git_quorum_team::client::evidence::records::history::{BranchFacts, LedgerFacts, Records};
-use git_quorum_team::client::evidence::records::testimony::Testimony;
+use git_quorum_team::Result;
+use git_quorum_team::evidence::facts::signed_facts;
+use git_quorum_team::evidence::records::ChangeRecord;
+use git_quorum_team::evidence::records::commits::Commits;
+use git_quorum_team::evidence::records::history::{BranchFacts, LedgerFacts, Records};
+use git_quorum_team::evidence::records::testimony::Testimony;
 
 use super::panel::{MAIN, commit, variable};
 

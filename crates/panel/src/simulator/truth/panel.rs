@@ -1,7 +1,7 @@
 //! A panel of four reviewers in direct mode, with crashes and an owner who steps in.
 
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::messages::notice_format::Notice;
 
 use super::{Contents, Log, Trial, audit, bypass, in_turn, judge, ledger_at};
 use crate::service::panel::planner::Work;

@@ -5,9 +5,9 @@ use git_quorum_core::charter::{
 };
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{CharterProposal, Review, Statement, Verdict};
-use git_quorum_team::client::changes::landing::renew::vote_and_renew;
-use git_quorum_team::client::changes::messages::notice_format::Notice;
-use git_quorum_team::client::charter::file::{RulesInput, assemble_in};
+use git_quorum_team::changes::landing::renew::vote_and_renew;
+use git_quorum_team::changes::messages::notice_format::Notice;
+use git_quorum_team::charter::file::{RulesInput, assemble_in};
 
 use super::{Contents, Log, Trial, audit, bypass, in_turn, judge, ledger_at, slander};
 use crate::service::panel::members::Keys as _;

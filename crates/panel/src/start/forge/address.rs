@@ -3,8 +3,8 @@
 use git_quorum_forge::{self as api, Address};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Repo, public_address};
-use git_quorum_team::client::error::path_setting;
-use git_quorum_team::client::{Note, Result};
+use git_quorum_team::error::path_setting;
+use git_quorum_team::{Note, Result};
 
 use crate::start::detect::{self, forge_remote};
 use crate::start::names::REMOTE;

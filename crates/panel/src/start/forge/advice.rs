@@ -1,7 +1,7 @@
 //! A weakness of a panel's set-up, which `start` and `doctor` report in the same words.
 
 use git_quorum_repository::quote;
-use git_quorum_team::client::Note;
+use git_quorum_team::Note;
 
 /// What is amiss, and the cure. Both begin in lower case, and may hold untrusted text.
 #[derive(Debug, Clone, PartialEq, Eq)]

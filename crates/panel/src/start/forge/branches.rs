@@ -7,10 +7,10 @@ use git_quorum_core::charter::{Charter, RefName};
 use git_quorum_core::id::Oid;
 use git_quorum_forge::Forge;
 use git_quorum_repository::quote::shell_word;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::file::parse_pattern;
-use git_quorum_team::client::charter::forge::ForgeEdit;
-use git_quorum_team::client::{Result, Session};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::file::parse_pattern;
+use git_quorum_team::charter::forge::ForgeEdit;
+use git_quorum_team::{Result, Session};
 
 use super::access::Access;
 use super::advice::Advice;

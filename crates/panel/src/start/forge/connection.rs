@@ -11,8 +11,8 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::{Address, Forge, GitAddress};
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::{Expect, Login, RefPush, Repo};
-use git_quorum_team::client::charter::file::parse_pattern;
-use git_quorum_team::client::{Code, Error, Note, Result};
+use git_quorum_team::charter::file::parse_pattern;
+use git_quorum_team::{Code, Error, Note, Result};
 use tempfile::TempDir;
 
 use super::access::{Access, forge_error};

@@ -1,10 +1,10 @@
 //! Examines the forge of a panel for `doctor`.
 
 use git_quorum_forge::Account;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::session::ref_choice::choose_ref;
+use git_quorum_team::Result;
 use git_quorum_team::host::Host;
+use git_quorum_team::session::Session;
+use git_quorum_team::session::ref_choice::choose_ref;
 
 use super::access::Access;
 use super::advice::Advice;

@@ -10,11 +10,11 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::session::pinned_ledger;
-use git_quorum_team::client::session::project::{LEDGER_FILE, named_ledger};
-use git_quorum_team::client::session::published::{Geneses, LEDGERS_NAMED, landed_ref};
-use git_quorum_team::client::setup::settings::remember;
-use git_quorum_team::client::{Code, Error, Note, Result, parse_name};
+use git_quorum_team::session::pinned_ledger;
+use git_quorum_team::session::project::{LEDGER_FILE, named_ledger};
+use git_quorum_team::session::published::{Geneses, LEDGERS_NAMED, landed_ref};
+use git_quorum_team::setup::settings::remember;
+use git_quorum_team::{Code, Error, Note, Result, parse_name};
 use toml_edit::value;
 
 use crate::start::detect::forge_remote;

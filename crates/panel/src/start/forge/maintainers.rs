@@ -4,7 +4,7 @@ use git_quorum_core::charter::Charter;
 use git_quorum_forge::{self as api, Account, Answer, Forge};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::{Error, Note, Result};
+use git_quorum_team::{Error, Note, Result};
 use toml_edit::{Array, InlineTable, value};
 
 use super::access::forge_error;

@@ -7,9 +7,9 @@ use git_quorum_core::consensus::Period;
 use git_quorum_core::id::Oid;
 use git_quorum_forge::{self as api, CheckState, Forge, Status};
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::client::charter::forge::ForgeEdit;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Code, Error, NextStep, Note, Result};
+use git_quorum_team::charter::forge::ForgeEdit;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Code, Error, NextStep, Note, Result};
 
 use super::access::forge_error;
 use super::connection::Connection;

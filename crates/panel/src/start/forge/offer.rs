@@ -6,7 +6,7 @@ use std::time::Duration;
 use git_quorum_core::charter::RefName;
 use git_quorum_forge::{self as api, Address, Answer, Kind};
 use git_quorum_repository::repo::Environment;
-use git_quorum_team::client::{Note, Result};
+use git_quorum_team::{Note, Result};
 
 use super::address::push_addresses;
 use super::token::{Credential, Gh};

@@ -3,7 +3,7 @@
 
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::NewRequest;
-use git_quorum_team::client::{Note, Result};
+use git_quorum_team::{Note, Result};
 use schemars::JsonSchema;
 use serde::Serialize;
 

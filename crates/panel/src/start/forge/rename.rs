@@ -2,11 +2,11 @@
 
 use git_quorum_core::charter::{Charter, RefName, RefPattern};
 use git_quorum_core::consensus::Subject;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::file::parse_pattern;
-use git_quorum_team::client::error::path_setting;
-use git_quorum_team::client::session::Session;
+use git_quorum_team::Result;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::file::parse_pattern;
+use git_quorum_team::error::path_setting;
+use git_quorum_team::session::Session;
 
 use crate::service::state::PanelHome;
 use crate::start::detect::forge_remote;

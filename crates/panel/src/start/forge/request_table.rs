@@ -1,7 +1,7 @@
 //! Applies the options of `start` to `[pull_requests]` and `[mirror]` in a panel's settings.
 
 use git_quorum_forge::{GitAddress, Kind};
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use toml_edit::{InlineTable, value};
 
 use super::ci::CiChoice;

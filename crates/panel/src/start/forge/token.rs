@@ -6,9 +6,9 @@ use std::process::{Command, Stdio};
 use git_quorum_forge::{self as api, Address, Forge, Kind};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Environment;
-use git_quorum_team::client::file::{create_private_directory, directory_of, replace};
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::file::{create_private_directory, directory_of, replace};
 use git_quorum_team::host::find_program;
+use git_quorum_team::{Code, Error, Result};
 use zeroize::Zeroizing;
 
 use super::access::{forge_error, token_advice};

@@ -7,16 +7,14 @@ use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::wording::charter_changes;
-use git_quorum_team::client::changes::forge::ending_approvals::{
-    ended_by_charter, ended_by_settings,
-};
-use git_quorum_team::client::changes::messages::notice_format::{Notice, TeamSettings};
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
-use git_quorum_team::client::charter::propose::FurtherEdits;
-use git_quorum_team::client::charter::propose::{ProposeCharter, propose_charter_with};
-use git_quorum_team::client::session::machines::{Machine, witnesses};
-use git_quorum_team::client::{
+use git_quorum_team::changes::forge::ending_approvals::{ended_by_charter, ended_by_settings};
+use git_quorum_team::changes::messages::notice_format::{Notice, TeamSettings};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::forge::{ForgeEdit, with_forge_edits};
+use git_quorum_team::charter::propose::FurtherEdits;
+use git_quorum_team::charter::propose::{ProposeCharter, propose_charter_with};
+use git_quorum_team::session::machines::{Machine, witnesses};
+use git_quorum_team::{
     Answer, Code, Error, Participant, Result, Retry, Session, WriteOptions, Writer,
 };
 use schemars::JsonSchema;

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::{AccountId, Charter, Member, MemberKind, MemberName};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::forge::ForgeEdit;
-use git_quorum_team::client::session::machines::{MACHINE_ROLE, witnesses};
-use git_quorum_team::client::session::service::{CI_CHECK, FORGE_MEMBER};
-use git_quorum_team::client::{Code, Error, NextStep, Result, parse_name};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::forge::ForgeEdit;
+use git_quorum_team::session::machines::{MACHINE_ROLE, witnesses};
+use git_quorum_team::session::service::{CI_CHECK, FORGE_MEMBER};
+use git_quorum_team::{Code, Error, NextStep, Result, parse_name};
 use toml_edit::value;
 
 use super::amendment::Amendment;

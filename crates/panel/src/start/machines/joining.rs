@@ -6,11 +6,11 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{PANEL_KEY, remove_all};
 use git_quorum_team::background::lock;
-use git_quorum_team::client::file::{create_private_directory, directory_of};
-use git_quorum_team::client::session::published::{Geneses, not_published};
-use git_quorum_team::client::session::{Session, configured_member, pinned_ledger};
-use git_quorum_team::client::setup::settings::remember;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::file::{create_private_directory, directory_of};
+use git_quorum_team::session::published::{Geneses, not_published};
+use git_quorum_team::session::{Session, configured_member, pinned_ledger};
+use git_quorum_team::setup::settings::remember;
+use git_quorum_team::{Code, Error, Result};
 
 use super::{local, operator, rules};
 use crate::service::state::MachineState;

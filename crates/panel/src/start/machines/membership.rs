@@ -6,9 +6,9 @@ use std::time::Duration;
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::changes::forge::attendance::Attendance;
-use git_quorum_team::client::session::machines::witnesses;
-use git_quorum_team::client::{Answer, Note, Result, Session};
+use git_quorum_team::changes::forge::attendance::Attendance;
+use git_quorum_team::session::machines::witnesses;
+use git_quorum_team::{Answer, Note, Result, Session};
 
 use super::amendment::{Team, open_ledger, require_machines, team_document};
 use super::edits::{FirstMachine, MachineEdits};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::Note;
+use git_quorum_team::Note;
 use toml_edit::Item;
 
 use crate::start::document::Document;

@@ -3,7 +3,7 @@
 use git_quorum_core::charter::Charter;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::signer::{PassphraseSource, Signer};
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 
 use crate::service::state::PanelHome;
 use crate::start::charter::key_in;

@@ -4,9 +4,9 @@ use git_quorum_core::charter::{AccountId, Charter, Condition, MemberName};
 use git_quorum_forge::Account;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::session::machines::{Machine, witnesses};
-use git_quorum_team::client::session::service::{CI_CHECK, FORGE_MEMBER, MAINTAINER_REQUIREMENT};
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::session::machines::{Machine, witnesses};
+use git_quorum_team::session::service::{CI_CHECK, FORGE_MEMBER, MAINTAINER_REQUIREMENT};
+use git_quorum_team::{Error, Result};
 
 use crate::start::request::usage;
 

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use git_quorum_core::charter::PathPattern;
-use git_quorum_team::client::charter::forge::ForgeEdit;
-use git_quorum_team::client::{Answer, Note, Result, Session};
+use git_quorum_team::charter::forge::ForgeEdit;
 use git_quorum_team::detection::links::cover_targets;
+use git_quorum_team::{Answer, Note, Result, Session};
 use toml_edit::{Table, value};
 
 use super::amendment::{Amendment, Team, open_ledger, require_machines, team_document};

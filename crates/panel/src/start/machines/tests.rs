@@ -1,9 +1,9 @@
 use git_quorum_core::charter::{Charter, Condition, MemberName};
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
-use git_quorum_team::client::session::machines::Machine;
-use git_quorum_team::client::{Note, Result};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::forge::{ForgeEdit, with_forge_edits};
+use git_quorum_team::session::machines::Machine;
+use git_quorum_team::{Note, Result};
 use tempfile::TempDir;
 
 use super::edits::{FirstMachine, MachineEdits};

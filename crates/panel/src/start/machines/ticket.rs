@@ -5,7 +5,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use git_quorum_core::charter::{AccountId, MemberName, PublicKey};
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::quote;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use crate::start::request::usage;
 

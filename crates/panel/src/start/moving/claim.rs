@@ -12,11 +12,11 @@ use git_quorum_repository::repo::{
     Environment, Expect, ObjectKind, PushReport, RefPush, Repo, TransportError,
 };
 use git_quorum_repository::signer::{PassphraseSource, Signer, new_nonce};
-use git_quorum_team::client::file::json_line;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::session::service::FORGE_MEMBER;
-use git_quorum_team::client::{Code, Error, Result, parse_name, public_key};
+use git_quorum_team::file::json_line;
 use git_quorum_team::host::Host;
+use git_quorum_team::session::Session;
+use git_quorum_team::session::service::FORGE_MEMBER;
+use git_quorum_team::{Code, Error, Result, parse_name, public_key};
 use serde::{Deserialize, Serialize};
 
 use crate::service::forge::{GitLogin, find_rival, unknown_lanes};

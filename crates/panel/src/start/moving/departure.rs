@@ -7,10 +7,10 @@ use std::time::Duration;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::failpoint;
 use git_quorum_repository::repo::{Keeper, PANEL_KEY, remove_all};
-use git_quorum_team::client::error::path_setting;
-use git_quorum_team::client::session::{Session, pinned_ledger};
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::error::path_setting;
 use git_quorum_team::host::Host;
+use git_quorum_team::session::{Session, pinned_ledger};
+use git_quorum_team::{Error, Result};
 
 use super::claim::Claims;
 use crate::service::panel::Report;

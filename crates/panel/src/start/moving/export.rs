@@ -11,10 +11,10 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::signer::new_nonce;
 use git_quorum_repository::{failpoint, quote};
 use git_quorum_team::background::Stopped;
-use git_quorum_team::client::file::remove_if_present;
-use git_quorum_team::client::runtime::events::EventKind;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Answer, Code, Error, Note, Result};
+use git_quorum_team::file::remove_if_present;
+use git_quorum_team::runtime::events::EventKind;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Answer, Code, Error, Note, Result};
 
 use super::claim::Claims;
 use super::departure::{finish_moves, leave_for_forge, move_of_clone};

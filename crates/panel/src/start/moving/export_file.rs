@@ -11,10 +11,10 @@ use std::path::{Component, Path, PathBuf};
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{Digest, EntryId, LedgerNonce};
 use git_quorum_repository::{failpoint, quote};
-use git_quorum_team::client::file::{
+use git_quorum_team::file::{
     create_private_directory, digest_and_size, directory_of, json_line, remove_if_present,
 };
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::{Error, Result};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};

@@ -12,11 +12,11 @@ use git_quorum_repository::repo::{PANEL_KEY, Repo, remove_all};
 use git_quorum_repository::signer::new_nonce;
 use git_quorum_repository::{failpoint, quote};
 use git_quorum_team::background::lock;
-use git_quorum_team::client::error::path_setting;
-use git_quorum_team::client::file::create_private_directory;
-use git_quorum_team::client::session::{Session, pinned_ledger};
-use git_quorum_team::client::setup::settings::remember;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::error::path_setting;
+use git_quorum_team::file::create_private_directory;
+use git_quorum_team::session::{Session, pinned_ledger};
+use git_quorum_team::setup::settings::remember;
+use git_quorum_team::{Code, Error, Result};
 
 use super::claim::Claims;
 use super::departure::{cancel, finish_moves, leave_for_forge, move_of_clone};

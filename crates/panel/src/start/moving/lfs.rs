@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::Path;
 
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::{Error, Result};
 
 use super::export_file::{LFS, NewExport};
 use crate::service::forge::MirrorState;

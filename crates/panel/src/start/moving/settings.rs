@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use git_quorum_team::client::Result;
-use git_quorum_team::client::file::replace;
+use git_quorum_team::Result;
+use git_quorum_team::file::replace;
 use toml_edit::visit_mut::{self, VisitMut};
 use toml_edit::{Formatted, Item, KeyMut};
 

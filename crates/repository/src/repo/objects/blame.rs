@@ -141,7 +141,6 @@ impl Repo {
 
     /// Returns each line twice: with the commit that last changed or moved it, and with its origin
     /// as [`Repo::blame`] finds it.
-    #[doc(hidden)]
     pub fn last_changes(
         &self,
         commit: Oid,
@@ -173,7 +172,6 @@ impl Repo {
     }
 
     /// Returns the commits that have changed a path since it last appeared, the latest first.
-    #[doc(hidden)]
     pub fn changes_of_path(
         &self,
         commit: Oid,
@@ -190,7 +188,6 @@ impl Repo {
 
     /// Returns the commit that last changed a path. That can be a merge which has discarded the
     /// changes of one parent, although Git's usual history of the path omits both.
-    #[doc(hidden)]
     pub fn last_change_of_path(&self, commit: Oid, path: &str) -> Result<Option<Oid>, RepoError> {
         let Some(usual) = self.changes_of_path(commit, path, Some(1))?.pop() else {
             return Ok(None);
@@ -208,7 +205,6 @@ impl Repo {
 
     /// The same as [`Repo::blame`], but skips the commits that `blame.ignoreRevsFile` lists. Fails
     /// if Git cannot read the list.
-    #[doc(hidden)]
     pub fn blame_past_ignored(
         &self,
         commit: Oid,
@@ -234,7 +230,6 @@ impl Repo {
 
     /// Returns the first commit after `start`, along the first parents of `end`, that changes or
     /// removes a line that a file has in `start`. Returns `None` if there is no such commit.
-    #[doc(hidden)]
     pub fn next_change_of_line(
         &self,
         (start, end): (Oid, Oid),

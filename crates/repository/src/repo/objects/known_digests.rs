@@ -23,7 +23,6 @@ impl Objects {
 impl Repo {
     /// Hashes all files of a commit once, for this repository and for `others`. The first change of a
     /// branch needs that digest.
-    #[doc(hidden)]
     pub fn remember_state_root(&self, commit: Oid, others: &[&Repo]) -> Result<(), RepoError> {
         let objects = self.objects()?;
         let (tree, digest) = (objects.tree_of(commit)?, objects.state_root(Some(commit))?);

@@ -65,7 +65,6 @@ impl Objects {
 
 impl Repo {
     /// Merges as [`Repo::merge`] does, but a lock file that needs a merge by lines is a conflict.
-    #[doc(hidden)]
     pub fn merge_except_lock_files(
         &self,
         ours: Oid,

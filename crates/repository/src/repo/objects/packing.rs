@@ -16,7 +16,6 @@ const REST: Duration = Duration::from_secs(3600);
 impl Repo {
     /// Packs the objects when `git fetch` would start its maintenance. That itself would also prune
     /// objects and lock refs.
-    #[doc(hidden)]
     pub fn pack_if_due(&self) -> Result<(), RepoError> {
         let mark = self.quorum_dir().join("packing-failed");
         let failed = mark.metadata().and_then(|it| it.modified());
@@ -61,7 +60,6 @@ impl Repo {
     }
 
     /// Returns whether Git finds every object that the refs reach whole.
-    #[doc(hidden)]
     pub fn passes_fsck(&self) -> Result<bool, RepoError> {
         let command = self.git("fsck").args(["--no-dangling", "--no-progress"]);
         Ok(command.output()?.status.success())
@@ -69,7 +67,6 @@ impl Repo {
 
     /// Packs the objects in a git directory, if it has more than `most` loose ones. Git gets the
     /// environment of this repository.
-    #[doc(hidden)]
     pub fn pack_objects_of(&self, git_dir: &Path, most: usize) -> Result<(), RepoError> {
         if ObjectStore::own(git_dir).loose_objects().count() <= most {
             return Ok(());

@@ -15,7 +15,6 @@ const LINE_FILE_BYTES: u64 = 4 << 20;
 impl Objects {
     /// Returns a line of a regular file, without its end. Returns `None` if the commit has no such
     /// line, or if the file is too large.
-    #[doc(hidden)]
     pub fn line_at(
         &self,
         commit: Oid,

@@ -8,7 +8,6 @@ use crate::repo::{Repo, RepoError};
 impl Repo {
     /// Returns the latest commit on the first-parent line of `commit` that one of `others` contains.
     /// Returns `None` if they contain no commit of that line.
-    #[doc(hidden)]
     pub fn fork_point(
         &self,
         commit: Oid,
@@ -31,7 +30,6 @@ impl Repo {
     }
 
     /// Returns the commits that `tip` contains and none of `old` does, children before their parents.
-    #[doc(hidden)]
     pub fn commits_between(&self, old: &[Oid], tip: Oid) -> Result<Vec<Oid>, RepoError> {
         let excluded: String = old.iter().map(|oid| format!("^{oid}\n")).collect();
         let output = self
@@ -45,7 +43,6 @@ impl Repo {
 
     /// Returns whether the repository has these objects and all that they reach. `git fetch` makes
     /// the same check, but only after it has contacted the remote.
-    #[doc(hidden)]
     pub fn is_connected(&self, tips: &[Oid]) -> Result<bool, RepoError> {
         let listed: String = tips.iter().map(|oid| format!("{oid}\n")).collect();
         let output = self
@@ -58,7 +55,6 @@ impl Repo {
     }
 
     /// Counts the directories and files of these commits that the repository lacks. Fetches none.
-    #[doc(hidden)]
     pub fn count_missing_files(
         &self,
         commits: impl Iterator<Item = Oid>,
@@ -102,7 +98,6 @@ impl Repo {
     }
 
     /// Returns whether two commits have a common ancestor.
-    #[doc(hidden)]
     pub fn have_common_history(&self, one: Oid, other: Oid) -> Result<bool, RepoError> {
         let commits = [one.to_string(), other.to_string()];
         Ok(self

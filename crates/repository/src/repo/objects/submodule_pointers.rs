@@ -96,7 +96,6 @@ impl Objects {
     }
 
     /// Returns the addresses that `to` has in `.gitmodules` or `.lfsconfig`, and `from` has not there.
-    #[doc(hidden)]
     pub fn new_addresses(&self, from: Oid, to: Oid) -> Result<Vec<NewAddress>, RepoError> {
         let mut found = Vec::new();
         if self.entry_at(from, GITMODULES)? != self.entry_at(to, GITMODULES)? {

@@ -40,7 +40,6 @@ pub struct ReusedFolder {
 
 impl Repo {
     /// Returns the directory of all caches of this user. `None` for a user without a home.
-    #[doc(hidden)]
     pub fn cache_root(&self) -> Option<PathBuf> {
         let places = [
             self.env.get("XDG_CACHE_HOME").map(PathBuf::from),

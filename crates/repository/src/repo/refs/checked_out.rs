@@ -41,7 +41,6 @@ impl Repo {
 
     /// Returns whether the working tree with this git directory still exists, as `git worktree prune`
     /// sees it. A locked one may be on a disk that is not mounted.
-    #[doc(hidden)]
     pub fn has_working_tree(&self, git_dir: &Path) -> bool {
         git_dir.join("locked").exists() || self.top_of(git_dir).try_exists().unwrap_or(true)
     }

@@ -80,7 +80,6 @@ impl Repo {
     }
 
     /// Returns the same repository, which lists these values of an open transaction.
-    #[doc(hidden)]
     pub fn with_pending_refs(&self, values: BTreeMap<String, Oid>) -> Repo {
         Repo {
             pending_refs: values.into(),

@@ -36,7 +36,6 @@ impl Repo {
 
     /// Returns whether Git only writes `oid` to `packed-refs`, where the ref's own file hides it. That
     /// happens if the ref has moved since Git began to pack it. A real move would have locked the ref.
-    #[doc(hidden)]
     pub fn packs_former_value(&self, name: &str, oid: Oid) -> Result<bool, RepoError> {
         let git_dir = self.git_dir();
         Ok(git_dir.join(name).is_file()

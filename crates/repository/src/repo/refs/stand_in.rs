@@ -30,7 +30,6 @@ struct Mark {
 
 impl Repo {
     /// Returns the file that marks the list of protected patterns as out of date.
-    #[doc(hidden)]
     pub fn stale_mark(&self) -> PathBuf {
         self.quorum_dir().join("protected.stale")
     }

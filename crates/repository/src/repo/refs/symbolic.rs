@@ -94,7 +94,6 @@ impl Repo {
     }
 
     /// Returns whether refs are files, and not records in tables.
-    #[doc(hidden)]
     pub fn refs_are_files(&self) -> Result<bool, RepoError> {
         let storage = self.config("extensions.refStorage")?;
         Ok(storage.is_none_or(|storage| storage == "files"))

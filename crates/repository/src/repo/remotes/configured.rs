@@ -60,7 +60,6 @@ impl Repo {
 
     /// Returns the remote that the ledger is synced with: the value of `quorum.remote`, even if no
     /// such remote exists, or else [`Repo::default_remote`].
-    #[doc(hidden)]
     pub fn ledger_remote(&self) -> Result<Option<String>, RepoError> {
         match self.config(REMOTE_KEY)? {
             Some(remote) => Ok(Some(remote)),
@@ -70,7 +69,6 @@ impl Repo {
 
     /// Returns the user's usual remote, which is not `besides`: `origin`, the only one, or the one
     /// that `main` or `master` tracks.
-    #[doc(hidden)]
     pub fn usual_remote(&self, besides: &str) -> Result<Option<String>, RepoError> {
         let mut names = self.remotes()?;
         names.remove(besides);
@@ -95,7 +93,6 @@ impl Repo {
     }
 
     /// Returns the remote that the settings choose for pushes of a branch. It may be an address.
-    #[doc(hidden)]
     pub fn push_remote(&self, branch: &str) -> Result<Option<String>, RepoError> {
         let short = branch.strip_prefix("refs/heads/").unwrap_or(branch);
         match self.config(&format!("branch.{short}.pushRemote"))? {

@@ -19,7 +19,6 @@ const QUICK_LISTING_TIMEOUT: Duration = Duration::from_secs(10);
 impl Repo {
     /// Moves the deadline by the time that `wait` takes. The deadline is for the remote, which is not
     /// to blame for a busy lock.
-    #[doc(hidden)]
     pub fn off_the_clock<T>(&self, wait: impl FnOnce() -> T) -> T {
         let started = Instant::now();
         let result = wait();
@@ -38,7 +37,6 @@ impl Repo {
     ///
     /// After the deadline no network process starts. Local work goes on.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_deadline(&self, deadline: Instant) -> Repo {
         Repo {
             deadline: Some(Deadline::at(deadline)),
@@ -48,7 +46,6 @@ impl Repo {
 
     /// Returns the same repository, in which waits for the key and for a shared fetch end at `deadline`.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_lock_deadline(&self, deadline: Instant) -> Repo {
         Repo {
             lock_deadline: Some(Deadline::at(deadline)),
@@ -56,7 +53,6 @@ impl Repo {
         }
     }
 
-    #[doc(hidden)]
     pub fn lock_deadline(&self) -> Option<Instant> {
         self.lock_deadline.as_ref().map(Deadline::end)
     }
@@ -64,7 +60,6 @@ impl Repo {
     /// Returns the same repository for a remote on this machine, which lists its refs at once if it
     /// works. Fetches and pushes keep their limit, because they wait for packing and for hooks.
     #[must_use]
-    #[doc(hidden)]
     pub fn expecting_quick_listing(&self) -> Repo {
         Repo {
             expects_quick_listing: true,
@@ -81,7 +76,6 @@ impl Repo {
     }
 
     /// Sleeps before a retry, but not beyond the deadline.
-    #[doc(hidden)]
     pub fn pause(&self, pause: Duration) {
         std::thread::sleep(self.capped_wait(pause));
     }

@@ -73,7 +73,6 @@ impl LfsUpload {
 impl Repo {
     /// Returns what Git LFS would do before `git push` moves a ref from `old` to `new`: check the locks,
     /// also on files that it does not store, and upload. Returns `None` if it would do nothing.
-    #[doc(hidden)]
     pub fn lfs_pre_push(
         &self,
         remote: &str,
@@ -88,7 +87,6 @@ impl Repo {
     }
 
     /// The same, but returns `None` unless there are files to upload.
-    #[doc(hidden)]
     pub fn lfs_upload(
         &self,
         remote: &str,
@@ -108,7 +106,6 @@ impl Repo {
     }
 
     /// Uploads the files that a branch needs after a push from `old` to `new`, for a panel.
-    #[doc(hidden)]
     pub fn push_lfs_files(
         &self,
         url: &str,

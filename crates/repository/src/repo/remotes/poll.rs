@@ -41,7 +41,6 @@ impl Repo {
 
     /// Returns the same repository, except that the next poll opens no connection and returns this
     /// listing. The caller has just got it from a poll with the same remote and patterns.
-    #[doc(hidden)]
     pub fn with_listing(&self, listing: BTreeMap<String, Oid>) -> Repo {
         Repo {
             polls: self.polls.as_ref().map(|it| it.with_listing(listing)),
@@ -50,7 +49,6 @@ impl Repo {
     }
 
     /// Undoes [`Repo::with_listing`], because the remote may have moved on.
-    #[doc(hidden)]
     pub fn forget_listing(&self) {
         if let Some(memory) = &self.polls {
             memory.take_listing();
@@ -59,7 +57,6 @@ impl Repo {
 
     /// Returns the same repository, except that polls of a remote read its files, which starts no
     /// process. Only for a remote that hides no refs. Changes nothing if the remote is no directory.
-    #[doc(hidden)]
     pub fn polling_by_files(&self, remote: &str) -> Result<Repo, RepoError> {
         let mut repo = self.clone();
         if let Some(directory) = self.remote_directory(remote) {
@@ -120,7 +117,6 @@ impl Repo {
     ///
     /// After [`Repo::polling`], only the first listing transfers all refs. So does the first one
     /// after a failure, because `git ls-remote` explains failures best.
-    #[doc(hidden)]
     pub fn list_by_prefix(
         &self,
         remote: &str,

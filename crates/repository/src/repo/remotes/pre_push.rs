@@ -10,11 +10,9 @@ use crate::repo::{Repo, RepoError};
 pub(super) const PRE_PUSH: &str = "pre-push";
 
 /// The variable that tells our own hook which commit is being proposed, and not pushed.
-#[doc(hidden)]
 pub const PROPOSED_COMMIT: &str = "GIT_QUORUM_PROPOSED";
 
 /// The push of a new branch, as the hooks get to see it.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct BranchPush<'a> {
     /// The name or the address of the remote.
@@ -28,14 +26,12 @@ pub struct BranchPush<'a> {
 
 impl Repo {
     /// Returns whether a `pre-push` hook other than ours may run here.
-    #[doc(hidden)]
     pub fn has_foreign_pre_push_hook(&self) -> Result<bool, RepoError> {
         Ok(self.hooks_for(PRE_PUSH)? == Hooks::Foreign)
     }
 
     /// Runs the `pre-push` hooks as `git push` would, on the terminal if there is one. Needs no
     /// network. Returns their other output if they refuse.
-    #[doc(hidden)]
     pub fn refusal_of_push(&self, push: &BranchPush<'_>) -> Result<Option<String>, RepoError> {
         let BranchPush {
             remote,

@@ -19,7 +19,6 @@ pub struct HeldRequest(Child);
 
 impl Repo {
     /// Sends a header, and returns the refs of the response.
-    #[doc(hidden)]
     pub fn ask_service(
         &self,
         remote: &str,
@@ -32,7 +31,6 @@ impl Repo {
 
     /// Sends a header without waiting. `pattern` must match few refs, because nobody reads Git's
     /// output until it ends.
-    #[doc(hidden)]
     pub fn start_request(
         &self,
         remote: &str,

@@ -10,7 +10,6 @@ impl Repo {
     /// Returns an SSH address with its real host, and without user and port. Connects to nothing.
     ///
     /// Returns `None` if the host is no alias, or the user's ssh cannot print its settings.
-    #[doc(hidden)]
     pub fn resolve_ssh_alias(&self, url: &str) -> Option<String> {
         let address = GitAddress::parse(url);
         if matches!(address, GitAddress::Url(parts) if !parts.is_ssh()) {

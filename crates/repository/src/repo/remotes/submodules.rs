@@ -13,7 +13,6 @@ const REFUSALS: [&str; 2] = ["not our ref", "unadvertised object"];
 impl Repo {
     /// Returns whether an address serves a commit by its id, as `git submodule update` needs it to.
     /// The commit goes into a temporary repository, and comes without files if the server can filter.
-    #[doc(hidden)]
     pub fn serves_commit(&self, address: &str, commit: Oid) -> Result<bool, RepoError> {
         let empty = self.empty_repository()?;
         let output = fetch_options(self.git_in(empty.path(), "fetch"))
@@ -35,7 +34,6 @@ impl Repo {
 
     /// Returns whether a remote-tracking branch or a tag in a submodule of this clone contains a
     /// commit. `None` if no submodule has the commit. Uses no network.
-    #[doc(hidden)]
     pub fn is_pushed_in_submodule(&self, commit: Oid) -> Result<Option<bool>, RepoError> {
         let mut is_pushed = None;
         for objects in self.submodules() {

@@ -51,7 +51,6 @@ impl Repo {
 
     /// Asks a remote for the full name of its default branch. Returns `None` if its HEAD leads to no
     /// branch.
-    #[doc(hidden)]
     pub fn remote_head(&self, remote: &str) -> Result<Option<String>, TransportError> {
         self.check_listener(remote)?;
         let command = self
@@ -135,7 +134,6 @@ impl Repo {
     }
 
     /// Logs in to a remote as for a push, and sends nothing. The remote's hooks do not run.
-    #[doc(hidden)]
     pub fn rehearse_push(
         &self,
         remote: &str,

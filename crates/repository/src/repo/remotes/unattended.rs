@@ -55,7 +55,6 @@ pub enum Login<'a> {
 impl Repo {
     /// Returns the same repository, whose commands log in to `url` in this way and never prompt.
     /// They run no hooks of this repository.
-    #[doc(hidden)]
     pub fn unattended(&self, url: &str, login: Login<'_>) -> Result<Repo, RepoError> {
         let mut ssh = format!("{} -o BatchMode=yes", self.ssh_command()?);
         let mut settings = self.no_hooks()?;
@@ -95,7 +94,6 @@ impl Repo {
     }
 
     /// Returns the same repository, with the present token of the App in a [`Login::Token`].
-    #[doc(hidden)]
     pub fn with_app_token(&self, token: &Token) -> Repo {
         let mut repo = self.clone();
         repo.env.set("QUORUM_APP_TOKEN", token.expose());
@@ -103,7 +101,6 @@ impl Repo {
     }
 
     /// Makes [`Repo::unattended`] use the present `GIT_SSH_COMMAND` from now on, or none.
-    #[doc(hidden)]
     pub fn keep_ssh_command(&self) -> Result<(), RepoError> {
         let command = self.env.get("GIT_SSH_COMMAND").unwrap_or_default();
         self.set_config(SSH_KEY, &command.to_string_lossy())

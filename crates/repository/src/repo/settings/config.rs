@@ -128,7 +128,6 @@ impl Repo {
     ///
     /// Git goes by the settings alone. But a local clone of a partial clone gets its packs without
     /// its settings, so it may lack objects, and only a walk over all of them can tell.
-    #[doc(hidden)]
     pub fn leftover_promisor(&self) -> Result<Option<LeftoverPromisor>, RepoError> {
         if self.has_partial_clone_setting()? {
             return Ok(None);
@@ -137,7 +136,6 @@ impl Repo {
     }
 
     /// Returns the kind of this clone. Fails if the settings cannot be read.
-    #[doc(hidden)]
     pub fn kind(&self) -> Result<Arc<CloneKind>, RepoError> {
         Ok(self.cached_settings()?.1)
     }

@@ -102,7 +102,6 @@ impl Repo {
     }
 
     /// Returns all values of `core.hooksPath` for each working tree.
-    #[doc(hidden)]
     pub fn hooks_paths_of_worktrees(&self) -> Result<Vec<HooksPaths>, RepoError> {
         let mut found = Vec::new();
         for git_dir in self.worktrees()? {

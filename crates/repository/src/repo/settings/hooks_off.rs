@@ -46,7 +46,6 @@ impl Repo {
     }
 
     /// Returns the settings with which Git runs no hook but the file for `event` in a directory.
-    #[doc(hidden)]
     pub fn only_hook(
         &self,
         directory: &Path,

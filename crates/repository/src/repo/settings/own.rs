@@ -14,7 +14,6 @@ const INCLUDE: &str = "[include] path = ";
 impl Repo {
     /// Overrides the user's settings that would break a repository of the service. `is_local` says
     /// that it is the repository with the gate, or a clone of that.
-    #[doc(hidden)]
     pub fn set_own_settings(&self, is_local: bool) -> Result<(), RepoError> {
         let mut settings = vec![(HOOKS_PATH, if self.bare { "hooks" } else { "/dev/null" })];
         if !self.refs_are_files()? {
@@ -44,7 +43,6 @@ impl Repo {
     }
 
     /// Turns off the hooks that the user's settings define, for everybody who uses this repository.
-    #[doc(hidden)]
     pub fn disable_configured_hooks(&self) -> Result<(), RepoError> {
         let names = self.hook_switches(self.bare.then_some("pre-receive"))?;
         self.edit_config(|old| {
@@ -64,7 +62,6 @@ impl Repo {
 
     /// Makes this repository read the files that `includeIf` gives to the user's clone. They stand
     /// first, so this repository's own settings win.
-    #[doc(hidden)]
     pub fn include_settings_of(&self, user: &Repo) -> Result<(), RepoError> {
         let mut lines = String::new();
         for file in user.includes_beyond(self.git_dir())? {

@@ -11,7 +11,6 @@ const OWN_SETTING: &str = "pager.quorum";
 impl Repo {
     /// Returns the pager that git would start on a terminal, as a shell command. `None` if it would
     /// start none.
-    #[doc(hidden)]
     pub fn pager(&self) -> Result<Option<String>, RepoError> {
         if self.config(OWN_SETTING)?.is_some() && !self.is_on(OWN_SETTING)? {
             return Ok(None);

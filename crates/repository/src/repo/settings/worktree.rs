@@ -27,7 +27,6 @@ impl Repo {
 
     /// Turns the extension on in a linked working tree, so that `git worktree add` passes its
     /// settings on. Respects a user who has turned it off.
-    #[doc(hidden)]
     pub fn pass_settings_to_new_worktrees(&self) -> Result<(), RepoError> {
         if !self.is_linked_worktree() || self.config(EXTENSION)?.is_some() {
             return Ok(());
@@ -89,7 +88,6 @@ impl Repo {
 
     /// Removes all settings of this program from the repository's own file, and from those of its
     /// working trees. Turns the extension off unless another setting needs it.
-    #[doc(hidden)]
     pub fn remove_quorum_settings(&self) -> Result<(), RepoError> {
         self.remove_quorum_sections(&self.common_dir.join("config"))?;
         let mut needs_extension = false;

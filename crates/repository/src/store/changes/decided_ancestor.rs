@@ -23,7 +23,6 @@ pub struct DecidedAncestor {
 impl Loaded {
     /// Returns the nearest ancestor of `value` that was decided for another ref than `name`. Returns
     /// `None` if there is none that can be read, and if the commit itself was decided.
-    #[doc(hidden)]
     pub fn decided_ancestor(&self, name: &RefName, value: Oid) -> Option<DecidedAncestor> {
         let mut ancestry = Ancestry::new(self.objects());
         let decided = |commit| self.as_decided(commit, name);

@@ -20,7 +20,6 @@ pub fn has_effect(objects: &Objects, value: Oid, change: Carried) -> Result<bool
 
 /// Returns whether `value` still has something that a change edits, as it was before the change.
 /// A file whose later edits conflict with the change does not count: somebody went on from there.
-#[doc(hidden)]
 pub fn lacks_edits(objects: &Objects, value: Oid, change: Carried) -> Result<bool, RepoError> {
     for file in objects.changed_files(Some(change.from), Some(change.to))? {
         let now = objects.entry_at(value, &file.path)?;
@@ -38,7 +37,6 @@ pub fn lacks_edits(objects: &Objects, value: Oid, change: Carried) -> Result<boo
 }
 
 /// Returns whether `copy` makes exactly the edits of `change`, perhaps on other versions of its files.
-#[doc(hidden)]
 pub fn has_same_edits(
     objects: &Objects,
     change: Carried,

@@ -63,7 +63,6 @@ impl Loaded {
     /// Returns the first versions of the undecided changes whose commits a proposal has and `base`
     /// lacks. Leaves out its own versions and parts, and the changes on which it is stacked. Empty if
     /// its commits are not here.
-    #[doc(hidden)]
     pub fn changes_inside(
         &self,
         id: EntryId,

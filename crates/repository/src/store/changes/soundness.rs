@@ -45,7 +45,6 @@ fn compare(tally: &Tally, objects: &Objects, id: EntryId) -> Soundness {
 
 /// Stores the merges that the rules determine for a renewal or batch, and returns the last one.
 /// Returns `None` if they permit none. Any other proposal has no merges, so its `from` is returned.
-#[doc(hidden)]
 pub fn determined_commit(
     tally: &Tally,
     objects: &Objects,

@@ -81,7 +81,6 @@ pub fn find_ledgers(repo: &Repo) -> Result<Vec<EntryId>, RepoError> {
 }
 
 /// Returns whether [`find_ledgers`] leaves out a genesis because it has an unknown format version.
-#[doc(hidden)]
 pub fn has_newer_ledger(repo: &Repo) -> Result<bool, RepoError> {
     let mut rejects = genesis_refs(repo)?.into_iter().filter_map(|it| it.2.err());
     Ok(rejects.any(|it| it.reason == RejectReason::UnknownVersion))

@@ -36,7 +36,6 @@ pub fn probe_gate(
 }
 
 /// Probes with a name that every gate refuses.
-#[doc(hidden)]
 pub fn has_gate(repo: &Repo, refs: &LedgerRefs, remote: &str) -> Result<bool, TransportError> {
     let stray = delete_absent(repo, remote, format!("{}upgrade-probe", refs.prefix()))?;
     Ok(is_stray(&stray))

@@ -48,7 +48,6 @@ pub fn push_own(
 }
 
 /// Pushes only `updates`, and does not repeat the push after a refusal.
-#[doc(hidden)]
 pub fn try_updates(
     repo: &Repo,
     loaded: &mut Loaded,

@@ -52,7 +52,6 @@ const MOVED: [&str; 8] = [
 
 impl PushOutcome {
     /// Returns whether the host refused the push, and neither the gate nor a full disk.
-    #[doc(hidden)]
     pub fn is_refused_by_host(&self) -> bool {
         let Self::Refused { reasons, lines } = self else {
             return false;

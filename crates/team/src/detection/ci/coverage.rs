@@ -10,7 +10,7 @@ use super::rules::{Rules, has_word};
 use super::scripts::{Runner, Script, started_by};
 use super::shell::{Command, Shell};
 use super::{Ci, Purpose, Step};
-use crate::client::Bounded;
+use crate::Bounded;
 use crate::detection::files::{Project, Tests};
 use crate::detection::patterns::matches;
 

@@ -6,7 +6,7 @@ use super::job::{Job, is_only_called};
 use super::reader::Reader;
 use super::rules::{Rules, System};
 use super::{Ci, gitlab};
-use crate::client::Result;
+use crate::Result;
 use crate::detection::files::Project;
 use crate::detection::patterns::{matches, table};
 

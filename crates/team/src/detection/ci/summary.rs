@@ -4,7 +4,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::wording::and_more;
 
 use super::{CiCommand, Coverage, Purpose};
-use crate::client::{Bounded, SHOWN};
+use crate::{Bounded, SHOWN};
 
 /// How many items of each list are named, and with how many characters each.
 const ITEMS: usize = 6;

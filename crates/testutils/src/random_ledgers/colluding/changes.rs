@@ -1,7 +1,7 @@
 //! Proposals for main: first versions, stacks, renewals and batches. Some of each are invalid.
 
-use git_quorum::id::{Digest, EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_core::ledger::{RefProposal, Statement};
 
 use super::{Team, Theme};
 use crate::lab::*;

@@ -1,6 +1,6 @@
 //! Random charters with approval rules.
 
-use git_quorum::charter::{Charter, MemberName, Threshold};
+use git_quorum_core::charter::{Charter, MemberName, Threshold};
 use serde_json::{Value, json};
 
 use crate::lab::*;

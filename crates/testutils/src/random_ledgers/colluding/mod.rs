@@ -9,9 +9,9 @@ mod reviews;
 
 use std::collections::BTreeMap;
 
-use git_quorum::charter::{Charter, Member, ProposedCharter};
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{CharterProposal, Statement};
+use git_quorum_core::charter::{Charter, Member, ProposedCharter};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{CharterProposal, Statement};
 
 use crate::lab::*;
 use crate::rng::Rng;

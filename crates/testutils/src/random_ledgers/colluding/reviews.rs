@@ -1,7 +1,7 @@
 //! Approvals, objections and overrulings, by holders of a rule and by others.
 
-use git_quorum::id::EntryId;
-use git_quorum::ledger::Verdict;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 
 use super::{Team, charters};
 use crate::lab::*;

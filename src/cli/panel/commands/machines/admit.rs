@@ -1,8 +1,8 @@
 //! `git quorum machines admit`: adds machines, or replaces them.
 
 use git_quorum_panel::start::{MachineChange, Team, change_machines};
-use git_quorum_team::client::charter::workflow::parse_names;
-use git_quorum_team::client::parse_name;
+use git_quorum_team::charter::workflow::parse_names;
+use git_quorum_team::parse_name;
 
 use super::owner_args::OwnerArgs;
 use crate::cli::CommandResult;

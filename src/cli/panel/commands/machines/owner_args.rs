@@ -6,7 +6,7 @@ use std::time::Duration;
 use git_quorum_panel::start::{Site, Team};
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::client::{Answer, Result};
+use git_quorum_team::{Answer, Result};
 
 use crate::cli::CommandResult;
 use crate::cli::panel::person::at_site;

@@ -1,7 +1,7 @@
 //! `git quorum machines remove`: takes machines out of the charter.
 
 use git_quorum_panel::start::{MachineChange, Team, change_machines};
-use git_quorum_team::client::charter::workflow::parse_names;
+use git_quorum_team::charter::workflow::parse_names;
 
 use super::owner_args::OwnerArgs;
 use crate::cli::CommandResult;

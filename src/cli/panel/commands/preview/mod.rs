@@ -14,8 +14,8 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{Environment, Repo, Scratch};
 use git_quorum_repository::wording::{counted, duration, with_and};
 use git_quorum_repository::{interrupt, quote};
-use git_quorum_team::client::{Code, Error, Outcome, pinned_ledger};
 use git_quorum_team::host::Host;
+use git_quorum_team::{Code, Error, Outcome, pinned_ledger};
 
 use crate::cli::panel::person::ask_at_terminal;
 use crate::cli::run_options::host;

@@ -9,9 +9,9 @@ use git_quorum_core::charter::{MemberName, PublicKey};
 use git_quorum_core::id::EntryId;
 use git_quorum_panel::start::{AppOptions, BranchOptions, Start, Started, show_ci, start};
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::client::charter::workflow::parse_names;
-use git_quorum_team::client::{Code, Error, Outcome, parse_name, pasted_key};
+use git_quorum_team::charter::workflow::parse_names;
 use git_quorum_team::detection::ci::Coverage;
+use git_quorum_team::{Code, Error, Outcome, parse_name, pasted_key};
 
 use super::request_args::{REQUESTS, RequestArgs};
 use crate::cli::panel::person::at_site;

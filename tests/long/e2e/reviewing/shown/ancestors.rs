@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use git_quorum::id::EntryId;
-use git_quorum::ledger::Verdict;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use serde_json::Value;
 use testutils::fixtures::team::app_after;
 use testutils::lab::name;

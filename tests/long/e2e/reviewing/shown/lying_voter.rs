@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
-use git_quorum::id::{EntryId, Oid};
+use git_quorum_core::id::{EntryId, Oid};
 use serde_json::Value;
 use testutils::fixtures::box_team::{BoxTeam, too_deep};
 use testutils::rng::Rng;

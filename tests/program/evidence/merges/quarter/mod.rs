@@ -348,7 +348,7 @@ fn check_why(plain: &Seat, ledger: &str) {
 }
 
 mod on_demand {
-    use git_quorum::id::ObjectFormat;
+    use git_quorum_core::id::ObjectFormat;
 
     use super::Team;
     use testutils::fixtures::evidence::merges::scene::publish;

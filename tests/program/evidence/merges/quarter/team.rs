@@ -1,9 +1,11 @@
 //! A team with one panel, for which a test signs. Its owner is alice.
 
-use git_quorum::charter::Charter;
-use git_quorum::consensus::head_evidence;
-use git_quorum::id::{Digest, EntryId, ObjectFormat, Oid};
-use git_quorum::ledger::{CheckReport, Comment, Head, PullRequest, Review, Statement, Verdict};
+use git_quorum_core::charter::Charter;
+use git_quorum_core::consensus::head_evidence;
+use git_quorum_core::id::{Digest, EntryId, ObjectFormat, Oid};
+use git_quorum_core::ledger::{
+    CheckReport, Comment, Head, PullRequest, Review, Statement, Verdict,
+};
 use serde_json::{Value, json};
 use testutils::forge_lab::git_objects::Edits;
 use testutils::forge_lab::{ForgeLab, Request, TITLE, main_branch, pull_request, revocation, tip};

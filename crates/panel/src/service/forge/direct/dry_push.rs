@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::id::Oid;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::session::ref_choice::choose_ref;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::session::Session;
+use git_quorum_team::session::ref_choice::choose_ref;
+use git_quorum_team::{Code, Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

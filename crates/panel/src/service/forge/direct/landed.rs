@@ -3,8 +3,8 @@
 use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::id::Oid;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::session::Session;
+use git_quorum_team::{Code, Error, Result};
 
 /// The protected branch at the home of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,7 +6,7 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::backoff::time_between;
 use git_quorum_repository::time::rfc3339_of_millis;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::landed::{LandedBranch, refuse_forge_branch};
 use super::removal::ForgeMemory;

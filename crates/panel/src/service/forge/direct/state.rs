@@ -5,8 +5,8 @@ use std::path::Path;
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
-use git_quorum_team::client::changes::hazards::guards::lock_file_recipe;
-use git_quorum_team::client::{ForgeAction, ForgeStep, NextStep, Result};
+use git_quorum_team::changes::hazards::guards::lock_file_recipe;
+use git_quorum_team::{ForgeAction, ForgeStep, NextStep, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

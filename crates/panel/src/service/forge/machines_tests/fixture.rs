@@ -14,8 +14,8 @@ use git_quorum_core::ledger::{
 use git_quorum_repository::repo::testing::Sandbox;
 use git_quorum_repository::repo::{RefEdit, RefPush, Repo};
 use git_quorum_repository::store::{exchange, push_kept};
-use git_quorum_team::client::Context;
-use git_quorum_team::client::session::Session;
+use git_quorum_team::Context;
+use git_quorum_team::session::Session;
 use serde_json::{Value, json};
 
 use crate::service::forge::driver::{Driver, DriverSettings};

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use git_quorum_repository::backoff::Backoff;
-use git_quorum_team::client::{Code, Error};
+use git_quorum_team::{Code, Error};
 
 use super::reconciler::Action;
 

@@ -1,7 +1,7 @@
 //! What the owner reads when a call of the forge's API has failed.
 
 use git_quorum_forge::Error as ApiError;
-use git_quorum_team::client::{Code, Error};
+use git_quorum_team::{Code, Error};
 
 use crate::service::forge::api_error::code_of_api_error;
 

@@ -14,10 +14,10 @@ use git_quorum_repository::repo::{Carried, ObjectKind, Objects, TreeFile};
 use git_quorum_repository::store::{
     Trust, brings_merge_commit, check_binding, describe_head, merged_onto, receipt_for,
 };
-use git_quorum_team::client::changes::hazards::guards::unsafe_forge_merges;
-use git_quorum_team::client::logs::FailureLog;
-use git_quorum_team::client::session::Session;
-use git_quorum_team::client::{Error, Result};
+use git_quorum_team::changes::hazards::guards::unsafe_forge_merges;
+use git_quorum_team::logs::FailureLog;
+use git_quorum_team::session::Session;
+use git_quorum_team::{Error, Result};
 
 use super::reconciler::{HeadFacts, History};
 use super::settings::RequestSettings;

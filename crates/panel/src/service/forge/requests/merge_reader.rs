@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use git_quorum_forge::{Forge, Post, Request, Result};
 use git_quorum_repository::backoff::time_between;
-use git_quorum_team::client;
-use git_quorum_team::client::changes::messages::notice_format::ObservedReview;
+use git_quorum_team::changes::messages::notice_format::ObservedReview;
 
 use super::conversation::PersonsReview;
 use super::failures::failed_call;
@@ -16,7 +15,11 @@ use super::view::{ForgeView, SeenMerge};
 const RETRIES: Duration = Duration::from_secs(3600);
 
 /// Reads the wanted requests that are merged. A failure is no outage, because receipts would wait.
-pub(super) fn read_merges(view: &mut ForgeView, poll: &Poll<'_>, errors: &mut Vec<client::Error>) {
+pub(super) fn read_merges(
+    view: &mut ForgeView,
+    poll: &Poll<'_>,
+    errors: &mut Vec<git_quorum_team::Error>,
+) {
     view.merges
         .retain(|number, _| view.requests.contains_key(number));
     for (number, seen) in &view.requests {

@@ -9,7 +9,6 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
 use git_quorum_forge::{Cursor, Error, Forge, Request, RequestState, Result};
 use git_quorum_repository::backoff::{time_between, time_left};
-use git_quorum_team::client;
 
 use super::ci_reader::CiReader;
 use super::conversation::Conversation;
@@ -94,7 +93,7 @@ impl Poll<'_> {
         &self,
         result: Result<()>,
         what: &str,
-        errors: &mut Vec<client::Error>,
+        errors: &mut Vec<git_quorum_team::Error>,
     ) -> Result<()> {
         let Err(error) = result else {
             return Ok(());
@@ -183,7 +182,11 @@ impl Reader {
     }
 
     /// Reads what has changed. An error that concerns one request is added to `errors`.
-    pub fn poll(&mut self, poll: &Poll<'_>, errors: &mut Vec<client::Error>) -> Result<()> {
+    pub fn poll(
+        &mut self,
+        poll: &Poll<'_>,
+        errors: &mut Vec<git_quorum_team::Error>,
+    ) -> Result<()> {
         for number in self.read_requests(poll)? {
             let read = self.read_request(poll.forge, number);
             poll.tolerate(read, &format!("pull request #{number}"), errors)?;

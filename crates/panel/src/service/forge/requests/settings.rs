@@ -7,8 +7,8 @@ use std::time::Duration;
 use git_quorum_core::charter::wildcard;
 use git_quorum_forge::{Account, Address, Forge, MergeMethod, Request};
 use git_quorum_repository::repo::Environment;
-pub(crate) use git_quorum_team::client::session::service::{CI_CHECK, MAINTAINER_REQUIREMENT};
-use git_quorum_team::client::{Code, Error, Result};
+pub(crate) use git_quorum_team::session::service::{CI_CHECK, MAINTAINER_REQUIREMENT};
+use git_quorum_team::{Code, Error, Result};
 use serde::Deserialize;
 
 use crate::service::forge::identity::Identity;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{RefProposal, Statement, Withdraw};
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::reconciler::{NewProposal, Plan};
 

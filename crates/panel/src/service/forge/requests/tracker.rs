@@ -9,9 +9,9 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::RefProposal;
 use git_quorum_repository::backoff::time_left;
 use git_quorum_repository::store::charter_in_force;
-use git_quorum_team::client::changes::forge::attendance::Attendance;
-use git_quorum_team::client::logs::MaskedLog;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::changes::forge::attendance::Attendance;
+use git_quorum_team::logs::MaskedLog;
+use git_quorum_team::{Code, Error, Result};
 
 use super::attempts::Attempts;
 use super::failures::rate_limit;

@@ -8,7 +8,7 @@ use git_quorum_forge::ci::Reports;
 use git_quorum_forge::{
     Account, CheckState, JobLog, MergeMethod, Request, RequestState, Run, Status,
 };
-use git_quorum_team::client::changes::messages::notice_format::ObservedReview;
+use git_quorum_team::changes::messages::notice_format::ObservedReview;
 
 use super::conversation::Conversation;
 pub(crate) use crate::service::state::request::LABEL;

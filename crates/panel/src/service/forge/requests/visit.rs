@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use git_quorum_core::charter::RefName;
 use git_quorum_forge::Error as ApiError;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result};
 
 use super::actions::Writes;
 use super::failures::{failed_call, outage};

@@ -9,8 +9,8 @@ use std::time::Duration;
 use git_quorum_core::consensus::{Slot, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::store::holds_first_versions;
-use git_quorum_team::client::changes::landing::renew::is_stuck_on_its_base;
-use git_quorum_team::client::changes::state::status::{Blocker, ProposalState};
+use git_quorum_team::changes::landing::renew::is_stuck_on_its_base;
+use git_quorum_team::changes::state::status::{Blocker, ProposalState};
 
 use super::main_checks::checks_with_commands;
 use super::plan::Planning;

@@ -3,9 +3,9 @@
 
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Statement, Verdict};
-use git_quorum_team::client::changes::state::status::{Blocker, ProposalState};
-use git_quorum_team::client::changes::state::versions::replaced_changes;
-use git_quorum_team::client::design::is_design_decision;
+use git_quorum_team::changes::state::status::{Blocker, ProposalState};
+use git_quorum_team::changes::state::versions::replaced_changes;
+use git_quorum_team::design::is_design_decision;
 
 use super::plan::Planning;
 use super::situation::OpenChange;

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::charter::Charter;
 use git_quorum_core::consensus::Tally;
-use git_quorum_team::client::changes::reviewing::finding_likeness::is_same_in_unchanged_file;
-use git_quorum_team::client::changes::reviewing::finding_state::{
+use git_quorum_team::changes::reviewing::finding_likeness::is_same_in_unchanged_file;
+use git_quorum_team::changes::reviewing::finding_state::{
     FindingState, TrackedFinding, findings_of,
 };
-use git_quorum_team::client::changes::reviewing::request_versions::{VERSIONS, rejected_versions};
+use git_quorum_team::changes::reviewing::request_versions::{VERSIONS, rejected_versions};
 
 use super::history::History;
 

@@ -6,10 +6,10 @@ use std::time::Duration;
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::id::Oid;
-use git_quorum_team::client::changes::checks::check::CheckOutcome;
-use git_quorum_team::client::runtime::events::{Event, EventKind};
-use git_quorum_team::client::runtime::jobs::CheckId;
-use git_quorum_team::client::{Code, Result};
+use git_quorum_team::changes::checks::check::CheckOutcome;
+use git_quorum_team::runtime::events::{Event, EventKind};
+use git_quorum_team::runtime::jobs::CheckId;
+use git_quorum_team::{Code, Result};
 
 use super::load::Priority;
 use super::plan::{JobId, Planning, Work};

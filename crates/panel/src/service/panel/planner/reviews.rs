@@ -6,15 +6,15 @@ use git_quorum_core::charter::{MemberKind, MemberName};
 use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_core::id::Digest;
 use git_quorum_core::ledger::{Statement, Verdict};
-use git_quorum_team::client::changes::forge::inherited_findings::open_findings;
-use git_quorum_team::client::changes::messages::notice_format::{CallReason, Notice};
-use git_quorum_team::client::changes::messages::notices::call_for_person;
-use git_quorum_team::client::changes::reviewing::request_versions::{
+use git_quorum_team::changes::forge::inherited_findings::open_findings;
+use git_quorum_team::changes::messages::notice_format::{CallReason, Notice};
+use git_quorum_team::changes::messages::notices::call_for_person;
+use git_quorum_team::changes::reviewing::request_versions::{
     VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
 };
-use git_quorum_team::client::changes::state::status::{Blocker, ProposalState};
-use git_quorum_team::client::changes::state::versions::replaced_changes;
-use git_quorum_team::client::session::witnesses::Witnesses;
+use git_quorum_team::changes::state::status::{Blocker, ProposalState};
+use git_quorum_team::changes::state::versions::replaced_changes;
+use git_quorum_team::session::witnesses::Witnesses;
 
 use super::attempts::{Attempts, StandInRun};
 use super::checks::Tests;

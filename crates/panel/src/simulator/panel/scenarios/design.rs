@@ -2,8 +2,8 @@
 
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::ledger::{AnswerProposal, Ask};
-use git_quorum_team::client::changes::attention::replacement_notices;
-use git_quorum_team::client::design::{Design, DesignState, DesignText, REPEAL, topic};
+use git_quorum_team::changes::attention::replacement_notices;
+use git_quorum_team::design::{Design, DesignState, DesignText, REPEAL, topic};
 
 use super::*;
 use crate::reviewer::prompt::review_key;

@@ -1,8 +1,6 @@
 //! The states of findings, held approvals, and readings that outlast their version.
 
-use git_quorum_team::client::changes::reviewing::finding_state::{
-    dismissed_findings, held_approvals,
-};
+use git_quorum_team::changes::reviewing::finding_state::{dismissed_findings, held_approvals};
 
 use super::*;
 

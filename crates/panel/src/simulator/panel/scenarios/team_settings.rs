@@ -1,7 +1,7 @@
 //! Whose comment sets the team's settings.
 
 use git_quorum_core::charter::Holders;
-use git_quorum_team::client::changes::messages::notice_format::TeamSettings;
+use git_quorum_team::changes::messages::notice_format::TeamSettings;
 
 use super::*;
 

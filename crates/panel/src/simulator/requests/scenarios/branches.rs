@@ -4,9 +4,9 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{CheckState, RequestState};
-use git_quorum_team::client::Code;
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
+use git_quorum_team::Code;
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::charter::forge::{ForgeEdit, with_forge_edits};
 
 use super::super::panel::BUG;
 use super::super::world::World;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 
 use super::super::world::{PROPOSER, World};
 use super::world;

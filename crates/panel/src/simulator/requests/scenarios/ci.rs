@@ -3,7 +3,7 @@
 use git_quorum_core::id::Digest;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{self, Failure, Pending, Success};
-use git_quorum_team::client::logs::log_line;
+use git_quorum_team::logs::log_line;
 
 use super::world;
 use crate::simulator::panel::minutes;

@@ -2,9 +2,7 @@
 
 use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::Pending;
-use git_quorum_team::client::changes::forge::ending_approvals::{
-    ended_by_charter, ended_by_settings,
-};
+use git_quorum_team::changes::forge::ending_approvals::{ended_by_charter, ended_by_settings};
 
 use super::team;
 use crate::simulator::forge::site::account;

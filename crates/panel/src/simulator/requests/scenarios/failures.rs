@@ -2,7 +2,7 @@
 
 use git_quorum_forge::CheckState::Failure;
 use git_quorum_forge::{CheckState, Error, RequestState, Status};
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 
 use super::super::panel::BUG;
 use super::super::world::World;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::Pending;
-use git_quorum_team::client::Code;
+use git_quorum_team::Code;
 
 use super::super::world::{Setup, World};
 use super::{world, world_with};

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use git_quorum_core::ledger::{PullRequest, Verdict};
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::RequestState;
-use git_quorum_team::client::changes::forge::inherited::last_without_history;
-use git_quorum_team::client::changes::forge::inherited_findings::open_findings;
-use git_quorum_team::client::changes::forge::standing_rejections::standing_rejections;
-use git_quorum_team::client::changes::messages::notice_format::{InheritedRejection, Notice};
-use git_quorum_team::client::changes::reviewing::finding_state::Mark;
+use git_quorum_team::changes::forge::inherited::last_without_history;
+use git_quorum_team::changes::forge::inherited_findings::open_findings;
+use git_quorum_team::changes::forge::standing_rejections::standing_rejections;
+use git_quorum_team::changes::messages::notice_format::{InheritedRejection, Notice};
+use git_quorum_team::changes::reviewing::finding_state::Mark;
 
 use super::super::world::{AUTHOR, VOTERS, World};
 use super::team;

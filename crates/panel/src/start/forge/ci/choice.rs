@@ -1,6 +1,6 @@
 //! The settings that say which CI a panel waits for, and how the options change them.
 
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use toml_edit::value;
 
 use super::survey::CiSurvey;

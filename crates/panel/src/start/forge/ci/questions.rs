@@ -1,7 +1,7 @@
 //! Decides with the owner which CI a panel waits for.
 
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::choice::CiChoice;
 use super::overview::CiOverview;

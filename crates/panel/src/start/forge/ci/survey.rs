@@ -6,7 +6,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_forge::ci::Reports;
 use git_quorum_forge::{self as api, Forge, Kind};
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use crate::service::forge::requests::STATUS;
 use crate::workflows::{Applies, Workflows, read_workflows};

@@ -2,7 +2,7 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 
 use git_quorum_forge::{Kind, Rules};
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 use zeroize::Zeroizing;
 
 use super::questions::{Caller, choose_as};

@@ -178,7 +178,6 @@ impl Repo {
 
     /// Copies into this clone the files that `new` and its history name, and `old` does not. So they
     /// outlast `git lfs prune` in a source. Returns whether the commits name any.
-    #[doc(hidden)]
     pub fn keep_lfs_files(&self, old: Option<Oid>, new: Oid) -> Result<bool, RepoError> {
         let stores = self.lfs_store()?;
         let pointers = self.new_pointers(&stores, old, new)?;
@@ -201,7 +200,6 @@ impl Repo {
 
     /// Finds the files that `new` and its history name, and `old` does not. Returns the paths of
     /// those that this clone or a source has, by their SHA-256.
-    #[doc(hidden)]
     pub fn find_lfs_files(
         &self,
         old: Option<Oid>,
@@ -216,7 +214,6 @@ impl Repo {
     }
 
     /// Copies a file into the store of this clone. Does nothing unless its SHA-256 is `content`.
-    #[doc(hidden)]
     pub fn add_lfs_file(&self, content: Digest, file: File) -> Result<(), RepoError> {
         let target = path_in(&self.own_lfs_store()?, content);
         keep(file, content, &target).map_err(RepoError::io(&target))

@@ -58,7 +58,6 @@ impl Repo {
     ///
     /// # Errors
     /// If an object cannot be read, the change exceeds a limit, or Git refuses a pathspec.
-    #[doc(hidden)]
     pub fn patch(
         &self,
         old: Option<Oid>,

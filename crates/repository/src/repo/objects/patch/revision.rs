@@ -34,7 +34,6 @@ impl Repo {
     ///
     /// # Errors
     /// As for [`Repo::patch`].
-    #[doc(hidden)]
     pub fn patch_of_revision(
         &self,
         older: Span,

@@ -10,10 +10,10 @@ use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::{CheckReport, Statement, limits};
 use git_quorum_repository::backoff::time_between;
 use git_quorum_repository::wording::{and_more, with_commas};
-use git_quorum_team::client::Result;
-use git_quorum_team::client::changes::messages::notices::needs_person;
-use git_quorum_team::client::changes::state::objection::signed_report;
-use git_quorum_team::client::logs::{MaskedLog, log_line};
+use git_quorum_team::Result;
+use git_quorum_team::changes::messages::notices::needs_person;
+use git_quorum_team::changes::state::objection::signed_report;
+use git_quorum_team::logs::{MaskedLog, log_line};
 
 use super::ci_state::{self, Wait, is_waiver};
 use super::input::Input;

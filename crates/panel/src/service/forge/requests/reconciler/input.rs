@@ -7,8 +7,8 @@ use git_quorum_core::consensus::{Period, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{CheckReport, Head, Receipt};
 use git_quorum_forge::Request;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::changes::forge::attendance::Attendance;
+use git_quorum_team::Result;
+use git_quorum_team::changes::forge::attendance::Attendance;
 
 use crate::service::forge::requests::settings::RequestSettings;
 use crate::service::forge::requests::view::{ForgeView, SeenRequest};

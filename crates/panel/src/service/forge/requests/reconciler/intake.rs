@@ -3,7 +3,7 @@
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{Receipt, Statement, Withdraw};
 use git_quorum_forge::Answer;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::cause::Cause;
 use super::input::{HeadFacts, Input};

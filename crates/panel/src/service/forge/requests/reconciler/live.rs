@@ -6,8 +6,8 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ProposalReport, State};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::changes::forge::inherited::unanswered_by_owners;
+use git_quorum_team::Result;
+use git_quorum_team::changes::forge::inherited::unanswered_by_owners;
 
 use super::cause::Cause;
 use super::input::{HeadFacts, Input};

@@ -3,7 +3,7 @@
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::limits;
 use git_quorum_forge::{NewRequest, text};
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::cause::Cause;
 use super::input::HeadFacts;

@@ -7,9 +7,9 @@ use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{Answer, MergeMethod};
 use git_quorum_repository::backoff::time_between;
 use git_quorum_repository::repo::lock_command;
-use git_quorum_team::client::Result;
-use git_quorum_team::client::changes::forge::inherited::last_without_history;
-use git_quorum_team::client::changes::messages::notices::needs_person;
+use git_quorum_team::Result;
+use git_quorum_team::changes::forge::inherited::last_without_history;
+use git_quorum_team::changes::messages::notices::needs_person;
 
 use super::input::Input;
 use super::people::People;

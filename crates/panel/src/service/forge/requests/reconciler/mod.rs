@@ -38,7 +38,7 @@ pub(crate) use page::{layout, markdown};
 pub(crate) use plan::{Action, NewProposal, PageWrite, Plan};
 pub(crate) use plan::{CheckedHead, LiveProposal};
 
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::view::SeenRequest;
 use crate::service::state::request::HeadState;

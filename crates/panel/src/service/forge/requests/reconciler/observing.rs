@@ -2,7 +2,7 @@
 
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::Account;
-use git_quorum_team::client::changes::messages::notice_format::Observation;
+use git_quorum_team::changes::messages::notice_format::Observation;
 
 use super::plan::Planning;
 use super::untrusted;

@@ -1,7 +1,7 @@
 //! Takes an open request a step further.
 
 use git_quorum_core::id::EntryId;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::input::{HeadFacts, Input};
 use super::live::{self, Liveness};

@@ -8,10 +8,10 @@ use git_quorum_core::consensus::{Period, ProposalReport};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{ForgeStatement, PullRequest, Receipt, Statement};
 use git_quorum_forge::{MergeMethod, NewRequest, NewReview, Post, Status};
-use git_quorum_team::client::Error;
-use git_quorum_team::client::changes::messages::notice_format::{CallReason, Notice};
-use git_quorum_team::client::changes::messages::notices::{may_ask_for_person, needs_person};
-use git_quorum_team::client::logs::MaskedLog;
+use git_quorum_team::Error;
+use git_quorum_team::changes::messages::notice_format::{CallReason, Notice};
+use git_quorum_team::changes::messages::notices::{may_ask_for_person, needs_person};
+use git_quorum_team::logs::MaskedLog;
 
 use super::cause::Cause;
 use super::ci_state::Ci;

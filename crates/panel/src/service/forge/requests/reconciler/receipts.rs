@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Receipt;
-use git_quorum_team::client::Result;
+use git_quorum_team::Result;
 
 use super::input::Input;
 use super::plan::Planning;

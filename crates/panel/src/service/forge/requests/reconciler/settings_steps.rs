@@ -1,7 +1,7 @@
 //! Says how an owner changes a setting. Each text completes "The owner can".
 
 use git_quorum_repository::quote;
-use git_quorum_team::client::session::machines::witnesses;
+use git_quorum_team::session::machines::witnesses;
 
 use super::input::Input;
 

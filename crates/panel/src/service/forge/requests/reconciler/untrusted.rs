@@ -3,8 +3,8 @@
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{PullRequest, limits};
 use git_quorum_forge::Request;
-use git_quorum_team::client::excerpt::clipped;
-use git_quorum_team::client::{Code, Error, Result};
+use git_quorum_team::excerpt::clipped;
+use git_quorum_team::{Code, Error, Result};
 
 /// The longest text that is taken from the forge, in bytes. It leaves room for our own words.
 const TEXT_BYTES: usize = limits::TEXT_BYTES / 2;

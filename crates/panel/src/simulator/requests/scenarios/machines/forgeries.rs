@@ -4,7 +4,7 @@
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::Pending;
-use git_quorum_team::client::changes::messages::notice_format::{CallReason, Notice};
+use git_quorum_team::changes::messages::notice_format::{CallReason, Notice};
 
 use super::super::super::liar::request_statement;
 use super::super::super::world::World;

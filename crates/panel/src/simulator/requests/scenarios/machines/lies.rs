@@ -8,7 +8,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{CheckReport, Review, Statement, Verdict};
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 use git_quorum_forge::Status;
-use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::messages::notice_format::Notice;
 
 use super::super::super::liar::request_statement;
 use super::super::super::panel::BUG;

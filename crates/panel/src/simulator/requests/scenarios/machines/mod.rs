@@ -15,9 +15,9 @@ use std::time::Duration;
 use git_quorum_core::charter::{Charter, Member, MemberKind};
 use git_quorum_core::id::EntryId;
 use git_quorum_forge::CheckState;
-use git_quorum_team::client::changes::forge::attendance::Attendance;
-use git_quorum_team::client::charter::forge::{ForgeEdit, with_forge_edits};
-use git_quorum_team::client::session::machines::MACHINE_ROLE;
+use git_quorum_team::changes::forge::attendance::Attendance;
+use git_quorum_team::charter::forge::{ForgeEdit, with_forge_edits};
+use git_quorum_team::session::machines::MACHINE_ROLE;
 
 use super::super::panel::Panel;
 use super::super::world::{MAINTAINERS, Setup, World};

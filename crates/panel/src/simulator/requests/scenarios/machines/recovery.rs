@@ -2,10 +2,10 @@
 
 use git_quorum_core::charter::{Holders, MemberKind};
 use git_quorum_forge::CheckState::Failure;
-use git_quorum_team::client::changes::attention::lost_settings;
-use git_quorum_team::client::changes::messages::notice_format::{Notice, TeamSettings};
-use git_quorum_team::client::charter::edit::CharterEdit;
-use git_quorum_team::client::evidence::consent::Consent;
+use git_quorum_team::changes::attention::lost_settings;
+use git_quorum_team::changes::messages::notice_format::{Notice, TeamSettings};
+use git_quorum_team::charter::edit::CharterEdit;
+use git_quorum_team::evidence::consent::Consent;
 
 use super::super::super::panel::BUG;
 use super::super::super::world::{AUTHOR, World};

@@ -2,12 +2,12 @@
 
 use git_quorum_audit::walk::CommitResult;
 use git_quorum_forge::{CheckState, MergeMethod};
-use git_quorum_team::client::changes::messages::notice_format::{Notice, Observation};
-use git_quorum_team::client::evidence::merges::cause::GapCause;
-use git_quorum_team::client::evidence::merges::commits::{GapView, MergeView};
-use git_quorum_team::client::evidence::records::history::{BranchFacts, LedgerFacts};
-use git_quorum_team::client::evidence::records::record::ForgeCommit;
-use git_quorum_team::client::evidence::unexplained::MoveContent;
+use git_quorum_team::changes::messages::notice_format::{Notice, Observation};
+use git_quorum_team::evidence::merges::cause::GapCause;
+use git_quorum_team::evidence::merges::commits::{GapView, MergeView};
+use git_quorum_team::evidence::records::history::{BranchFacts, LedgerFacts};
+use git_quorum_team::evidence::records::record::ForgeCommit;
+use git_quorum_team::evidence::unexplained::MoveContent;
 
 use super::super::super::panel::BUG;
 use super::super::super::world::{LIAR, Setup, VOTERS, World};

@@ -3,13 +3,13 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ConditionKind, ProposalReport, State};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_team::client::changes::forge::relayed::Relayed;
-use git_quorum_team::client::changes::messages::notice_format::OverrulingReason;
-use git_quorum_team::client::changes::reviewing::request_versions::{
+use git_quorum_team::changes::forge::relayed::Relayed;
+use git_quorum_team::changes::messages::notice_format::OverrulingReason;
+use git_quorum_team::changes::reviewing::request_versions::{
     equal_proposals, rejections_of_version, standing_verdict,
 };
-use git_quorum_team::client::session::machines::Machine;
-use git_quorum_team::client::session::witnesses::Witnesses;
+use git_quorum_team::session::machines::Machine;
+use git_quorum_team::session::witnesses::Witnesses;
 
 use crate::service::forge::requests::reconciler::input::Input;
 

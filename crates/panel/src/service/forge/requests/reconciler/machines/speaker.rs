@@ -2,7 +2,7 @@
 
 use git_quorum_core::id::Oid;
 use git_quorum_forge::Status;
-use git_quorum_team::client::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::messages::notice_format::Notice;
 
 use super::waiting;
 use crate::service::forge::requests::reconciler::input::Input;

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Statement;
-use git_quorum_team::client::changes::messages::notice_format::Notice;
-use git_quorum_team::client::changes::messages::pause::paused_reviewers;
-use git_quorum_team::client::changes::reviewing::request_versions::standing_verdict;
-use git_quorum_team::client::session::machines::Machine;
+use git_quorum_team::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::messages::pause::paused_reviewers;
+use git_quorum_team::changes::reviewing::request_versions::standing_verdict;
+use git_quorum_team::session::machines::Machine;
 
 use crate::service::forge::requests::reconciler::input::Input;
 use crate::service::forge::requests::reconciler::plan::Planning;

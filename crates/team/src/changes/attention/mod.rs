@@ -1,0 +1,95 @@
+//! What needs the owner: the person behind a panel, who holds `override`.
+
+mod change;
+mod lone_objector;
+mod lost_settings;
+mod need;
+mod replaced_design;
+pub mod takeover;
+
+pub use change::need_of_change;
+pub use lost_settings::lost_settings;
+pub use need::{Need, NeedKind};
+pub use replaced_design::replacement_notices;
+
+use git_quorum_core::charter::{Charter, MemberName};
+use git_quorum_repository::hint::Hint;
+
+use super::forge::branches::ForgeBranchView;
+use crate::changes::state::dormant::Dormant;
+use crate::changes::state::proposal::ProposalView;
+use crate::session::Session;
+use crate::session::service::OWNER_MEMBER;
+use crate::{NextStep, Result, configured_owner};
+
+/// Returns the owner of a ledger: a holder of `override`, preferably one without a vote. Among
+/// several, it is the member `owner`.
+pub fn owner_of(charter: &Charter) -> Option<&MemberName> {
+    let names = charter.members().iter().map(|member| &member.name);
+    let holders = names.filter(|name| charter.may_override(name));
+    holders.min_by_key(|name| (charter.votes(name), name.as_str() != OWNER_MEMBER))
+}
+
+/// Returns the owner who works in this clone, or else [`owner_of`] its charter.
+pub fn owner_here(session: &Session) -> Result<Option<&MemberName>> {
+    let (_, charter) = session.charter()?;
+    let configured = configured_owner(&session.repo)?.and_then(|name| charter.member(&name));
+    Ok(match configured {
+        Some(owner) if charter.may_override(&owner.name) => Some(&owner.name),
+        _ => owner_of(charter),
+    })
+}
+
+/// Returns what the ledger needs from the owner, the most urgent first. `open` has all open proposals.
+pub fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Result<Vec<Need>> {
+    let Some(owner) = owner_here(session)? else {
+        return Ok(Vec::new());
+    };
+    let mut needs = Vec::new();
+    let rejected = session
+        .lost_changes(usize::MAX, Dormant::Hidden, |_| true)?
+        .shown;
+    for view in open.iter().chain(&rejected) {
+        needs.extend(need_of_change(session, owner, view)?);
+    }
+    needs.extend(session.forge_branches()?.iter().filter_map(need_of_branch));
+    let paused = session.paused_reviewers();
+    needs.extend(paused.iter().map(|name| paused_reviewer(owner, name)));
+    let (_, charter) = session.charter()?;
+    for (name, reason) in lone_objector::lone_objectors(&session.loaded.tally, charter, &paused) {
+        let steps = vec![pause_step(owner, name, false)];
+        needs.push(Need::of(
+            NeedKind::LoneObjector,
+            name.as_str(),
+            &reason,
+            steps,
+        ));
+    }
+    needs.sort_by_key(|need| need.kind);
+    Ok(needs)
+}
+
+fn need_of_branch(branch: &ForgeBranchView) -> Option<Need> {
+    let reason = format!("it {}", branch.trouble()?);
+    let hint = Hint::after("to see what you would acknowledge", "git quorum audit");
+    let title = branch.name.short();
+    Some(Need::with_hint(NeedKind::Gaps, title, &reason, hint))
+}
+
+fn paused_reviewer(owner: &MemberName, name: &MemberName) -> Need {
+    let reason = "it reviews nothing until it is resumed";
+    Need::of(
+        NeedKind::Paused,
+        name.as_str(),
+        reason,
+        vec![pause_step(owner, name, true)],
+    )
+}
+
+pub fn pause_step(owner: &MemberName, reviewer: &MemberName, resumes: bool) -> NextStep {
+    NextStep::Pause {
+        reviewer: reviewer.clone(),
+        owner: owner.clone(),
+        resumes,
+    }
+}

@@ -1,0 +1,84 @@
+//! Protected refs that somebody moved without a decision, and that no decision has dealt with since.
+
+use std::collections::BTreeSet;
+
+use git_quorum_core::charter::{RefName, RefPattern};
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{EntryId, Oid};
+
+use super::renewable::next_move;
+use crate::bypass::Bypass;
+use crate::changes::state::status::is_pending;
+use crate::error::Result;
+use crate::session::{Session, usual_remote};
+
+impl Session {
+    /// Returns the refs that the charter or a proposal names, sorted and with their values.
+    pub(crate) fn named_refs(&self) -> Result<Vec<(RefName, Option<Oid>)>> {
+        let (_, charter) = self.charter()?;
+        let mut names: BTreeSet<_> = self.loaded.tally.proposed_refs().cloned().collect();
+        names.extend(charter.protected().iter().filter_map(RefPattern::exact));
+        let values = self.ref_values(names.iter().map(RefName::as_str))?;
+        let with_value = |name: &RefName| (name.clone(), values.get(name.as_str()).copied());
+        Ok(names.iter().map(with_value).collect())
+    }
+
+    /// Returns the protected refs whose known values nobody decided.
+    pub fn bypasses(&self) -> Result<Vec<Bypass>> {
+        let mut found = Vec::new();
+        for (name, value) in self.named_refs()? {
+            found.extend(self.bypass_at(&name, value)?);
+        }
+        Ok(found)
+    }
+
+    /// Returns the bypass of a ref with this value. `None` if a decision leads there or starts there.
+    pub(crate) fn bypass_at(&self, name: &RefName, found: Option<Oid>) -> Result<Option<Bypass>> {
+        let Some(next) = next_move(&self.loaded.tally, name, found) else {
+            return Ok(None);
+        };
+        let Some(decided) = self.forced_move(name, next.base, next.from)? else {
+            return Ok(None);
+        };
+        if !self.knows_values_and_their_entries()? {
+            return Ok(None);
+        }
+        let lacks_decided = match (decided, found) {
+            (Some(decided), Some(found)) => {
+                matches!(self.loaded.objects().is_ancestor(decided, found), Ok(false))
+            }
+            _ => false,
+        };
+        Ok(Some(Bypass {
+            name: name.clone(),
+            decided,
+            found,
+            lacks_decided,
+            proposal: self.open_proposal_from(name, found),
+        }))
+    }
+
+    /// Returns whether the values of refs came together with all entries. Otherwise the decision
+    /// behind a value may be missing here, or the value may be unfinished work of this clone.
+    fn knows_values_and_their_entries(&self) -> Result<bool> {
+        if self.is_fetch_incomplete() {
+            return Ok(false);
+        }
+        Ok(match usual_remote(&self.repo)? {
+            Some(remote) => self.kept_remotes(&self.loaded.tips)?.holds(&remote),
+            // Another member may have decided and landed since the ledger was read.
+            None => !self.repo.has_remotes()? && !self.has_moved()?,
+        })
+    }
+
+    /// Returns an open proposal for the next slot of a ref that starts at this value.
+    fn open_proposal_from(&self, name: &RefName, value: Option<Oid>) -> Option<EntryId> {
+        let tally = &self.loaded.tally;
+        let slot = tally.next_slot(&Subject::Ref(name.clone()))?;
+        let mut ids = tally.rivals(&slot).map(|proposal| proposal.id);
+        let open = ids.find(|id| {
+            is_pending(tally, *id) && tally.ref_change(*id).is_some_and(|it| it.from == value)
+        });
+        open.map(|id| self.change_id(id))
+    }
+}

@@ -1,0 +1,77 @@
+//! Proposing a value of a protected ref.
+
+use super::branch_change::Head;
+use super::propose_branch::{NewCommits, propose_branch};
+pub use super::propose_request::{Propose, ProposeOptions, Target};
+pub use super::proposed::{Proposed, Submitted};
+use super::submission::{Run, Step, Submission};
+use crate::Context;
+use crate::answer::Answer;
+use crate::error::Result;
+use crate::masking::MemberTexts;
+pub use crate::session::ref_choice::choose_ref;
+use crate::session::writer::Writer;
+
+/// Proposes that a protected ref move, approves the proposal, and pushes. The same proposal again
+/// adds nothing.
+///
+/// A commit that is built on an open proposal has the state [`Stacked`](crate::changes::state::status::ProposalState::Stacked). From format 5
+/// on, it is proposed at once. Otherwise it is only recorded, and the member's first sync after that
+/// decision proposes it.
+///
+/// For a branch that a forge merges, the proposal is one commit on top of the merge base, and cannot
+/// be stacked. A panel opens its pull request once it is approved.
+pub fn propose(
+    writer: &mut Writer,
+    context: &Context,
+    request: &Propose,
+) -> Result<Answer<Proposed>> {
+    propose_with(writer, context, request, &ProposeOptions::default())
+}
+
+/// The same as [`propose`], and the proposer can keep the commits or override the quorum.
+pub fn propose_with(
+    writer: &mut Writer,
+    context: &Context,
+    request: &Propose,
+    options: &ProposeOptions,
+) -> Result<Answer<Proposed>> {
+    let submitted = match Head::of_target(&writer.session().repo, &request.target)? {
+        Some(head) => propose_branch(
+            writer,
+            context,
+            &head,
+            request,
+            options,
+            NewCommits::AsAsked,
+        )?,
+        None => submit(writer, context, request, options)?,
+    };
+    submitted.answer(writer)
+}
+
+/// Proposes a rewrite or a deletion, for which there is no branch to plan.
+pub fn submit(
+    writer: &mut Writer,
+    context: &Context,
+    request: &Propose,
+    options: &ProposeOptions,
+) -> Result<Submitted> {
+    let step = Step {
+        request: writer.masked(request.clone()),
+        options: options.clone(),
+        folded: Vec::new(),
+    };
+    loop {
+        let submission = Submission::prepare(writer, context, &[], &step, Run::Real)?;
+        if let Some(submitted) = submission.sign(writer)? {
+            return Ok(submitted);
+        }
+    }
+}
+
+impl MemberTexts for Propose {
+    fn texts(&mut self) -> Vec<&mut String> {
+        self.title.iter_mut().chain(&mut self.text).collect()
+    }
+}

@@ -1,0 +1,518 @@
+//! The command with which an author takes up one of her changes, wherever that is.
+//!
+//! It reads the plan of the change's branch, so it acts on that branch and on nothing else.
+
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote::{shell_path, shell_word};
+use git_quorum_repository::repo::Workplace;
+
+use super::branch::Branch;
+use super::branch_change::{BRANCHES, Head};
+use super::plan::{Action, Top, plan};
+use super::propose_request::Propose;
+use super::stack_files::StackFiles;
+use super::survey::Survey;
+use super::way_back::has_merge;
+use crate::changes::landing::renewable::next_move;
+use crate::changes::state::origins::{Origins, TAKEN_OVER};
+use crate::changes::state::proposal::ProposalView;
+use crate::{Error, NextStep, Replacement, Result, Session};
+
+/// How many branches are planned to find a change.
+const BRANCHES_PLANNED: usize = 4;
+
+/// Where an author has one of her changes.
+pub(crate) enum Location {
+    Branch(OnBranch),
+    /// A detached `HEAD` has it.
+    Detached,
+    OtherWorktree,
+    /// She has taken it out of its stack.
+    Dropped,
+    Nowhere,
+}
+
+/// A change as a level of a branch.
+pub(crate) struct OnBranch {
+    /// The short name of the branch.
+    name: String,
+    tip: Oid,
+    is_checked_out: bool,
+    /// Whether the commits above it, if there are any, belong to no other change or branch.
+    is_top: bool,
+    /// Whether she has changed its commits since she proposed them.
+    is_edited: bool,
+    /// Its last commit that is no merge.
+    commit: Oid,
+    /// How many commits at the top of the branch she has not proposed.
+    unproposed: usize,
+}
+
+impl Location {
+    /// Returns whether a plain `propose` here is about the change.
+    pub fn is_here(&self) -> bool {
+        match self {
+            Self::Branch(branch) => branch.is_checked_out && branch.is_top,
+            Self::Detached => true,
+            Self::OtherWorktree | Self::Dropped | Self::Nowhere => false,
+        }
+    }
+}
+
+impl Session {
+    /// Finds a change of `member`. Prefers a branch whose top it is.
+    pub(crate) fn locate(&self, change: EntryId, member: &MemberName) -> Result<Location> {
+        if Origins::of(self)?.is_elsewhere(change) {
+            return Ok(Location::OtherWorktree);
+        }
+        let mut lower = None;
+        let mut is_dropped = false;
+        for head in self.heads_with(change)? {
+            match self.locate_in(&head, change, member)? {
+                Location::Branch(branch) if !branch.is_top => lower = lower.or(Some(branch)),
+                Location::Dropped => is_dropped = true,
+                Location::Nowhere => {}
+                found => return Ok(found),
+            }
+        }
+        Ok(match lower {
+            Some(branch) => Location::Branch(branch),
+            None if is_dropped => Location::Dropped,
+            None => Location::Nowhere,
+        })
+    }
+
+    /// Returns `HEAD`, then the branches that have proposed a change, and then those with its commits.
+    fn heads_with(&self, change: EntryId) -> Result<Vec<Head>> {
+        let files = StackFiles::of(self);
+        let tally = &self.loaded.tally;
+        let mut commits = self.commits_of(change)?;
+        // The advice after a conflict can start a branch at the cherry-pick of a renewal.
+        let renewals = tally.versions(change).filter(|it| *it != change);
+        commits.extend(renewals.filter_map(|it| tally.ref_change(it)?.to));
+        let current = self.repo.head()?;
+        let taken = self.repo.checked_out()?;
+        let mut found = Vec::new();
+        for (name, tip) in self.repo.list(&[BRANCHES])? {
+            let is_taken = taken.get(&name).is_some_and(|it| it.join(".git").exists());
+            if Some(&name) == current.as_ref() || is_taken {
+                continue;
+            }
+            let mut is_recorded = false;
+            if let Some(record) = files.branch(&name)? {
+                for &id in record.earlier.iter().chain([&record.change]) {
+                    is_recorded |= files.present_id(id)? == change;
+                }
+            }
+            let mut has_commit = false;
+            for &commit in &commits {
+                has_commit |= self.has_ancestor(tip, commit)?;
+            }
+            if is_recorded || has_commit {
+                found.push(((!is_recorded, !commits.contains(&tip)), name));
+            }
+        }
+        found.sort();
+        let names = found.iter().map(|it| it.1.as_str()).take(BRANCHES_PLANNED);
+        let mut heads = Vec::new();
+        for name in std::iter::once("HEAD").chain(names) {
+            heads.extend(Head::read(&self.repo, name)?);
+        }
+        Ok(heads)
+    }
+
+    fn locate_in(&self, head: &Head, change: EntryId, member: &MemberName) -> Result<Location> {
+        let request = Propose {
+            title: None,
+            ..Propose::new(head.tip.to_string(), "")
+        };
+        let survey = Survey::new(self, member, head, &request)?;
+        let mut findings = survey.read(Top::Stacks)?;
+        findings.situation.insists = true;
+        let Ok(plan) = plan(&findings.situation) else {
+            return Ok(Location::Nowhere);
+        };
+        let mut levels = plan.levels.iter();
+        let Some(level) =
+            levels.find(|it| it.action.change() == Some(change) || it.folded.contains(&change))
+        else {
+            let is_dropped = plan.dropped.contains(&change)
+                || survey.record.is_some_and(|it| it.dropped.contains(&change));
+            return Ok(if is_dropped {
+                Location::Dropped
+            } else {
+                Location::Nowhere
+            });
+        };
+        let Some(name) = head.name().strip_prefix(BRANCHES) else {
+            return Ok(Location::Detached);
+        };
+        let tip = findings.commits.len() - 1;
+        let mut proposed = plan.levels.iter().filter(|it| it.action != Action::New);
+        let highest = proposed.next_back().map_or(tip, |it| it.last);
+        let is_merge = |it: &usize| findings.situation.is_merge.get(*it) == Some(&true);
+        let last = (0..=level.last)
+            .rfind(|it| !is_merge(it))
+            .unwrap_or(level.last);
+        let mut changes = findings.situation.changes.iter();
+        let known = changes.find(|it| it.id == change);
+        let end = known.and_then(|it| it.traces.end);
+        let is_on_other_branch = known.is_some_and(|it| it.is_on_other_branch);
+        let is_straight = !(highest + 1..=tip).any(|it| is_merge(&it));
+        Ok(Location::Branch(OnBranch {
+            name: name.to_owned(),
+            tip: head.tip,
+            is_checked_out: self.repo.head()?.as_deref() == Some(head.name()),
+            is_top: level.last == tip || (level.last == highest && !is_on_other_branch),
+            is_edited: end != Some(level.last),
+            commit: findings.commits.get(last).copied().unwrap_or(head.tip),
+            unproposed: if is_straight { tip - highest } else { 0 },
+        }))
+    }
+
+    /// Turns a step about a change into one that acts where the change is.
+    pub(crate) fn step_at(
+        &self,
+        location: &Location,
+        change: &ProposalView,
+        step: NextStep,
+    ) -> Result<NextStep> {
+        let id = change.change_id.short();
+        match location {
+            Location::Branch(branch) => Way {
+                session: self,
+                branch,
+                change,
+            }
+            .step(step),
+            Location::Detached => Ok(step),
+            Location::OtherWorktree => self.step_to_worktree(change.change_id),
+            Location::Dropped => {
+                let words = format!(
+                    "your branch has gone on without it; to read it\n\
+                     if you no longer want it: git quorum withdraw {id}"
+                );
+                Ok(NextStep::run(&words, &format!("git quorum show {id}")))
+            }
+            Location::Nowhere if acts_on_head(&step) || self.is_author_of_panel() => {
+                let Some(&commit) = self.commits_of(change.change_id)?.first() else {
+                    return Ok(NextStep::Show(change.change_id));
+                };
+                // Every worktree gets the same name, so only one of them can take the change.
+                let command = format!(
+                    "git switch -c {TAKEN_OVER}{id} {commit} && {}",
+                    self.propose_command(None, Some(change.change_id))
+                );
+                let words = format!(
+                    "no branch has it any more, so take it over, and go on there\n\
+                     if you no longer want it: git quorum withdraw {id}"
+                );
+                Ok(NextStep::run(&words, &command))
+            }
+            Location::Nowhere => Ok(step),
+        }
+    }
+
+    fn step_to_worktree(&self, change: EntryId) -> Result<NextStep> {
+        let origins = Origins::of(self)?;
+        let name = format!("{BRANCHES}{}", origins.branch(change).unwrap_or_default());
+        Ok(match self.repo.checked_out()?.get(&name) {
+            Some(worktree) => NextStep::run(
+                "its author goes on in another worktree",
+                &format!("git -C {} quorum next", shell_path(worktree)),
+            ),
+            None => NextStep::run(
+                "it belongs to another worktree; to wait for it",
+                &format!("git quorum wait {}", change.short()),
+            ),
+        })
+    }
+
+    /// Returns the command that proposes a revision, or `HEAD`. The author of a panel has one command
+    /// for everything, which finds the change by itself.
+    fn propose_command(&self, revision: Option<&str>, replaces: Option<EntryId>) -> String {
+        let mut command = "git quorum propose".to_owned();
+        if self.is_author_of_panel() {
+            command += " --wait";
+        }
+        if let Some(revision) = revision {
+            command += &format!(" {}", shell_word(revision));
+        }
+        if let Some(old) = replaces.filter(|_| !self.is_author_of_panel()) {
+            command += &format!(" --replaces {}", old.short());
+        }
+        command
+    }
+}
+
+/// Returns whether a step proposes whatever is checked out.
+pub(crate) fn acts_on_head(step: &NextStep) -> bool {
+    match step {
+        NextStep::Repeat(repeat) => repeat.with == Replacement::Revised,
+        other => *other == NextStep::ProposeAndWait,
+    }
+}
+
+/// Returns whether a step has the author revise a change, or move it.
+pub(crate) fn needs_branch(step: &NextStep) -> bool {
+    match step {
+        NextStep::Repeat(repeat) => matches!(
+            repeat.with,
+            Replacement::Revised | Replacement::Merged(_) | Replacement::MergedByHand { .. }
+        ),
+        other => matches!(other, NextStep::ProposeAndWait | NextStep::Rebase { .. }),
+    }
+}
+
+/// The way to a change on a branch.
+struct Way<'a> {
+    session: &'a Session,
+    branch: &'a OnBranch,
+    change: &'a ProposalView,
+}
+
+impl Way<'_> {
+    fn step(&self, step: NextStep) -> Result<NextStep> {
+        let OnBranch {
+            tip,
+            is_top,
+            is_edited,
+            ..
+        } = *self.branch;
+        let session = self.session;
+        let objects = session.loaded.objects();
+        let with = match step {
+            NextStep::Repeat(repeat) => repeat.with,
+            NextStep::Rebase {
+                commit,
+                after,
+                onto,
+                ..
+            } => {
+                if session.has_ancestor(tip, commit)? || !is_edited {
+                    return self.rebase(Rebase { after, onto }, commit);
+                }
+                return self.propose("you have rewritten it already, so run");
+            }
+            NextStep::ProposeAndWait if is_top => return self.propose(""),
+            other => return Ok(other),
+        };
+        match with {
+            Replacement::MergedByHand { onto, .. } if !is_top => {
+                if objects.is_ancestor(onto, self.branch.commit)? {
+                    return self.propose("you have rebased it already, so run");
+                }
+                self.rebase(self.rebase_onto_ref()?, tip)
+            }
+            Replacement::MergedByHand { onto, .. } if !objects.is_ancestor(onto, tip)? => {
+                self.catch_up(onto)
+            }
+            Replacement::MergedByHand { .. } | Replacement::Merged(_) if is_top || is_edited => {
+                self.propose("")
+            }
+            Replacement::Revised if is_top && !self.branch.is_checked_out => {
+                self.propose("commit the revision after the switch, and before the last command")
+            }
+            Replacement::Revised if is_top => {
+                let name = shell_word(&self.branch.name);
+                self.propose(&format!("commit the revision on {name}, then"))
+            }
+            Replacement::Revised if is_edited => self.propose("if your edits have fixed it"),
+            Replacement::Revised => self.fix_below_top(),
+            _ => Ok(step),
+        }
+    }
+
+    /// Returns the command that checks the branch out.
+    fn switch(&self) -> Result<String> {
+        let name = &self.branch.name;
+        let taken = self.session.repo.checked_out()?;
+        // Git keeps a branch for a working tree whose directory somebody has deleted.
+        let is_kept =
+            !self.branch.is_checked_out && taken.contains_key(&format!("{BRANCHES}{name}"));
+        let option = if is_kept {
+            "--ignore-other-worktrees "
+        } else {
+            ""
+        };
+        Ok(format!("git switch {option}{}", shell_word(name)))
+    }
+
+    /// Returns the command that proposes the branch without its last commits.
+    fn propose_command(&self, names_branch: bool, left_out: usize) -> String {
+        let name = &self.branch.name;
+        let revision = match left_out {
+            0 if names_branch => Some(name.clone()),
+            0 => None,
+            _ => Some(format!("{name}~{left_out}")),
+        };
+        let replaces = self.branch.is_top.then_some(self.change.change_id);
+        self.session.propose_command(revision.as_deref(), replaces)
+    }
+
+    fn propose(&self, words: &str) -> Result<NextStep> {
+        // New commits on the top change are its revision.
+        let left_out = if self.branch.is_top {
+            0
+        } else {
+            self.branch.unproposed
+        };
+        let command = if self.branch.is_checked_out {
+            self.propose_command(true, left_out)
+        } else {
+            format!(
+                "{} && {}",
+                self.switch()?,
+                self.propose_command(false, left_out)
+            )
+        };
+        Ok(NextStep::run(words, &command))
+    }
+
+    /// A fix on top of the branch would belong to the highest change, so Git must move it down.
+    fn fix_below_top(&self) -> Result<NextStep> {
+        let OnBranch { commit, tip, .. } = *self.branch;
+        let mut range = format!("{commit}~");
+        if has_merge(self.session.loaded.objects(), commit, tip)? {
+            // Otherwise the rebase would copy what she has merged from the protected branch.
+            range = self.rebase_onto_ref()?.arguments(self.session, tip)?;
+        }
+        let command = format!(
+            "{} && git commit --fixup {commit} && GIT_SEQUENCE_EDITOR=: git rebase -i --autosquash \
+             {range} && {}",
+            self.switch()?,
+            self.propose_command(false, self.branch.unproposed)
+        );
+        let name = shell_word(&self.branch.name);
+        let propose = if self.session.is_author_of_panel() {
+            "git quorum propose --wait"
+        } else {
+            "git quorum propose"
+        };
+        let words = format!(
+            "it is below the top of {name}, so stage the fix there with git add, then\n\
+             if the change above it has the fix, make both one: {propose} --replaces {}",
+            self.change.change_id.short()
+        );
+        Ok(NextStep::run(&words, &command))
+    }
+
+    /// Brings the value of the ref into the top change.
+    fn catch_up(&self, onto: Oid) -> Result<NextStep> {
+        let branch = Branch::read(
+            self.session,
+            self.ref_name()?,
+            (onto, self.branch.tip),
+            true,
+        )?;
+        if let Some(after) = branch.rebase_after(self.session)? {
+            return self.rebase(Rebase { after, onto }, self.branch.tip);
+        }
+        // Without `--no-ff`, the setting `merge.ff = only` would refuse the merge.
+        let command = format!(
+            "{} && git merge --no-ff --no-edit {onto} && {}",
+            self.switch()?,
+            self.propose_command(false, 0)
+        );
+        let words = "if the merge stops, resolve the conflicts and commit before the last command";
+        Ok(NextStep::run(words, &command))
+    }
+
+    fn ref_name(&self) -> Result<&RefName> {
+        let name = self.change.subject.ref_name();
+        name.ok_or_else(|| Error::internal("A change on a branch has no ref."))
+    }
+
+    fn rebase_onto_ref(&self) -> Result<Rebase> {
+        Rebase::onto_ref(self.session, self.ref_name()?, self.branch.tip)
+    }
+
+    /// `commit` is the one up to which the stack is to move.
+    fn rebase(&self, rebase: Rebase, commit: Oid) -> Result<NextStep> {
+        let session = self.session;
+        let OnBranch { name, tip, .. } = self.branch;
+        let is_apart =
+            !session.has_ancestor(*tip, commit)? || !session.has_ancestor(*tip, rebase.after)?;
+        if is_apart && rebase.after != rebase.onto {
+            // The branch has a copy of the change, or only the lower part of its stack.
+            if let Some(after) = session.commit_below(self.change.change_id, *tip)? {
+                if after != rebase.after {
+                    return self.rebase(Rebase { after, ..rebase }, *tip);
+                }
+            } else if commit != *tip {
+                return Ok(NextStep::Rebase {
+                    commit,
+                    after: rebase.after,
+                    onto: rebase.onto,
+                    replaces: Some(self.change.change_id),
+                });
+            }
+        }
+        let command = format!(
+            "git rebase {} {} && {}",
+            rebase.arguments(session, *tip)?,
+            shell_word(name),
+            self.propose_command(false, self.branch.unproposed)
+        );
+        let words =
+            "if the rebase stops, resolve the conflicts and finish it before the last command";
+        Ok(NextStep::run(words, &command))
+    }
+}
+
+impl Session {
+    /// Returns the last commit of a change's lower change in the history of `tip`.
+    fn commit_below(&self, change: EntryId, tip: Oid) -> Result<Option<Oid>> {
+        match self.changes_below(change)?.get(1) {
+            Some(&lower) => self.last_commit_in(lower, tip),
+            None => Ok(None),
+        }
+    }
+}
+
+/// Moves the commits that follow `after` on top of `onto`.
+#[derive(Clone, Copy)]
+pub(super) struct Rebase {
+    pub after: Oid,
+    pub onto: Oid,
+}
+
+impl Rebase {
+    /// Returns the rebase of a whole branch on the value that its ref will have.
+    pub fn onto_ref(session: &Session, name: &RefName, tip: Oid) -> Result<Self> {
+        let value = session.ref_value(name.as_str())?;
+        let next = next_move(&session.loaded.tally, name, value);
+        let Some(onto) = next.and_then(|it| it.from).or(value) else {
+            return Err(Error::internal(format!(
+                "{name} has no value to rebase on."
+            )));
+        };
+        let landed = Branch::read(session, name, (onto, tip), true)?.landed;
+        let after = landed.first().map_or(onto, |it| it.commit);
+        Ok(Self { after, onto })
+    }
+
+    /// Returns the command for the branch that ends at `tip`.
+    pub fn command(self, session: &Session, tip: Oid) -> Result<String> {
+        let rebase = format!("git rebase {}", self.arguments(session, tip)?);
+        Ok(match Workplace::of(Some(&session.repo), tip) {
+            Workplace::Branch(name) => format!("{rebase} {name}"),
+            other => format!("{} && {rebase}", other.switch()),
+        })
+    }
+
+    /// Returns the arguments of `git rebase` for the branch that ends at `tip`, without its name.
+    fn arguments(self, session: &Session, tip: Oid) -> Result<String> {
+        let Self { after, onto } = self;
+        Ok(if !has_merge(session.loaded.objects(), after, tip)? {
+            format!("--onto {onto} {after}")
+        } else if session.has_ancestor(onto, after)? {
+            // What she has merged from there is in the new base anyway.
+            format!("--onto {onto} {onto}")
+        } else {
+            // Without this option, a rebase would copy the commits that she has merged.
+            format!("--rebase-merges --onto {onto} {after}")
+        })
+    }
+}

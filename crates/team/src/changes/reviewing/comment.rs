@@ -1,0 +1,58 @@
+//! Commenting on a proposal. Unlike a review, a comment has no verdict.
+
+use git_quorum_core::ledger::Comment;
+
+use super::finding_state::dismissed_findings;
+use super::remark_check::CheckedRemark;
+use super::response::ProposalAnswer;
+use super::review::ReviewOptions;
+use super::whole_review::{WholeReview, sign_review};
+use crate::Note;
+use crate::answer::Answer;
+use crate::error::Result;
+use crate::session::writer::Writer;
+
+/// Adds a comment and pushes. Repeating the last comment on a proposal adds nothing.
+///
+/// # Errors
+/// [`WouldNotCount`](crate::Code::WouldNotCount) if the format version of the ledger has no comments, and
+/// [`BadInput`](crate::Code::BadInput) if the text is blank.
+pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalAnswer>> {
+    comment_with_remarks(writer, comment, Vec::new())
+}
+
+/// The same as [`comment()`], after remarks. The text may then be blank.
+pub fn comment_with_remarks(
+    writer: &mut Writer,
+    comment: Comment,
+    remarks: Vec<CheckedRemark>,
+) -> Result<Answer<ProposalAnswer>> {
+    let review = WholeReview {
+        proposal: comment.proposal,
+        verdict: None,
+        summary: comment.text.clone(),
+        evidence: Vec::new(),
+        remarks,
+    };
+    let mut answer = sign_review(writer, review, &ReviewOptions::default())?;
+    let session = writer.session();
+    let mut asked = Vec::new();
+    for line in comment.text.lines() {
+        // Looser than `Mark::parse`, which takes a line with a wrong id for plain text.
+        let words = line.split(':').next().unwrap_or_default();
+        if let Some(("dismiss" | "Dismiss", finding)) = words.trim_start().split_once(' ') {
+            asked.push((words, finding.trim_end()));
+        }
+    }
+    if !asked.is_empty() {
+        let dismissed = dismissed_findings(&session.loaded.tally, session.charter()?.1);
+        asked.retain(|(_, finding)| dismissed.iter().all(|it| it.id != *finding));
+    }
+    for (words, _) in asked {
+        answer.notes.push(Note::Install(format!(
+            "{words:?} dismisses nothing. Only an owner dismisses a finding, with an unindented \
+             line `dismiss ID: WHY` on its change. For the ids: git quorum next"
+        )));
+    }
+    Ok(answer)
+}

@@ -1,0 +1,53 @@
+//! The view of a move that nobody proposed, for a member who is asked to accept it.
+
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::repo::Ancestry;
+use git_quorum_repository::repo::objects::patch::{Pathspecs, Span};
+
+use super::change_view::{Extent, PatchView, ReviewMaterial};
+use super::commit_messages::commit_messages;
+use super::earlier_changes::rejected_changes;
+use super::earlier_rejections::rejections_of_move;
+use super::facts::Facts;
+use crate::session::Session;
+use crate::{Bounded, Result};
+
+/// Returns what the reviewers of a proposal would get, if it made the same move.
+pub(crate) fn move_view(
+    session: &Session,
+    name: &RefName,
+    span: Span,
+    extent: Extent,
+) -> ReviewMaterial {
+    let mut material = ReviewMaterial::default();
+    if let Err(error) = read_move(session, name, span, extent, &mut material) {
+        material.unreadable = Some(error.message);
+    }
+    material
+}
+
+fn read_move(
+    session: &Session,
+    name: &RefName,
+    span: Span,
+    extent: Extent,
+    material: &mut ReviewMaterial,
+) -> Result<()> {
+    let Some(to) = span.to else {
+        return Ok(());
+    };
+    let objects = session.loaded.objects();
+    material.commits = commit_messages(objects, span.from, to, extent.commits())?;
+    let (commits, _) = Ancestry::new(objects).latest_new(to, span.from, usize::MAX)?;
+    let rejections = rejections_of_move(&session.loaded, name, span, &commits)?;
+    let rejected = rejected_changes(&session.loaded.tally, &rejections, None);
+    material.earlier = Bounded::first(rejected, usize::MAX);
+    material.facts = Facts::of_files(session, span);
+    material.warnings = material.facts.unchecked.sentences().to_vec();
+    let patch = session
+        .repo
+        .patch(span.from, span.to, Pathspecs::default())?;
+    material.patch = Some(PatchView::of(&patch, None, extent)?);
+    material.history_only = objects.history_only(&commits, span, extent.history())?;
+    Ok(())
+}

@@ -1,0 +1,56 @@
+//! The response to an action on one proposal.
+
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::last_word::notes_on_last_word;
+use crate::answer::Answer;
+use crate::changes::state::origins::Origins;
+use crate::changes::state::proposal::ProposalView;
+use crate::error::Result;
+use crate::session::writer::Writer;
+use crate::{NextStep, Note};
+
+/// What came of an action on one proposal.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ProposalAnswer {
+    /// The proposal.
+    pub id: EntryId,
+    /// Entries that were appended for it, in order.
+    pub entries: Vec<EntryId>,
+    /// The proposal as it is now.
+    pub proposal: ProposalView,
+}
+
+impl ProposalAnswer {
+    /// Returns the answer with the member's usual next step.
+    pub(crate) fn of(writer: &Writer, id: EntryId) -> Result<Answer<Self>> {
+        let member = Some(writer.member());
+        Self::with_step(writer, id, |it| writer.session().next_step(it, member))
+    }
+
+    /// Returns the answer of an action that knows better what follows it.
+    pub(crate) fn with_step(
+        writer: &Writer,
+        id: EntryId,
+        step: impl FnOnce(&ProposalView) -> Option<NextStep>,
+    ) -> Result<Answer<Self>> {
+        let session = writer.session();
+        let view = Self {
+            id,
+            entries: writer.appended().to_vec(),
+            proposal: Origins::of(session)?.label(session.view(id)?),
+        };
+        let next = step(&view.proposal);
+        let mut notes = notes_on_last_word(session, &view.proposal, writer.member());
+        if session.loaded.tally.opinion(writer.member(), id) == Some(Verdict::Approve) {
+            notes.extend(session.own_commit_in(id, writer.member())?.map(Note::ToDo));
+        }
+        Ok(Answer::yes(view)
+            .next(next)
+            .notes(session.daily_notes(Some(writer.member())))
+            .notes(notes))
+    }
+}

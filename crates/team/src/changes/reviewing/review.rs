@@ -1,0 +1,126 @@
+//! Judging a proposal, and withdrawing one's own.
+
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Review, Statement, Withdraw};
+
+use super::comment_checks::is_repeated;
+pub use super::overruling::ReviewOptions;
+use super::response::ProposalAnswer;
+use super::whole_review::sign_review;
+use crate::answer::Answer;
+use crate::error::Result;
+use crate::note::Note;
+use crate::session::Session;
+use crate::session::writer::Writer;
+
+/// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
+/// nothing.
+///
+/// An approval needs all objects of the proposal, which must be what the proposal says. It is
+/// refused when another proposal was decided for the same slot, and when the author has withdrawn
+/// the proposal ([`Code::Withdrawn`]). It is also refused when the member has taken its approval
+/// back twice ([`Code::TakenBack`]). To approve a change of the charter, `seen` must hold the
+/// first digits of the digest that comes with the changes ([`Code::NotSeen`]).
+///
+/// Under a charter with objections, it is refused while another member objects ([`Code::Objected`]).
+///
+/// The rejection of a forge proposal also rejects the proposals of the same request that the member
+/// has approved. An owner then waits up to 30 seconds for the voters, and signs a veto.
+///
+/// [`Code::Withdrawn`]: crate::Code::Withdrawn
+/// [`Code::TakenBack`]: crate::Code::TakenBack
+/// [`Code::NotSeen`]: crate::Code::NotSeen
+/// [`Code::Objected`]: crate::Code::Objected
+pub fn review(
+    writer: &mut Writer,
+    review: Review,
+    seen: Option<&str>,
+) -> Result<Answer<ProposalAnswer>> {
+    let options = ReviewOptions {
+        seen: seen.map(str::to_owned),
+        ..ReviewOptions::default()
+    };
+    review_with(writer, review, &options)
+}
+
+/// The same as [`review()`], also for an approval of a proposal that its author has withdrawn, or
+/// to which a member objects.
+pub fn review_anyway(
+    writer: &mut Writer,
+    review: Review,
+    seen: Option<&str>,
+) -> Result<Answer<ProposalAnswer>> {
+    let options = ReviewOptions {
+        seen: seen.map(str::to_owned),
+        anyway: true,
+        ..ReviewOptions::default()
+    };
+    review_with(writer, review, &options)
+}
+
+/// The same as [`review()`], and an approval can overrule objections or override the quorum.
+pub fn review_with(
+    writer: &mut Writer,
+    review: Review,
+    options: &ReviewOptions,
+) -> Result<Answer<ProposalAnswer>> {
+    sign_review(writer, review.into(), options)
+}
+
+/// Returns a note if the id that was typed is that of an earlier version. Then a judgement is about
+/// a renewal, which the member may not have seen.
+pub fn note_on_renewal(session: &Session, typed: &str) -> Result<Option<Note>> {
+    let tally = &session.loaded.tally;
+    let asked = session.proposal(typed)?;
+    let latest = session.current_proposal(typed)?;
+    let first = tally.first_version(asked);
+    let is_renewed = latest != asked && latest != first && tally.first_version(latest) == first;
+    if !is_renewed {
+        return Ok(None);
+    }
+    let Some(renewal) = tally.proposal(latest) else {
+        return Ok(None);
+    };
+    Ok(Some(Note::Renewed {
+        asked: session.change_id(asked),
+        renewal: latest,
+        onto: session.change_id(renewal.slot.base),
+    }))
+}
+
+/// Withdraws a proposal of the member, and pushes. Other members may still decide it. A proposal
+/// that lost can be withdrawn too: then its author has given it up.
+pub fn withdraw(writer: &mut Writer, id: EntryId) -> Result<Answer<ProposalAnswer>> {
+    withdraw_because(writer, id, "")
+}
+
+/// The same as [`withdraw`], with a reason unless it is blank. The reason becomes a comment in the
+/// same entry. A ledger without comments gets the withdrawal alone.
+pub fn withdraw_because(
+    writer: &mut Writer,
+    id: EntryId,
+    reason: &str,
+) -> Result<Answer<ProposalAnswer>> {
+    let comment = writer.masked(Comment {
+        proposal: id,
+        text: reason.to_owned(),
+    });
+    let session = writer.session();
+    let mut statements = Vec::new();
+    let mut note = None;
+    if !session.loaded.tally.is_withdrawn(id) && !session.loaded.tally.is_abandoned(id) {
+        statements.push(Statement::Withdraw(Withdraw { proposal: id }));
+    }
+    if !reason.trim().is_empty() {
+        if !session.charter()?.1.version().has_comments {
+            note = Some(Note::ReasonNotRecorded);
+        } else if !is_repeated(writer, &comment) {
+            statements.push(Statement::Comment(comment));
+        }
+    }
+    if !statements.is_empty() {
+        writer.append(statements, None)?;
+    }
+    writer.finish(&[])?;
+    Ok(ProposalAnswer::of(writer, id)?.notes(note))
+}

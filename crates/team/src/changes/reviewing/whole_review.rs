@@ -1,0 +1,218 @@
+//! Signs whole reviews: remarks, a summary and a verdict, for one change or for several.
+//!
+//! Everything is checked before the first signature, and one push follows the last. The same request
+//! again signs only what is missing, so it also finishes a command that was killed.
+
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Comment, Review, Statement, Verdict, limits};
+
+use super::checked_verdict::CheckedVerdict;
+use super::comment_checks::{check_has_comments, is_repeated};
+use super::overruling::ReviewOptions;
+use super::remark_check::CheckedRemark;
+use super::response::ProposalAnswer;
+use crate::answer::Answer;
+use crate::changes::forge::rejection::complete_rejection;
+use crate::session::writer::Writer;
+use crate::{Code, Error, Result};
+
+/// How many comments one entry gets. The other half is left for votes and notices.
+const COMMENTS_IN_ENTRY: usize = limits::STATEMENTS / 2;
+
+/// How many bytes their texts have. Escapes in an entry can double a text.
+const BYTES_IN_ENTRY: usize = limits::ENTRY_BYTES / 4;
+
+/// All that a member says about one version of a change.
+#[derive(Debug, Clone)]
+pub struct WholeReview {
+    pub proposal: EntryId,
+    /// `None` if she only comments.
+    pub verdict: Option<Verdict>,
+    /// The text of the verdict, or else a comment after the remarks. It may be empty.
+    pub summary: String,
+    pub evidence: Vec<String>,
+    pub remarks: Vec<CheckedRemark>,
+}
+
+impl From<Review> for WholeReview {
+    fn from(review: Review) -> Self {
+        Self {
+            proposal: review.proposal,
+            verdict: Some(review.verdict),
+            summary: review.text,
+            evidence: review.evidence,
+            remarks: Vec::new(),
+        }
+    }
+}
+
+/// What is left to sign of a review.
+struct CheckedReview {
+    proposal: EntryId,
+    comments: Vec<Comment>,
+    verdict: Option<CheckedVerdict>,
+}
+
+/// Signs reviews, casts the votes that they make due, and pushes. Returns an answer for each.
+///
+/// # Errors
+/// As for [`review`](super::review::review). If one review is refused, none is signed.
+pub fn sign_reviews(
+    writer: &mut Writer,
+    reviews: Vec<WholeReview>,
+    options: &ReviewOptions,
+) -> Result<Vec<Answer<ProposalAnswer>>> {
+    let has_several = reviews.len() > 1;
+    let mut all = Vec::new();
+    for review in reviews {
+        let id = writer.session().change_id(review.proposal).short();
+        // An entry checks itself when it is signed, which is too late for those before it.
+        let has_several_entries = has_several || !review.remarks.is_empty();
+        match CheckedReview::of(writer, review, options, has_several_entries) {
+            Ok(checked) => all.push(checked),
+            Err(mut error) if has_several => {
+                error.message = format!("No review was signed, because of {id}. {}", error.message);
+                return Err(error);
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    // The verdicts come last, so that no comments push them off her screen.
+    let comments = all.iter().flat_map(|it| &it.comments);
+    let mut statements = Vec::from_iter(comments.cloned().map(Statement::Comment));
+    for verdict in all.iter().filter_map(|it| it.verdict.as_ref()) {
+        verdict.confirm(writer)?;
+        statements.extend_from_slice(&verdict.statements);
+    }
+    writer.announce_statements(&statements);
+    for review in &all {
+        for comments in in_entries(&review.comments) {
+            writer.append(comments, None)?;
+        }
+        if let Some(verdict) = &review.verdict {
+            verdict.append(writer)?;
+        }
+    }
+    let mut notes = Vec::new();
+    let mut is_pushed = false;
+    for verdict in all.iter().filter_map(|it| it.verdict.as_ref()) {
+        let review = &verdict.review;
+        if review.verdict == Verdict::Reject
+            && writer.session().loaded.tally.is_for_forge(review.proposal)
+        {
+            notes.extend(complete_rejection(writer, review)?);
+            is_pushed = true;
+        }
+    }
+    if !is_pushed {
+        writer.finish(&[])?;
+    }
+    let mut answers = Vec::new();
+    for review in &all {
+        answers.push(ProposalAnswer::of(writer, review.proposal)?.notes(notes.drain(..)));
+    }
+    Ok(answers)
+}
+
+/// Does what [`sign_reviews`] does, for one change.
+pub fn sign_review(
+    writer: &mut Writer,
+    review: WholeReview,
+    options: &ReviewOptions,
+) -> Result<Answer<ProposalAnswer>> {
+    let mut answers = sign_reviews(writer, vec![review], options)?;
+    answers
+        .pop()
+        .ok_or_else(|| Error::internal("A signed review has no answer."))
+}
+
+impl CheckedReview {
+    fn of(
+        writer: &mut Writer,
+        review: WholeReview,
+        options: &ReviewOptions,
+        has_several_entries: bool,
+    ) -> Result<Self> {
+        let proposal = review.proposal;
+        if has_several_entries {
+            check_lengths(&review)?;
+        }
+        let mut texts = Vec::from_iter(review.remarks.into_iter().map(|it| it.text));
+        let mut verdict = None;
+        match review.verdict {
+            Some(judged) => {
+                let statement = Review {
+                    evidence: review.evidence,
+                    proposal,
+                    text: review.summary,
+                    verdict: judged,
+                };
+                let checked = verdict.insert(CheckedVerdict::of(writer, statement, options)?);
+                if has_several_entries {
+                    checked.check_counts(writer)?;
+                }
+            }
+            None if !review.summary.trim().is_empty() => texts.push(review.summary),
+            None if texts.is_empty() => {
+                check_has_comments(writer)?;
+                let next = "give the text with -m";
+                return Err(Error::new(Code::BadInput, "The comment is blank.").hint(next));
+            }
+            None => {}
+        }
+        let mut comments = Vec::new();
+        for text in texts {
+            let comment = writer.masked(Comment { proposal, text });
+            if !is_repeated(writer, &comment) && !comments.contains(&comment) {
+                comments.push(comment);
+            }
+        }
+        if let Some(first) = comments.first() {
+            check_has_comments(writer)?;
+            writer.check_counts(Statement::Comment(first.clone()))?;
+        }
+        Ok(Self {
+            proposal,
+            comments,
+            verdict,
+        })
+    }
+}
+
+fn check_lengths(review: &WholeReview) -> Result<()> {
+    let mut lines = review.evidence.iter();
+    if review.summary.len() <= limits::TEXT_BYTES
+        && lines.len() <= limits::EVIDENCE
+        && lines.all(|it| it.len() <= limits::EVIDENCE_BYTES && !it.contains(char::is_control))
+    {
+        return Ok(());
+    }
+    let message = format!(
+        "A review has at most {} bytes of text, and {} single lines of evidence with {} bytes each. \
+         Nothing was signed.",
+        limits::TEXT_BYTES,
+        limits::EVIDENCE,
+        limits::EVIDENCE_BYTES
+    );
+    Err(Error::new(Code::BadInput, message).hint("shorten it"))
+}
+
+/// Divides comments among as few entries as can hold them.
+fn in_entries(comments: &[Comment]) -> Vec<Vec<Statement>> {
+    let mut entries: Vec<Vec<Statement>> = Vec::new();
+    let mut bytes = 0;
+    for comment in comments {
+        let statement = Statement::Comment(comment.clone());
+        bytes += comment.text.len();
+        match entries.last_mut() {
+            Some(last) if last.len() < COMMENTS_IN_ENTRY && bytes <= BYTES_IN_ENTRY => {
+                last.push(statement);
+            }
+            _ => {
+                entries.push(vec![statement]);
+                bytes = comment.text.len();
+            }
+        }
+    }
+    entries
+}

@@ -1,0 +1,283 @@
+//! The step that takes a proposal further, as its status shows it to one member.
+
+use git_quorum_core::charter::{MemberName, RefName};
+use git_quorum_core::consensus::Need;
+use git_quorum_core::id::Oid;
+
+use super::former_members::present_name;
+use super::proposal::ProposalView;
+use super::status::{Blocker, Duty};
+use crate::changes::proposing::branch::Branch;
+use crate::changes::proposing::way_to_change::{Location, acts_on_head, needs_branch};
+use crate::session::host_answers::HostAnswers;
+use crate::session::watch_mark::{Mark, is_watching};
+use crate::session::watch_report::is_failing;
+use crate::session::{Session, usual_remote};
+use crate::{NextStep, Repeat, Replacement, Result};
+
+/// The setting that says that a landing account moves protected refs.
+pub const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
+
+impl Session {
+    /// Returns the next step for a proposal. `member` is who asks, or `None` for an observer.
+    pub fn next_step(
+        &self,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> Option<NextStep> {
+        let step = self.usual_step(proposal, member)?;
+        if member.is_some_and(|it| self.is_left_to_watcher(&step, it)) {
+            let wait = format!("git quorum wait {}", proposal.change_id.short());
+            return Some(NextStep::run(
+                "your watcher does the rest; to wait for it",
+                &wait,
+            ));
+        }
+        Some(self.for_own_branch(step, proposal, member))
+    }
+
+    /// Returns whether a running watcher of the member takes this step for her.
+    pub(super) fn is_left_to_watcher(&self, step: &NextStep, member: &MemberName) -> bool {
+        let mark = match step {
+            NextStep::Sync => Mark::Exchanges,
+            NextStep::Land(_) => Mark::Lands,
+            _ => return false,
+        };
+        // If the watcher fails, the command shows why.
+        is_watching(&self.repo, member, mark) && !is_failing(&self.repo, member)
+    }
+
+    /// Makes a step of an author act on her change, and on no other work. If the change is checked
+    /// out, an author without a vote stays with `propose --wait`, which is her loop.
+    pub(crate) fn for_own_branch(
+        &self,
+        step: NextStep,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> NextStep {
+        if member != Some(&proposal.proposer) {
+            return step;
+        }
+        // A voter must go on reviewing, so its loop is `next --wait`.
+        let votes = self
+            .charter()
+            .is_ok_and(|it| it.1.votes(&proposal.proposer));
+        if !votes
+            && let Ok(Some(head)) = self.repo.resolve("HEAD")
+            && self
+                .commits_of(proposal.change_id)
+                .is_ok_and(|it| it.contains(&head))
+        {
+            return match step.on_own_branch() {
+                // If the branch cannot be read, proposing it reports the cause.
+                NextStep::CatchUp { onto, after: None } => self
+                    .catch_up_step(proposal, head, onto)
+                    .unwrap_or(NextStep::ProposeAndWait),
+                own => own,
+            };
+        }
+        if !needs_branch(&step) {
+            return step;
+        }
+        let found = match self.locate(proposal.change_id, &proposal.proposer) {
+            Ok(location)
+                if location.is_here() && (acts_on_head(&step) || self.moves_head(&step)) =>
+            {
+                Ok(step)
+            }
+            Ok(location) => self.step_at(&location, proposal, step),
+            Err(error) => Err(error),
+        };
+        // Advice must not fail its command, and this step harms nothing.
+        found.unwrap_or(NextStep::Show(proposal.change_id))
+    }
+
+    fn moves_head(&self, step: &NextStep) -> bool {
+        let NextStep::Rebase { commit, .. } = *step else {
+            return false;
+        };
+        self.repo.resolve("HEAD").is_ok_and(|it| it == Some(commit))
+    }
+
+    /// Returns the step of a task about an own change. Its command names the branch, because she may
+    /// run it later. `None` if she has dropped the change, or if another working tree has it.
+    pub(super) fn task_step(&self, step: NextStep, proposal: &ProposalView) -> Option<NextStep> {
+        let member = present_name(&self.loaded.tally, &proposal.proposer);
+        let Some(member) = member.filter(|_| needs_branch(&step)) else {
+            return Some(step);
+        };
+        let found = match self.locate(proposal.change_id, member) {
+            Ok(Location::Dropped | Location::OtherWorktree) => return None,
+            Ok(Location::Detached) if self.is_author_of_panel() => {
+                Ok(self.for_own_branch(step, proposal, Some(member)))
+            }
+            Ok(location) => self.step_at(&location, proposal, step),
+            Err(error) => Err(error),
+        };
+        Some(found.unwrap_or(NextStep::Show(proposal.change_id)))
+    }
+
+    /// Chooses between a merge and a rebase of the branch at `tip`, as `propose` does.
+    fn catch_up_step(&self, proposal: &ProposalView, tip: Oid, onto: Oid) -> Result<NextStep> {
+        let after = match proposal.subject.ref_name() {
+            Some(name) => Branch::read(self, name, (onto, tip), true)?.rebase_after(self)?,
+            None => None,
+        };
+        Ok(NextStep::CatchUp { onto, after })
+    }
+
+    fn usual_step(&self, proposal: &ProposalView, member: Option<&MemberName>) -> Option<NextStep> {
+        let (id, status) = (proposal.change_id, &proposal.status);
+        if let Some(stack) = &status.stack
+            && (!stack.is_public || stack.obstacle.is_some())
+        {
+            if stack.is_public && member != Some(&proposal.proposer) {
+                return Some(NextStep::Status(stack.waits_for));
+            }
+            return Some(stack.step.clone());
+        }
+        if status.blocker == Some(Blocker::Person) && member == Some(&proposal.proposer) {
+            return Some(NextStep::AskOwner(id));
+        }
+        let has_open_reviews = status.due_from(&Duty::Review).next().is_some();
+        if let Some(member) = member {
+            for duty in status.duties_of(member) {
+                let waits_for_reviews = match duty {
+                    Duty::Check { .. } => has_open_reviews,
+                    Duty::Revise => self.outvotable(proposal).is_some(),
+                    _ => false,
+                };
+                if !waits_for_reviews && let Some(step) = self.step_for(proposal, member, duty) {
+                    return Some(step);
+                }
+            }
+        }
+        let Some(blocker) = status.blocker else {
+            return status.replaced_by.map(NextStep::Show);
+        };
+        match blocker {
+            _ if status.state.is_lost() => None,
+            _ if status.waits_for_author() => Some(self.after_objection(proposal, member)),
+            Blocker::FailedCheck => Some(self.after_objection(proposal, member)),
+            Blocker::Landing if !self.should_land(proposal) => None,
+            Blocker::Landing if status.lands_directly => Some(NextStep::Land(Some(id))),
+            Blocker::Landing => Some(NextStep::Land(None)),
+            Blocker::CannotLand => self.step_when_stuck(proposal.subject.ref_name()?),
+            Blocker::Checks => Some(NextStep::OthersCheck(id)),
+            Blocker::Stack if status.lacks.0 == Need::Checks => Some(NextStep::OthersCheck(id)),
+            Blocker::Stack if !has_open_reviews => Some(NextStep::OthersSync(id)),
+            // No member's sync helps a forge proposal, so the advice is only to wait.
+            Blocker::Votes | Blocker::Request | Blocker::Merge if status.is_for_forge => {
+                Some(NextStep::OthersCheck(id))
+            }
+            Blocker::Votes | Blocker::Queue | Blocker::Batch => Some(NextStep::OthersSync(id)),
+            _ => Some(NextStep::OthersReview(id)),
+        }
+    }
+
+    /// Returns what helps a decision about this ref that cannot land. `None` if the ref is no longer
+    /// protected.
+    pub(super) fn step_when_stuck(&self, name: &RefName) -> Option<NextStep> {
+        // Advice is optional, so it is left out if the ref cannot be read.
+        let value = self.ref_value(name.as_str()).ok()?;
+        if !self
+            .loaded
+            .tally
+            .ref_progress(name, value)?
+            .rivals
+            .is_empty()
+        {
+            return Some(NextStep::ListFaults);
+        }
+        Some(match self.bypass_at(name, value).ok()? {
+            Some(bypass) => NextStep::ResolveBypass(bypass),
+            None => NextStep::ProposeAgain(name.to_string()),
+        })
+    }
+
+    /// Returns the step by which a member does a duty. `None` if she is not asked to do it herself.
+    pub(super) fn step_for(
+        &self,
+        proposal: &ProposalView,
+        member: &MemberName,
+        duty: &Duty,
+    ) -> Option<NextStep> {
+        let id = proposal.change_id;
+        let step = match duty.clone() {
+            Duty::Revise if proposal.status.needs_person.is_some() => NextStep::AskOwner(id),
+            Duty::Revise if *member != proposal.proposer => {
+                self.after_objection(proposal, Some(member))
+            }
+            Duty::Revise | Duty::ProposeAgain
+                if proposal.state.is_lost()
+                    || proposal.status.blocker == Some(Blocker::Conflict) =>
+            {
+                match self.needed_rebase(proposal) {
+                    Some(rebase) => rebase.step,
+                    None => self.lost_proposal(proposal, true).next(),
+                }
+            }
+            Duty::Revise | Duty::ProposeAgain => self.after_objection(proposal, Some(member)),
+            Duty::Review => NextStep::Review(id),
+            Duty::Check {
+                name,
+                has_command: false,
+            } => NextStep::Check {
+                proposal: proposal.id,
+                name,
+            },
+            Duty::Check { name, .. } => self.step_to_run(proposal, member, name)?,
+            Duty::Vote | Duty::Renew => NextStep::Sync,
+        };
+        Some(step)
+    }
+
+    /// Whether the user of this clone may land. Where a landing account lands, the host refuses
+    /// everybody else. A panel elsewhere lands behind its own gate.
+    pub(crate) fn may_land(&self) -> bool {
+        // If the setting cannot be read, a landing is tried, and the host has the last word.
+        !self.repo.is_on(LANDING_ACCOUNT_KEY).unwrap_or(false) && !self.has_panel_elsewhere()
+    }
+
+    /// Returns whether a proposal waits to land, and nobody else is known to do that.
+    pub(crate) fn should_land(&self, proposal: &ProposalView) -> bool {
+        if proposal.status.blocker != Some(Blocker::Landing) || !self.may_land() {
+            return false;
+        }
+        // If the remote or the ref cannot be read, `land` reports the cause.
+        if let Some(name) = proposal.subject.ref_name()
+            && let Ok(Some(remote)) = usual_remote(&self.repo)
+            && let Ok(value) = self.ref_value(name.as_str())
+        {
+            return !HostAnswers::of(self, &remote).is_reserved(name, value);
+        }
+        true
+    }
+
+    /// What to do about an objection that a new version of the proposal has to answer. `member` is
+    /// who asks, or `None` for an observer.
+    pub(crate) fn after_objection(
+        &self,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> NextStep {
+        let (id, author) = (proposal.change_id, proposal.proposer.clone());
+        if !proposal.parts.is_empty() {
+            return NextStep::Sync;
+        }
+        if let Some(request) = proposal.status.request.as_ref().filter(|it| !it.is_local) {
+            return NextStep::words(format!("push a fix to the {}", request.link()));
+        }
+        if member != Some(&author) {
+            return NextStep::AuthorRevises {
+                proposal: id,
+                author,
+            };
+        }
+        let with = match self.loaded.tally.ref_change(id) {
+            Some(change) if change.to.is_some() => Replacement::revision_of(change),
+            _ => return NextStep::Withdraw(id),
+        };
+        NextStep::Repeat(Repeat { proposal: id, with })
+    }
+}

@@ -1,0 +1,148 @@
+//! Proposing the upgrade of a ledger to a later format version (`ledger-spec/versions.md`).
+
+use git_quorum_core::charter::{Charter, ProposedCharter, Version};
+use git_quorum_core::ledger::CharterProposal;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::store::{GateProbe, probe_gate};
+use git_quorum_repository::wording::charter_changes;
+
+use super::propose::{CharterPlan, submit};
+use crate::Code;
+use crate::answer::Answer;
+use crate::changes::proposing::propose::Proposed;
+use crate::error::{Error, Result};
+use crate::note::Note;
+use crate::session::Session;
+use crate::session::remote::Remote as _;
+use crate::session::writer::Writer;
+
+/// The versions that a hint suggests. Version 4 adds nothing to direct mode.
+const SUGGESTED: [Version; 2] = [Version::THREE, Version::FIVE];
+
+/// An upgrade to propose.
+#[derive(Debug, Clone)]
+pub struct ProposeUpgrade {
+    /// A description for reviewers, at most 16384 bytes.
+    pub text: String,
+    /// Whether the proposer approves the proposal at once.
+    pub approve: bool,
+    /// Whether to go on although no gate responds to the probe.
+    pub confirmed: bool,
+}
+
+/// Says what the upgrade to [`Version::LATEST`] would change. Signs nothing, and asks no remote.
+pub fn plan_upgrade(session: &Session) -> Result<Answer<CharterPlan>> {
+    plan_upgrade_towards(session, Version::LATEST)
+}
+
+/// The same as [`plan_upgrade`], for the next upgrade on the way to `goal`.
+pub fn plan_upgrade_towards(session: &Session, goal: Version) -> Result<Answer<CharterPlan>> {
+    let (_, in_force) = session.charter()?;
+    let charter = next_step(in_force, goal)?;
+    let plan = CharterPlan::between(in_force, &charter);
+    Ok(Answer::yes(plan).notes(what_follows(charter.version(), goal)))
+}
+
+/// Probes the gate, proposes the upgrade to [`Version::LATEST`], approves it, and pushes. The same
+/// proposal again adds nothing.
+pub fn propose_upgrade(writer: &mut Writer, request: &ProposeUpgrade) -> Result<Answer<Proposed>> {
+    propose_upgrade_towards(writer, request, Version::LATEST)
+}
+
+/// The same as [`propose_upgrade`], for the next upgrade on the way to `goal`. The gate must know
+/// `goal`.
+pub fn propose_upgrade_towards(
+    writer: &mut Writer,
+    request: &ProposeUpgrade,
+    goal: Version,
+) -> Result<Answer<Proposed>> {
+    let (base, in_force) = writer.session().charter()?;
+    let charter = next_step(in_force, goal)?;
+    let changes = charter_changes(in_force, &charter);
+    let follows = what_follows(charter.version(), goal);
+    check_gate(writer, goal, request.confirmed)?;
+    let proposal = CharterProposal {
+        base,
+        title: format!("Upgrade to format version {}", charter.version().number),
+        text: request.text.clone(),
+        charter: ProposedCharter::Known(Box::new(charter)),
+    };
+    Ok(submit(writer, proposal, changes, request.approve)?.notes(follows))
+}
+
+/// Returns the version in which a ledger began, if `team new` creates that one and it has all of
+/// `goal`. Scripts for earlier releases upgrade a new team to version 3 or 4.
+pub fn began_in_default(session: &Session, goal: Version) -> Option<Version> {
+    let first = session.loaded.first_charter()?.version();
+    let is_default = [Version::THREE, Version::FIVE].contains(&first);
+    (is_default && (Version::THREE..=first).contains(&goal)).then_some(first)
+}
+
+/// Returns the charter of the next upgrade on the way to `goal`.
+fn next_step(in_force: &Charter, goal: Version) -> Result<Charter> {
+    let version = in_force.version();
+    if version < goal
+        && let Some(charter) = in_force.next_upgrade()
+    {
+        return Ok(charter);
+    }
+    let has = format!("The ledger has format version {} already", version.number);
+    let message = if version < Version::HIGHEST {
+        format!("{has}.")
+    } else {
+        format!("{has}, the latest that this program knows.")
+    };
+    let hint = match SUGGESTED.into_iter().find(|it| version < *it) {
+        Some(later) => Hint::after(
+            &format!("for version {}, run", later.number),
+            command(later),
+        ),
+        None => Hint::words("`git quorum charter show` shows its rules"),
+    };
+    Err(Error::new(Code::NothingToPropose, message).hint(hint))
+}
+
+fn what_follows(proposed: Version, goal: Version) -> Option<Note> {
+    (proposed < goal).then_some(Note::UpgradeFollows(goal.number))
+}
+
+/// Returns the command that proposes the next upgrade on the way to `goal`.
+fn command(goal: Version) -> String {
+    if goal == Version::LATEST {
+        return "git quorum charter upgrade".to_owned();
+    }
+    format!("git quorum charter upgrade --format {}", goal.number)
+}
+
+/// Fails unless the gate knows the new version, or the member has confirmed that there is none.
+fn check_gate(writer: &Writer, goal: Version, confirmed: bool) -> Result<()> {
+    let session = writer.session();
+    if let Some(remote) = writer.remote() {
+        match probe_gate(&session.repo, &session.loaded.refs, remote.name(), goal)? {
+            GateProbe::Ready => return Ok(()),
+            GateProbe::TooOld => return Err(gate_too_old(remote.name(), goal)),
+            GateProbe::Silent => {}
+        }
+    }
+    if confirmed {
+        return Ok(());
+    }
+    let message = "No gate has confirmed that it knows the new format, so nothing was signed. An \
+                   upgrade cannot be undone, and older programs stop working with the ledger.";
+    let hint = Hint::after(
+        "update git-quorum for all members, servers and CI jobs, then run",
+        format!("{} --yes", command(goal)),
+    );
+    Err(Error::new(Code::NotConfirmed, message).hint(hint))
+}
+
+fn gate_too_old(remote: &str, goal: Version) -> Error {
+    let message = format!(
+        "The gate of {} does not know the new format. It would refuse the votes that decide the \
+         upgrade, so nothing was signed.",
+        quote::line(remote)
+    );
+    let hint = Hint::after("update git-quorum on the server, then run", command(goal));
+    Error::new(Code::UpgradeNeeded, message).hint(hint)
+}

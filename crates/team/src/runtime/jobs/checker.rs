@@ -1,0 +1,592 @@
+//! Runs the checks that are due from a member, one at a time, and reports them.
+
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use git_quorum_core::consensus::{Slot, State, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Statement;
+use git_quorum_repository::backoff::Backoff;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Obstacle;
+
+use super::check_run::{
+    CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
+};
+use super::ci::{CiTester, ConnectCi, RunResult};
+use super::deletions::{due_on_deletions, nothing_to_test};
+use super::job::Job;
+use super::launcher::{Launcher, Purpose};
+use super::log::Logs;
+use super::neighbours::Neighbours;
+use super::protection::Protection;
+use super::schedule::{Attempt, Schedule, Tester, is_approved};
+use super::turns::Turns;
+use crate::changes::checks::check::check;
+use crate::changes::checks::no_result::{
+    FailedInConfinement, FilesNotFetched, announce_no_result, output_of,
+};
+use crate::changes::checks::retry::{evidence_of_retry, requested_runs};
+use crate::changes::checks::unusual_passes::changes_setup_after_failure;
+use crate::changes::state::stacks::{has_closed_review, is_tested_in_stack};
+use crate::changes::state::status::can_go_on;
+use crate::error::{Error, Result};
+use crate::session::Session;
+use crate::session::test_settings::has_approvals_of_quorum;
+use crate::session::watch_mark::{CheckOf, mark_given_up};
+use crate::session::watch_report::RunningCheck;
+use crate::session::writer::Writer;
+use crate::{Code, Context, Retry};
+
+/// What happened to a check.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CheckNews {
+    /// The proposal.
+    pub proposal: EntryId,
+    /// How far the check is.
+    pub stage: CheckStage,
+    /// The name of the check, and what came of it.
+    pub text: String,
+}
+
+/// How far a check is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CheckStage {
+    /// Its command runs.
+    Started,
+    /// Its result is signed.
+    Reported,
+    /// Nothing was signed.
+    GivenUp,
+}
+
+/// Runs due checks. Call [`Checker::advance`] after each sync, and [`Checker::wait`] in place of
+/// the pause before the next one. Dropping the checker ends its command.
+pub struct Checker {
+    launcher: Launcher,
+    neighbours: Option<Neighbours>,
+    ci: CiTester,
+    run: Option<Run>,
+    /// Whether a check is due that this member may run later.
+    is_waiting: bool,
+    /// The checks that ended without a result.
+    given_up: BTreeMap<CheckOf, Backoff>,
+    /// The changes that cannot be tested for now, by their first versions. A renewal fares no better.
+    postponed: BTreeMap<EntryId, Postponed>,
+    /// The open proposals that match their objects.
+    bound: BTreeSet<EntryId>,
+}
+
+/// When a tester tries a change again.
+enum Postponed {
+    OnceApproved,
+    After(Backoff),
+}
+
+/// The job of a check that has just begun.
+struct Started {
+    job: Job<RunResult>,
+    has_failed: Arc<AtomicBool>,
+    /// What the check does, for people.
+    text: String,
+}
+
+/// A check that was started, and is not reported yet.
+struct Run {
+    attempt: Attempt,
+    job: Job<RunResult>,
+    /// Set by the job when its first run has failed.
+    has_failed: Arc<AtomicBool>,
+    shown: RunningCheck,
+    /// Tells the neighbours of this run. `None` if the change is not approved.
+    _mark: Option<File>,
+}
+
+impl Checker {
+    /// Creates a checker that runs nothing yet.
+    pub fn new(launcher: Launcher) -> Self {
+        Self {
+            launcher,
+            neighbours: None,
+            ci: CiTester::default(),
+            run: None,
+            is_waiting: false,
+            given_up: BTreeMap::new(),
+            postponed: BTreeMap::new(),
+            bound: BTreeSet::new(),
+        }
+    }
+
+    /// Lets the member perform the checks that name the forge's CI. Otherwise they have no result.
+    pub fn reading_ci(mut self, connect: ConnectCi) -> Self {
+        self.ci.connect = connect;
+        self
+    }
+
+    /// Lets the runs of this user's other members hold back a run that only a passed turn would start.
+    pub(crate) fn on_machine(mut self, context: &Context) -> Self {
+        self.neighbours = Neighbours::of(context);
+        self
+    }
+
+    /// Returns the check that was started and is not reported yet.
+    pub(crate) fn running(&self) -> Option<RunningCheck> {
+        self.run.as_ref().map(|run| run.shown.clone())
+    }
+
+    /// Whether a check was started and is not reported yet.
+    pub fn is_busy(&self) -> bool {
+        self.run.is_some()
+    }
+
+    /// Whether a check runs, or can become due although no entry arrives.
+    pub(crate) fn has_work(&self) -> bool {
+        self.is_busy() || self.is_waiting
+    }
+
+    /// Whether a command has ended, and its result is not reported yet.
+    pub(crate) fn has_ended(&mut self) -> bool {
+        self.run
+            .as_mut()
+            .is_some_and(|run| run.job.wait(Duration::ZERO).is_some())
+    }
+
+    /// Waits until the command ends, but no longer than `limit`. Returns `false` at once if no
+    /// command runs. Close the [`Writer`] first, because it locks the key.
+    pub fn wait(&mut self, limit: Duration) -> bool {
+        let is_running = self.is_busy() && !self.has_ended();
+        if let Some(run) = &mut self.run {
+            run.job.wait(limit);
+        }
+        is_running
+    }
+
+    /// Reports the check that has ended, and starts the next one if it is the member's turn. `now`
+    /// is the time of the caller's clock.
+    ///
+    /// # Errors
+    /// If the report cannot be pushed now. The next call tries again, without another run.
+    pub fn advance(&mut self, writer: &mut Writer, now: i64) -> Result<Vec<CheckNews>> {
+        let ended = self.collect(writer, now)?;
+        let started = self.start(writer, &BTreeSet::new(), now)?;
+        Ok(ended.into_iter().chain(started).collect())
+    }
+
+    /// Reports the check that has ended, and ends one that cannot matter any more or must give way.
+    pub(crate) fn collect(&mut self, writer: &mut Writer, now: i64) -> Result<Option<CheckNews>> {
+        let tally = &writer.session().loaded.tally;
+        if let Some(run) = &mut self.run {
+            run.attempt.has_failed = run.has_failed.load(Ordering::Relaxed);
+        }
+        let Some(mut run) = self.run.take().filter(|run| run.attempt.is_wanted(tally)) else {
+            return Ok(None);
+        };
+        let took = run.job.started.elapsed();
+        let signed = match run.job.wait(Duration::ZERO) {
+            Some(Ok(result)) => sign(writer, &run.attempt, result, took).map(Some),
+            Some(Err(error)) => {
+                return self
+                    .give_up(writer, &run.attempt.check(), error, now)
+                    .map(Some);
+            }
+            None => give_way(writer, &run.attempt, now),
+        };
+        match signed {
+            Ok(Some(news)) => Ok(Some(news)),
+            Err(error) if !may_sign_later(&error) => self
+                .give_up(writer, &run.attempt.check(), &error, now)
+                .map(Some),
+            unfinished => {
+                self.run = Some(run);
+                unfinished
+            }
+        }
+    }
+
+    /// Starts the check that is due from the member. Starts none in the `awaited` slots: a batch or
+    /// a renewal of older changes is about to come there.
+    pub(crate) fn start(
+        &mut self,
+        writer: &mut Writer,
+        awaited: &BTreeSet<Slot>,
+        now: i64,
+    ) -> Result<Option<CheckNews>> {
+        let mut news = self.report_on_deletion(writer, now)?;
+        if news.is_none()
+            && let Some(check) = self.choose(writer, awaited, now)?
+        {
+            self.run = None;
+            news = Some(match self.launch(writer, &check, now) {
+                Ok(started) => started,
+                Err(error) => self.give_up(writer, &check, &error, now)?,
+            });
+        }
+        let running = self.run.as_ref().map(|run| run.attempt.id.proposal);
+        self.ci.clean_up(writer, running, now);
+        mark_given_up(
+            &writer.session().repo,
+            writer.member(),
+            self.given_up.keys(),
+        );
+        Ok(news)
+    }
+
+    /// Passes one check on the deletion of a ref. Returns `None` if none is due.
+    fn report_on_deletion(&mut self, writer: &mut Writer, now: i64) -> Result<Option<CheckNews>> {
+        let mut due = due_on_deletions(&writer.session().loaded.tally, writer.member());
+        due.retain(|it| {
+            self.given_up
+                .get(it)
+                .is_none_or(|pause| pause.left(now).is_zero())
+        });
+        let Some((proposal, name)) = due.pop() else {
+            return Ok(None);
+        };
+        match check(writer, nothing_to_test(proposal, name.clone())) {
+            Ok(_) => Ok(Some(CheckNews {
+                proposal,
+                stage: CheckStage::Reported,
+                text: format!("{name} passed, because a deletion has nothing to test"),
+            })),
+            Err(error) if may_sign_later(&error) => Err(error),
+            Err(error) => self
+                .give_up(writer, &(proposal, name), &error, now)
+                .map(Some),
+        }
+    }
+
+    /// Starts the command of the charter, or the wait for the CI that it names.
+    fn launch(&mut self, writer: &Writer, check: &CheckOf, now: i64) -> Result<CheckNews> {
+        let session = writer.session();
+        let proposal = check.0;
+        let name = &check.1;
+        let time_limit = self.launcher.options.time_limit;
+        let started = match self.ci.prepare(writer, check, time_limit)? {
+            Some(mut run) => Started {
+                text: format!("{name}, {}", run.describe()),
+                has_failed: Arc::default(),
+                job: Job::start(move |stop| run.run(stop)),
+            },
+            None => self.start_command(writer, check)?,
+        };
+        // Any member can propose a command that never ends, and that must hold nobody back.
+        let mark = match &self.neighbours {
+            Some(it) if is_approved(&session.loaded.tally, proposal) => {
+                it.mark_run(session.ledger())
+            }
+            _ => None,
+        };
+        self.run = Some(Run {
+            shown: RunningCheck {
+                change: session.change_id(proposal),
+                name: name.clone(),
+                since: now,
+            },
+            _mark: mark,
+            attempt: Attempt::new(&session.loaded.tally, writer.member(), check, now),
+            has_failed: started.has_failed,
+            job: started.job,
+        });
+        Ok(CheckNews {
+            proposal,
+            stage: CheckStage::Started,
+            text: started.text,
+        })
+    }
+
+    fn start_command(&self, writer: &Writer, check: &CheckOf) -> Result<Started> {
+        let session = writer.session();
+        let proposal = check.0;
+        let name = &check.1;
+        let command = self
+            .launcher
+            .command(session, proposal, Purpose::Charter(name))?;
+        let evidence = command.evidence.clone();
+        let tally = &session.loaded.tally;
+        if changes_setup_after_failure(tally, proposal, name, writer.member(), &evidence) {
+            let message = "quorum.runner has changed since this check failed, so only a person at a \
+                           terminal can run it again.";
+            return Err(Error::new(Code::NotConfirmed, message));
+        }
+        let logs = Logs::of(&session.repo);
+        let remote = writer.remote_in_use();
+        let run = CheckRun::fetching(session, proposal, name, command, &logs, remote)?;
+        Ok(Started {
+            text: describe_run(name, run.log.path()),
+            has_failed: run.has_failed.clone(),
+            job: Job::start(move |stop| {
+                run.run(stop).map(|outcome| RunResult { outcome, evidence })
+            }),
+        })
+    }
+
+    /// Tells the authors that a check has no result, and pauses it.
+    fn give_up(
+        &mut self,
+        writer: &mut Writer,
+        check: &CheckOf,
+        error: &Error,
+        now: i64,
+    ) -> Result<CheckNews> {
+        let proposal = check.0;
+        let name = &check.1;
+        let tally = &writer.session().loaded.tally;
+        if let Some(FailedInConfinement::ClosedPorts) = FailedInConfinement::behind(error) {
+            return self.wait_for_approvals(writer, check, error);
+        }
+        self.pause(tally, check, error, now);
+        announce_no_result(writer, proposal, name, error)?;
+        let id = writer.session().change_id(proposal).short();
+        if let Some(cause) = FilesNotFetched::behind(error) {
+            let text = match cause.obstacle {
+                Obstacle::NewAddress => format!("{name}: {cause}"),
+                _ => format!("{name}: {} The fetch is tried again.", error.message),
+            };
+            return Ok(CheckNews {
+                proposal,
+                stage: CheckStage::GivenUp,
+                text,
+            });
+        }
+        let mut why = error.message.clone();
+        // Another run would lack the same files. The further lines are about options of `check`.
+        if error.code == Code::FilesMissing
+            && let Some(steps) = error.offered_hint()
+            && let Some(first) = steps.text.lines().next()
+        {
+            let clone = quote::path(writer.session().repo.work_dir());
+            why += &format!(" In {clone}, {first}.");
+        }
+        let mut text = format!("{name}: {why} To run it again: git quorum check {id} {name}");
+        if let Some(output) = output_of(error) {
+            text += &format!("\n{output}");
+        }
+        Ok(CheckNews {
+            proposal,
+            stage: CheckStage::GivenUp,
+            text,
+        })
+    }
+
+    /// Postpones a test that may need a service of this machine. That is news to its author only if the
+    /// reviews wait for it.
+    fn wait_for_approvals(
+        &mut self,
+        writer: &mut Writer,
+        check: &CheckOf,
+        error: &Error,
+    ) -> Result<CheckNews> {
+        let proposal = check.0;
+        let name = &check.1;
+        let tally = &writer.session().loaded.tally;
+        self.postponed
+            .insert(tally.first_version(proposal), Postponed::OnceApproved);
+        if tally
+            .report(proposal)
+            .is_some_and(|it| has_closed_review(tally, &it))
+        {
+            announce_no_result(writer, proposal, name, error)?;
+        }
+        Ok(CheckNews {
+            proposal,
+            stage: CheckStage::GivenUp,
+            text: format!(
+                "{name} waits for the approvals. Without the services of this machine, it also fails \
+                 without the change."
+            ),
+        })
+    }
+
+    /// Sets when a check without a result runs again.
+    fn pause(&mut self, tally: &Tally, check: &CheckOf, error: &Error, now: i64) {
+        let change = tally.first_version(check.0);
+        let obstacle = FilesNotFetched::behind(error).map(|it| it.obstacle);
+        if obstacle == Some(Obstacle::NewAddress) {
+            self.postponed.insert(change, Postponed::OnceApproved);
+            return;
+        }
+        let backoff = self.given_up.entry(check.clone()).or_default();
+        if let Some(Postponed::After(of_earlier_version)) = self.postponed.remove(&change) {
+            *backoff = of_earlier_version;
+        }
+        backoff.fail(now, CHECK_BACKOFF.0, CHECK_BACKOFF.1);
+        if obstacle.is_some() {
+            self.postponed.insert(change, Postponed::After(*backoff));
+        }
+    }
+
+    /// Returns the proposal and the check to run now. `None` if it is not the member's turn.
+    fn choose(
+        &mut self,
+        writer: &Writer,
+        awaited: &BTreeSet<Slot>,
+        now: i64,
+    ) -> Result<Option<CheckOf>> {
+        let session = writer.session();
+        let tally = &session.loaded.tally;
+        let is_open = |id| tally.state(id) == Some(State::Open) || is_tested_in_stack(tally, id);
+        self.given_up
+            .retain(|(id, _), _| is_open(*id) || !requested_runs(tally, *id).is_empty());
+        self.postponed.retain(|id, _| can_go_on(tally, *id));
+        self.bound.retain(|id| is_open(*id));
+        let running = self.run.as_ref().map(|run| run.attempt.clone());
+        // Most ticks come during such a run. They need neither the settings nor the file of turns.
+        if running
+            .as_ref()
+            .is_some_and(|it| is_approved(tally, it.id.proposal))
+        {
+            self.is_waiting = false;
+            return Ok(None);
+        }
+        let mut machine = Machine {
+            protection: self.launcher.protector.protection(&session.repo)?,
+            runs_unapproved: OnceCell::new(),
+            checker: self,
+            session,
+            now,
+        };
+        Turns::edit(&turns_file(writer)?, |turns| {
+            let mut schedule = Schedule::new(writer, turns, now)?;
+            let due = schedule.next(&mut machine, awaited, running.as_ref())?;
+            machine.checker.is_waiting = schedule.is_waiting;
+            Ok(due)
+        })
+    }
+}
+
+/// A checker and its clone, as its schedule sees them.
+struct Machine<'a> {
+    checker: &'a mut Checker,
+    session: &'a Session,
+    protection: Protection,
+    /// Found out only when a change needs it, because that lists the ports of this machine.
+    runs_unapproved: OnceCell<bool>,
+    now: i64,
+}
+
+impl Machine<'_> {
+    fn may_run_code(&self, proposal: EntryId) -> bool {
+        !matches!(self.protection, Protection::Unavailable(_))
+            || has_approvals_of_quorum(&self.session.loaded.tally, proposal)
+    }
+
+    /// The forge's CI needs approvals whatever protects this machine, and a command needs protection.
+    fn may_start(&self, check: &CheckOf) -> bool {
+        let loaded = &self.session.loaded;
+        match loaded.charter().and_then(|it| it.ci_of(&check.1)) {
+            Some(_) => is_approved(&loaded.tally, check.0),
+            None => self.may_run_code(check.0),
+        }
+    }
+}
+
+impl Tester for Machine<'_> {
+    fn runs_unapproved(&self) -> bool {
+        *self
+            .runs_unapproved
+            .get_or_init(|| self.checker.launcher.runs_unapproved(&self.protection))
+    }
+
+    fn may_run(&self, proposal: EntryId) -> Result<bool> {
+        let (_, charter) = self.session.charter()?;
+        Ok(self.may_run_code(proposal) || charter.ci_checks().next().is_some())
+    }
+
+    fn is_machine_busy(&self) -> bool {
+        let neighbours = self.checker.neighbours.as_ref();
+        neighbours.is_some_and(|it| it.has_run(self.session.ledger()))
+    }
+
+    fn is_paused(&self, check: &CheckOf) -> bool {
+        if !self.may_start(check) {
+            return true;
+        }
+        let tally = &self.session.loaded.tally;
+        let backoff = match self.checker.postponed.get(&tally.first_version(check.0)) {
+            Some(Postponed::OnceApproved) => return !is_approved(tally, check.0),
+            Some(Postponed::After(backoff)) => Some(backoff),
+            None => self.checker.given_up.get(check),
+        };
+        backoff.is_some_and(|it| !it.left(self.now).is_zero())
+    }
+
+    fn verify(&mut self, id: EntryId) -> Result<bool> {
+        let bound = &mut self.checker.bound;
+        if !bound.contains(&id) && is_safe_to_check(self.session, id)? {
+            bound.insert(id);
+        }
+        Ok(bound.contains(&id))
+    }
+}
+
+/// Returns whether a result is worth keeping after a failure to sign or push it.
+fn may_sign_later(error: &Error) -> bool {
+    error.retry() != Retry::Never
+        || error.may_be_full_disk()
+        || matches!(error.code, Code::Agent | Code::Refused | Code::AccessDenied)
+}
+
+/// Signs that a run gives way, if it must. Returns `None` if it goes on.
+fn give_way(writer: &mut Writer, attempt: &Attempt, now: i64) -> Result<Option<CheckNews>> {
+    let notices = Turns::edit(&turns_file(writer)?, |turns| {
+        Schedule::new(writer, turns, now)?.give_way(attempt)
+    })?;
+    if notices.is_empty() {
+        return Ok(None);
+    }
+    writer.append(notices, None)?;
+    writer.finish(&[])?;
+    Ok(Some(CheckNews {
+        proposal: attempt.id.proposal,
+        stage: CheckStage::GivenUp,
+        text: format!(
+            "{} took far longer than usual, and gives way to other changes. It runs again later.",
+            attempt.id.check
+        ),
+    }))
+}
+
+fn sign(
+    writer: &mut Writer,
+    attempt: &Attempt,
+    result: &RunResult,
+    took: Duration,
+) -> Result<CheckNews> {
+    let proposal = attempt.id.proposal;
+    let name = &attempt.id.check;
+    let outcome = &result.outcome;
+    let mut report = check_report(proposal, name, outcome);
+    report.evidence.extend_from_slice(&result.evidence);
+    report
+        .evidence
+        .extend(evidence_of_retry(&writer.session().loaded.tally, proposal));
+    if attempt.id.is_retry {
+        // It answers a failure, so it counts even if its version has lost the slot.
+        writer.append(vec![Statement::Check(report)], None)?;
+        writer.finish(&[])?;
+    } else {
+        check(writer, report)?;
+    }
+    if outcome.passed {
+        Turns::edit(&turns_file(writer)?, |turns| {
+            turns.record_run(name, took);
+            Ok(())
+        })?;
+    }
+    Ok(CheckNews {
+        proposal,
+        stage: CheckStage::Reported,
+        text: outcome_text(&Logs::of(&writer.session().repo), name, outcome),
+    })
+}
+
+/// Returns the path of the file with the member's timers of turns.
+fn turns_file(writer: &Writer) -> Result<PathBuf> {
+    let directory = writer.session().repo.cache_folder()?;
+    Ok(directory.join(format!("{}.turns.json", writer.member())))
+}

@@ -1,0 +1,19 @@
+//! Checks that the forge's CI performs (`ledger-spec/steps.md`, "Checks by a forge's CI"). Pushes the
+//! commit under test, and waits for its result. Knows no forge's API, and runs no proposed code.
+
+mod branch;
+mod cleanup;
+mod reader;
+mod report;
+mod run;
+mod settings;
+mod tester;
+
+pub use cleanup::ScratchBranches;
+pub use reader::{CiFailure, CiPass, CiReader, CiReading, CiState, ConnectCi, without_forges};
+pub use report::RunResult;
+pub use run::CiRun;
+pub use settings::{CI_EXPOSURE, TOKEN_FILE_KEY, token_file};
+pub(super) use tester::CiTester;
+
+pub use crate::changes::checks::ci_cause::unchecked;

@@ -1,0 +1,174 @@
+//! The command that runs on proposed files: its shell, its runner and its caches.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use super::extra_files::ExtraFiles;
+use super::fixed_directory::FixedDirectory;
+use super::full_disk::{is_full, watching_disks};
+use super::log::RunLog;
+use crate::changes::checks::check::{CheckOutcome, outcome_of};
+use crate::error::{Error, Result};
+pub use crate::session::test_settings::runner;
+use git_quorum_core::id::Oid;
+use git_quorum_repository::confine;
+use git_quorum_repository::repo::{
+    IsolatedCommand, Prepared, Repo, RepoError, remove_all, runner_prefix,
+};
+
+use crate::Code;
+
+/// How commands run.
+#[derive(Debug, Clone)]
+pub struct RunOptions {
+    /// The environment variables of a command.
+    pub environment: Vec<(OsString, OsString)>,
+    /// How long a command may run.
+    pub time_limit: Duration,
+    /// The directory for temporary files.
+    pub scratch: PathBuf,
+}
+
+impl RunOptions {
+    /// Returns the request to run a program with its arguments, through `quorum.runner` if it is set.
+    pub fn request(&self, repo: &Repo, words: &[OsString]) -> Result<IsolatedCommand> {
+        let mut command = Vec::new();
+        if let Some(runner) = runner(repo)? {
+            command = runner_prefix(&runner);
+        }
+        command.extend_from_slice(words);
+        Ok(self.plain_request(command))
+    }
+
+    pub(super) fn plain_request(&self, command: Vec<OsString>) -> IsolatedCommand {
+        IsolatedCommand {
+            command,
+            environment: self.environment.clone(),
+            time_limit: self.time_limit,
+            scratch: self.scratch.clone(),
+        }
+    }
+
+    /// The same as [`RunOptions::request`], with a cache that stays.
+    pub fn command_with_cache(
+        &self,
+        repo: &Repo,
+        words: &[OsString],
+        is_approved: bool,
+    ) -> Result<CheckCommand> {
+        let cache = lasting_cache(repo, is_approved)?;
+        std::fs::create_dir_all(&cache).map_err(|error| Error::file(&cache, error))?;
+        let mut request = self.request(repo, words)?;
+        let variable = ("XDG_CACHE_HOME".into(), cache.clone().into());
+        request.environment.insert(0, variable);
+        Ok(CheckCommand {
+            cache: Some(cache),
+            ..CheckCommand::new(request)
+        })
+    }
+}
+
+fn lasting_cache(repo: &Repo, is_approved: bool) -> Result<PathBuf> {
+    // Code that nobody approved must not fill the caches with which approved code is tested.
+    let kind = if is_approved {
+        "approved"
+    } else {
+        "unapproved"
+    };
+    Ok(repo.cache_folder()?.join(kind))
+}
+
+/// The command of a check, and the files that it gets beside those of the commit.
+pub struct CheckCommand {
+    pub request: IsolatedCommand,
+    pub files: ExtraFiles,
+    /// The cache that we keep for it between runs. Never a directory that the user has named.
+    pub(super) cache: Option<PathBuf>,
+    /// Where it runs. `None` means a new directory for each run.
+    pub(super) directory: Option<FixedDirectory>,
+    /// Whether it cannot connect to the services of this machine.
+    pub(super) has_closed_ports: bool,
+    /// The lines with which a report says how it ran.
+    pub evidence: Vec<String>,
+}
+
+impl CheckCommand {
+    /// Returns a command without a cache and without further files.
+    pub fn new(request: IsolatedCommand) -> Self {
+        Self {
+            request,
+            files: ExtraFiles::default(),
+            cache: None,
+            directory: None,
+            has_closed_ports: false,
+            evidence: Vec::new(),
+        }
+    }
+
+    pub fn is_confined(&self) -> bool {
+        confine::is_confined(&self.request.command)
+    }
+
+    /// Writes the files of a commit for the next run.
+    pub(super) fn prepare(
+        &mut self,
+        repo: &Repo,
+        commit: Oid,
+    ) -> std::result::Result<Prepared, RepoError> {
+        let scratch = &self.request.scratch;
+        match &mut self.directory {
+            Some(directory) => directory.prepare(commit, scratch),
+            None => repo.objects()?.prepare(commit, scratch),
+        }
+    }
+
+    /// Runs the command on prepared files. `output` receives what it prints. A run that fills the disk
+    /// fails, and loses its cache.
+    pub fn run(
+        &mut self,
+        prepared: Prepared,
+        stop: &AtomicBool,
+        output: &mut dyn FnMut(&[u8]),
+    ) -> Result<CheckOutcome> {
+        self.files.copy_into(&prepared)?;
+        let mut written = vec![prepared.path()];
+        written.extend(self.cache.as_deref());
+        let (ran, has_filled) = watching_disks(written, stop, |stop| {
+            prepared.run_until(&self.request, stop, output)
+        });
+        if let Some(cache) = &self.cache
+            && (has_filled || is_full(cache))
+        {
+            remove_all(cache)
+                .and_then(|()| std::fs::create_dir(cache))
+                .map_err(|error| Error::file(cache, error))?;
+        }
+        let mut outcome = outcome_of(&self.request, ran)?;
+        if has_filled {
+            outcome.passed = false;
+            outcome.text = "The disk became full while the command ran.".to_owned();
+        }
+        match &mut self.directory {
+            Some(directory) if has_filled => directory.files.remove_job()?,
+            Some(directory) => directory.finish(outcome.passed),
+            None => {}
+        }
+        Ok(outcome)
+    }
+
+    /// Adds the end of a run's output to the error that has left it without a result. Only a confined
+    /// run needs that, because nothing else says what the confinement has hidden.
+    pub fn explain_no_result(&self, error: Error, log: &RunLog) -> Error {
+        if self.is_confined() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
+            return log.explain(error);
+        }
+        error
+    }
+}
+
+/// Returns the program and the arguments that run a line of the shell.
+pub fn shell_command(line: &str) -> Vec<OsString> {
+    vec!["/bin/sh".into(), "-c".into(), line.into()]
+}

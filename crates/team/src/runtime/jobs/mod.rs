@@ -1,0 +1,42 @@
+//! Commands that run on proposed files: checks beside the loop, and trials by a reviewer.
+
+mod check_run;
+mod checker;
+pub mod checks_directory;
+pub mod ci;
+mod command;
+mod deletions;
+mod due;
+mod extra_files;
+mod files;
+mod fixed_directory;
+mod full_disk;
+mod job;
+mod launcher;
+mod log;
+mod neighbours;
+mod protection;
+pub mod schedule;
+mod second_opinion;
+mod trial;
+mod tried_review;
+pub mod turns;
+
+pub use check_run::{
+    CHECK_BACKOFF, CheckRun, check_report, create_log, describe_run, disputed_version,
+    is_safe_to_check, outcome_text,
+};
+pub use checker::{CheckNews, CheckStage, Checker};
+pub use command::{CheckCommand, RunOptions, runner, shell_command};
+pub use deletions::{is_deletion, nothing_to_test};
+pub use due::CheckId;
+pub use due::has_reported;
+pub use extra_files::ExtraFiles;
+pub use files::CheckFiles;
+pub use job::{Alarm, Job};
+pub use launcher::{Launcher, Purpose};
+pub use log::{Logs, RunLog};
+pub use protection::{Confine, Protection, Protector, Surroundings, USE_RUNNER};
+pub use second_opinion::{SecondOpinion, passed_again, unconfirmed_failure};
+pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
+pub use tried_review::{TriedReview, review_after_trial};

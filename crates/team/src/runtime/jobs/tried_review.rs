@@ -1,0 +1,100 @@
+//! A review that runs a command first, and signs how it ended as evidence.
+
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::ledger::{Review, Verdict};
+
+use super::log::RunLog;
+use super::trial::{Trial, try_proposal};
+use crate::answer::Answer;
+use crate::changes::reviewing::remark_check::CheckedRemark;
+use crate::changes::reviewing::response::ProposalAnswer;
+use crate::changes::reviewing::review::ReviewOptions;
+use crate::changes::reviewing::whole_review::{WholeReview, sign_review};
+use crate::error::{Error, Result};
+use crate::{Code, Context, Note, WriteOptions, Writer};
+
+/// A review, and the command that comes before it.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct TriedReview {
+    /// The review. The evidence is about its proposal, even if a renewal arrives meanwhile.
+    pub review: Review,
+    /// The command, as a line of the shell.
+    pub line: String,
+    /// How the command runs.
+    pub trial: Trial,
+    /// The digest of a proposed charter, as in [`ReviewOptions`].
+    pub seen: Option<String>,
+    /// Whether to approve a proposal that its author has withdrawn, or to which a member objects.
+    pub anyway: bool,
+    /// The members whose objections an approval answers.
+    pub overrules: Vec<MemberName>,
+    /// Whether an approval replaces those of a quorum.
+    pub overrides: bool,
+    /// The remarks that come with the review.
+    pub remarks: Vec<CheckedRemark>,
+}
+
+impl TriedReview {
+    /// Creates a request. `line` is the command of the trial, as it was typed.
+    pub fn new(review: Review, line: &str, trial: Trial) -> Self {
+        Self {
+            review,
+            line: line.to_owned(),
+            trial,
+            seen: None,
+            anyway: false,
+            overrules: Vec::new(),
+            overrides: false,
+            remarks: Vec::new(),
+        }
+    }
+}
+
+/// Runs a command on a proposal, and then signs the review. The key is free while the command runs.
+/// `output` receives what the command prints, and `notes` what the trial has to say.
+///
+/// # Errors
+/// [`Code::CommandFailed`] if the review approves and the command fails. Nothing is signed then.
+pub fn review_after_trial(
+    writer: Writer,
+    (context, options): (&Context, &WriteOptions),
+    mut request: TriedReview,
+    output: &mut dyn FnMut(&[u8]),
+    notes: &mut Vec<Note>,
+) -> Result<Answer<ProposalAnswer>> {
+    let session = writer.into_session();
+    let (id, trial) = (request.review.proposal, &request.trial);
+    let mut log = RunLog::create(&session.repo, &id.short(), &trial.user_variables)?;
+    let mut tried = try_proposal(&session, id, trial, &mut |piece| {
+        log.write(piece);
+        output(piece);
+    })?;
+    notes.extend(tried.notes);
+    if request.review.verdict == Verdict::Approve && !tried.view.passed {
+        let error = Error::new(
+            Code::CommandFailed,
+            format!("{} Nothing was signed.", tried.view.text),
+        );
+        return Err(error.next_if_any(tried.next));
+    }
+    if !tried.view.passed {
+        tried.view.log = log.keep();
+    }
+    request
+        .review
+        .evidence
+        .extend(tried.view.evidence(&request.line));
+    let said = ReviewOptions {
+        seen: request.seen,
+        anyway: request.anyway,
+        overrules: request.overrules,
+        overrides: request.overrides,
+    };
+    let mut writer = Writer::open(session, context, options)?;
+    let review = WholeReview {
+        remarks: request.remarks,
+        ..request.review.into()
+    };
+    sign_review(&mut writer, review, &said)
+}

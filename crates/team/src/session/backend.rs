@@ -1,0 +1,302 @@
+//! What a session does differently if the user's own panel keeps the ledger (ADR 0053).
+
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::io;
+use std::path::Path;
+
+use git_quorum_core::id::Oid;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::repo::{Environment, Keeper, Repo, is_past_deadline};
+use git_quorum_repository::store::Trust;
+
+use super::own_key::step_after_request;
+use super::project::{no_ledger, no_ledger_to_audit};
+use super::published::{Refresh, fetch_for_auditor, fetch_from_panel};
+use super::service::{AUTHORS, follow_landing};
+use super::{Session, TEAM_KEYS, pinned_ledger, usual_remote};
+use crate::{Code, Error, NextStep, Note, Result};
+
+/// The side of a clone's keeper that the client sees. The provided methods are those of a team.
+pub trait Backend {
+    /// Explains why a clone has no ledger.
+    fn no_ledger(&self, repo: &Repo, trust: Trust) -> Error {
+        match trust {
+            Trust::Nothing => no_ledger_to_audit(repo),
+            _ => no_ledger(repo),
+        }
+    }
+
+    /// Returns how a clone gets a member. After `stop --remove`, the author's key is still there.
+    fn step_to_a_member(&self, repo: &Repo) -> NextStep {
+        if repo.git_dir().join(AUTHORS).exists() {
+            return NextStep::words("to protect this clone: git quorum start");
+        }
+        if let Some(step) = step_after_request(repo) {
+            return step;
+        }
+        if matches!(repo.config(TEAM_KEYS), Ok(Some(_))) {
+            let advice = "this clone only observes its team, so run the command in the directory \
+                          that `team new` made for a member";
+            return NextStep::words(advice);
+        }
+        NextStep::Join
+    }
+
+    /// Fails if something else does the work of `team watch`.
+    fn check_needs_watcher(&self) -> Result<()> {
+        Ok(())
+    }
+
+    /// Fails if a panel still needs this clone's ledger and settings.
+    fn check_may_leave(&self) -> Result<()> {
+        Ok(())
+    }
+
+    /// Returns whether the ledger needs a panel that this clone is not connected to.
+    fn lacks_panel(&self, session: &Session) -> bool {
+        session.needs_panel()
+    }
+
+    /// Returns the remote to which landings are mirrored.
+    fn forge(&self, _: &Repo) -> Result<Option<String>> {
+        Ok(None)
+    }
+
+    /// Returns the remote by which other people know the repository.
+    fn public_remote(&self, repo: &Repo) -> Result<Option<String>> {
+        usual_remote(repo)
+    }
+
+    /// Returns the repository with the limits of time that suit a remote.
+    fn with_limits_for(&self, repo: &Repo, _remote: &str) -> Repo {
+        repo.clone()
+    }
+
+    /// Returns the repository in which a command that waits works.
+    fn for_waiting(&self, repo: &Repo) -> Repo {
+        repo.yielding_to_fetches()
+    }
+
+    /// Opens the repository at `start` again, if its remote needs the proxy that leads out of a
+    /// sandbox.
+    fn with_proxy(
+        &self,
+        repo: Repo,
+        _start: &Path,
+        _proxy: &OsStr,
+        _: Environment,
+    ) -> Result<Repo> {
+        Ok(repo)
+    }
+
+    /// Adds what is known about a remote to the error of a sync.
+    fn explain(&self, _remote: &str, error: Error) -> Error {
+        error
+    }
+
+    /// Fetches what an audit needs. `asked` is the ledger that the auditor names.
+    fn fetch_for_audit(&self, repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
+        fetch_for_auditor(repo, asked)
+    }
+
+    /// The same, without what `verify --wait` fetches anyway.
+    fn fetch_before_waiting(&self, repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
+        fetch_for_auditor(repo, asked)
+    }
+
+    /// Returns the remote that must still be asked for forge branches, after the ledger was fetched
+    /// from `remote` and the protected branches from the forge.
+    fn source_of_branches<'a>(&self, remote: Option<&'a str>) -> Option<&'a str> {
+        remote
+    }
+
+    /// Moves the protected branches that `git pull` would not bring to what has landed. Names those
+    /// that stay behind.
+    fn follow_landings(&self, _: &Session) -> Result<Vec<Note>> {
+        Ok(Vec::new())
+    }
+
+    /// Sends a request to the service. Returns `None` if nobody answers.
+    fn ask(&self, _: &Repo, _header: &str) -> Option<BTreeMap<String, Oid>> {
+        None
+    }
+
+    /// Reads a saved answer to [`Backend::ask`]. `None` without a service, even if a former one
+    /// has left an answer.
+    fn saved_answer(&self, _: &Path) -> Option<io::Result<String>> {
+        None
+    }
+}
+
+pub fn of(repo: &Repo) -> Result<Box<dyn Backend>> {
+    Ok(match &repo.kind()?.keeper {
+        Keeper::Team => Box::new(Team),
+        Keeper::Panel { remote } => Box::new(Panel {
+            remote: remote.clone(),
+        }),
+    })
+}
+
+impl Session {
+    pub(crate) fn backend(&self) -> Result<Box<dyn Backend>> {
+        of(&self.repo)
+    }
+
+    /// See [`Backend::no_ledger`].
+    pub(super) fn no_ledger(repo: &Repo, trust: Trust) -> Result<Error> {
+        Ok(of(repo)?.no_ledger(repo, trust))
+    }
+
+    /// See [`Backend::forge`].
+    pub(crate) fn forge_remote(&self) -> Result<Option<String>> {
+        self.backend()?.forge(&self.repo)
+    }
+
+    /// See [`Backend::follow_landings`].
+    pub fn follow_landings(&self) -> Result<Vec<Note>> {
+        self.backend()?.follow_landings(self)
+    }
+}
+
+struct Team;
+
+impl Backend for Team {}
+
+struct Panel {
+    /// The remote of the service. `None` until `start` has connected the clone.
+    remote: Option<String>,
+}
+
+impl Backend for Panel {
+    fn no_ledger(&self, _: &Repo, _: Trust) -> Error {
+        let message =
+            "Nothing is protected here, because `git quorum start` has not succeeded yet.";
+        Error::new(Code::NoLedger, message).next(NextStep::OwnerStarts)
+    }
+
+    fn step_to_a_member(&self, repo: &Repo) -> NextStep {
+        if self.remote.is_none() {
+            return Team.step_to_a_member(repo);
+        }
+        let advice = "this clone only runs a panel, so work in another one, or open a pull request";
+        NextStep::words(advice)
+    }
+
+    fn check_may_leave(&self) -> Result<()> {
+        let hint = Hint::after("first remove the panel", "git quorum stop --remove");
+        Err(Error::new(Code::Usage, "This clone has a panel.").hint(hint))
+    }
+
+    fn check_needs_watcher(&self) -> Result<()> {
+        let message = "This clone needs no `team watch`, because the service of `git quorum start` \
+                       votes, tests and lands.";
+        let hint = Hint::after("see whether it runs", "git quorum status");
+        Err(Error::new(Code::NotFound, message).hint(hint))
+    }
+
+    fn lacks_panel(&self, _: &Session) -> bool {
+        false
+    }
+
+    fn forge(&self, repo: &Repo) -> Result<Option<String>> {
+        match &self.remote {
+            Some(service) => Ok(repo.usual_remote(service)?),
+            None => Ok(None),
+        }
+    }
+
+    fn public_remote(&self, repo: &Repo) -> Result<Option<String>> {
+        self.forge(repo)
+    }
+
+    /// A service that is frozen still accepts connections, so only its silence shows that.
+    fn with_limits_for(&self, repo: &Repo, remote: &str) -> Repo {
+        if self.remote.as_deref() == Some(remote) {
+            return repo.expecting_quick_listing();
+        }
+        repo.clone()
+    }
+
+    fn with_proxy(
+        &self,
+        repo: Repo,
+        start: &Path,
+        proxy: &OsStr,
+        mut git: Environment,
+    ) -> Result<Repo> {
+        let Some(remote) = &self.remote else {
+            return Ok(repo);
+        };
+        git.set("GIT_CONFIG_COUNT", "1");
+        git.set("GIT_CONFIG_KEY_0", format!("remote.{remote}.proxy"));
+        git.set("GIT_CONFIG_VALUE_0", proxy);
+        git.set("NO_PROXY", "");
+        git.set("no_proxy", "");
+        Ok(Repo::of_user(start, git)?)
+    }
+
+    fn explain(&self, remote: &str, error: Error) -> Error {
+        if self.remote.as_deref() != Some(remote) || is_past_deadline(&error) {
+            return error;
+        }
+        let message = match error.code {
+            Code::Unreachable => "The service that reviews and lands changes does not answer.",
+            Code::NoRemoteRepository => {
+                "The service that reviews and lands changes does not answer for this repository. \
+                 Another program may have its port."
+            }
+            // The code stays, because the proxy of a sandbox answers in this way too.
+            Code::AccessDenied => return error.next(NextStep::StartService),
+            _ => return error,
+        };
+        Error::new(Code::ServiceDown, message).next(NextStep::StartService)
+    }
+
+    fn fetch_for_audit(&self, repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
+        match pinned_ledger(repo)? {
+            Some(pin) => fetch_from_panel(repo, pin),
+            None => fetch_for_auditor(repo, asked),
+        }
+    }
+
+    /// The wait fetches the same, and only its last notes are true.
+    fn fetch_before_waiting(&self, _: &Repo, _: Option<&str>) -> Result<Refresh> {
+        Ok(Refresh::default())
+    }
+
+    /// The clone has both the forge's value and the panel's copy by then.
+    fn source_of_branches<'a>(&self, _: Option<&'a str>) -> Option<&'a str> {
+        None
+    }
+
+    /// Authors share their fetches under a lock, so one that waits for a `git pull` would hold up all.
+    fn for_waiting(&self, repo: &Repo) -> Repo {
+        repo.clone()
+    }
+
+    fn follow_landings(&self, session: &Session) -> Result<Vec<Note>> {
+        let mut notes = Vec::new();
+        for (branch, landed) in session.protected_branches()? {
+            notes.extend(follow_landing(&session.repo, branch.as_str(), landed)?);
+        }
+        Ok(notes)
+    }
+
+    fn ask(&self, repo: &Repo, header: &str) -> Option<BTreeMap<String, Oid>> {
+        let remote = self.remote.as_deref()?;
+        // Callers also sync, which reports a service that is away.
+        repo.expecting_quick_listing()
+            .ask_service(remote, header)
+            .ok()
+    }
+
+    fn saved_answer(&self, path: &Path) -> Option<io::Result<String>> {
+        self.remote.is_some().then(|| std::fs::read_to_string(path))
+    }
+}
+
+/// Fetches the ledger that an auditor names. A clone of `start` always fetches its panel's ledger.
+pub fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
+    of(repo)?.fetch_for_audit(repo, asked)
+}

@@ -1,0 +1,103 @@
+//! How a clone runs tests: the settings that keep proposed code away from the keys, and the options
+//! of a member's last watcher (ADR 0060).
+
+use std::path::PathBuf;
+
+use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::{RUNNER, Repo};
+use serde::{Deserialize, Serialize};
+
+use super::watch_mark::{file_of, has_checked};
+use crate::error::{Error, Result};
+use crate::file::{json_line, replace};
+
+/// The setting with which a clone runs no proposed code unconfined, whatever approvals it has.
+pub const CONFINE_KEY: &str = "quorum.confine";
+
+/// The setting with which a user lets proposed code reach her keys.
+pub const UNCONFINED_KEY: &str = "quorum.unconfined";
+
+/// What keeps a watcher from testing approved code, and what its operator can do.
+pub const UNCONFINED_TESTS: &str = "This machine cannot confine tests, and fewer than a quorum approve \
+    a change here. So the watcher runs no tests, which could read its key. Set quorum.runner, or trust \
+    each approval with that key: git config quorum.unconfined true";
+
+/// Returns whether the approvals that a proposal needs, or has, are those of a quorum. Such code may run
+/// on a machine that cannot confine it (`ledger-spec/approvals.md`, "Tests").
+pub(crate) fn has_approvals_of_quorum(tally: &Tally, id: EntryId) -> bool {
+    // A stacked proposal also has the code of the changes below it.
+    tally.undecided_below(id).chain([id]).all(|proposal| {
+        let threshold = tally.approval_threshold(tally.charter_in_force(), proposal);
+        threshold.is_some_and(|it| it.is_quorum()) || tally.is_approved_by_quorum(proposal)
+    })
+}
+
+/// The shell command that keeps proposed code away from the user's files. `None` if none is set.
+pub fn runner(repo: &Repo) -> Result<Option<String>> {
+    // After a final line break, the shell would run the arguments without the runner.
+    let setting = repo.config(RUNNER)?.map(|text| text.trim().to_owned());
+    Ok(setting.filter(|text| !text.is_empty()))
+}
+
+/// The options with which a member's watcher runs tests.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WatcherTests {
+    /// The arguments of `--env`. Their values may be secrets.
+    pub environment: Vec<String>,
+    /// How many seconds a command may run.
+    pub timeout: u64,
+    /// Whether it runs them in a confinement that also blocks sockets.
+    pub blocks_sockets: bool,
+    /// Whether its machine cannot confine them, and nobody has accepted that.
+    #[serde(default)]
+    pub is_unprotected: bool,
+}
+
+impl WatcherTests {
+    /// Returns `None` if the file is missing or damaged. That takes no protection away, and the next
+    /// watcher writes the file again.
+    pub fn read(repo: &Repo, member: &MemberName) -> Option<Self> {
+        serde_json::from_slice(&std::fs::read(path(repo, member)).ok()?).ok()
+    }
+
+    /// Saves the options in a file that only the user may read.
+    pub fn save(&self, repo: &Repo, member: &MemberName) -> Result<()> {
+        if Self::read(repo, member).as_ref() == Some(self) {
+            return Ok(());
+        }
+        let directory = repo.quorum_dir();
+        repo.sharing()?
+            .create_own_folder(&directory)
+            .map_err(|error| Error::file(&directory, error))?;
+        replace(&path(repo, member), json_line(self)?.as_bytes())
+    }
+}
+
+fn path(repo: &Repo, member: &MemberName) -> PathBuf {
+    file_of(repo, "tests", Some(member))
+}
+
+/// Returns whether a member has a watcher, running or not, that would refuse to test a proposal.
+/// `is_approved` says whether that lacks only checks.
+pub(crate) fn watcher_refuses(
+    repo: &Repo,
+    member: &MemberName,
+    is_approved: bool,
+    has_approvals_of_quorum: bool,
+) -> bool {
+    let Some(tests) = WatcherTests::read(repo, member) else {
+        // The watcher of an earlier release has left only its mark.
+        return !is_approved && has_checked(repo, member);
+    };
+    // This only chooses tasks. A setting that cannot be read stops the command of such a task.
+    let has_runner = matches!(runner(repo), Ok(Some(_)));
+    let is_on = |key| matches!(repo.is_on(key), Ok(true));
+    let is_waived = is_on(UNCONFINED_KEY) && !is_on(CONFINE_KEY);
+    if is_approved {
+        return tests.is_unprotected && !(has_runner || is_waived || has_approvals_of_quorum);
+    }
+    let is_isolated = has_runner || (tests.blocks_sockets && !is_waived);
+    !is_isolated || !tests.environment.is_empty()
+}

@@ -1,0 +1,108 @@
+//! Takes all that `team new`, `join` and later commands have put into a clone out of it.
+
+use std::{fs, io};
+
+use git_quorum_gate::install::Uninstalled;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::{RefEdit, Repo, STACKS_DIR};
+use git_quorum_repository::wording::counted;
+
+use super::recorded_paths;
+use crate::logs::LOG_REFS;
+use crate::session::agreed_ledger::Agreement;
+use crate::session::backend;
+use crate::session::watch_mark::running_watchers;
+use crate::setup::install::{Uninstall, uninstall};
+use crate::{Answer, Code, Context, Error, Result};
+
+/// Removes the hooks, the ledger's refs, the settings, the caches, and the worktrees of `team new`
+/// that hold no work. Keys and sign states stay, because they are outside the clone. It can be run
+/// again after a failure.
+///
+/// # Errors
+/// Unless `is_confirmed`, while a watcher runs, in the clone of a panel, and if a person has agreed
+/// to the ledger and does not confirm.
+pub fn leave(repo: &Repo, context: &Context, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
+    check_may_leave(repo, is_confirmed)?;
+    let agreement = Agreement::confirm(repo, context, None, "remove the ledger from this clone")?;
+    let mut answer = uninstall(repo, Uninstall::Clone)?;
+    let changes = &mut answer.view.changes;
+    changes.extend(remove_worktrees(repo)?);
+
+    let refs = repo.list(&["refs/quorum/", LOG_REFS])?;
+    if !refs.is_empty() {
+        changes.push(format!(
+            "deleted {} below refs/quorum/",
+            counted(refs.len(), "ref")
+        ));
+        let deletions = refs.into_keys().map(|name| RefEdit::force(name, None));
+        repo.transaction(&Vec::from_iter(deletions))?;
+    }
+    repo.remove_quorum_settings()?;
+    changes.push("removed the settings quorum.*".to_owned());
+    for directory in [repo.quorum_dir(), repo.git_dir().join(STACKS_DIR)] {
+        // `uninstall` has named the hooks of others that it could not move out.
+        if directory.join("hooks").exists() || directory.join("chained").exists() {
+            changes.push(format!(
+                "left {}, which has hooks of others",
+                quote::path(&directory)
+            ));
+            continue;
+        }
+        match fs::remove_dir_all(&directory) {
+            Ok(()) => changes.push(format!("removed {}", quote::path(&directory))),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            Err(error) => return Err(Error::file(&directory, error)),
+        }
+    }
+    if let Some(agreement) = agreement {
+        agreement.end()?;
+    }
+    Ok(answer)
+}
+
+fn check_may_leave(repo: &Repo, is_confirmed: bool) -> Result<()> {
+    backend::of(repo)?.check_may_leave()?;
+    if !running_watchers(repo).is_empty() {
+        let message = "A watcher runs in this clone, and would fetch the ledger again.";
+        let hint = Hint::after(
+            "end it with Ctrl-C, or in the background with",
+            "git quorum stop",
+        );
+        return Err(Error::new(Code::Locked, message).hint(hint));
+    }
+    if !is_confirmed {
+        let message = "This deletes the clone's copy of the ledger, with all that was not pushed.";
+        let hint = Hint::after("to confirm", "git quorum uninstall --all --yes");
+        return Err(Error::new(Code::NotConfirmed, message).hint(hint));
+    }
+    Ok(())
+}
+
+/// Removes the worktrees that `team new` made, unless they may hold work. Returns a line about each.
+fn remove_worktrees(repo: &Repo) -> Result<Vec<String>> {
+    let mut lines = Vec::new();
+    for path in repo.working_tree_paths()? {
+        let Some(tree) = repo.working_tree_at(&path)? else {
+            continue;
+        };
+        if !tree.is_linked_worktree() || !recorded_paths::is_recorded(repo, &tree)? {
+            continue;
+        }
+        let is_spare = tree.worktree_git_dir() != repo.worktree_git_dir()
+            && tree.is_unlocked_worktree_of(repo)
+            && tree.unsaved_paths()?.is_empty()
+            && tree.commits_on_no_branch()?.is_empty();
+        if is_spare {
+            repo.remove_worktree(&tree)?;
+            lines.push(format!("removed the worktree {}", quote::path(&path)));
+        } else {
+            lines.push(format!(
+                "left the worktree {}, which may hold work",
+                quote::path(&path)
+            ));
+        }
+    }
+    Ok(lines)
+}

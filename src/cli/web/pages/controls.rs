@@ -1,0 +1,99 @@
+//! What a reviewer's pages have beyond those of the dashboard. `review.js` brings it to life.
+
+use git_quorum_panel::service::dashboard::waiting::Waiting;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use maud::{Markup, html};
+use serde_json::json;
+
+use crate::cli::texts::bypass;
+use crate::cli::web::desk::Desk;
+use crate::cli::web::frame::Place;
+use crate::cli::web::parts::notice;
+
+const KEYS: [(&str, &str); 11] = [
+    ("j  k", "Next or previous line"),
+    ("J  K", "Extend the selection"),
+    ("n  p", "Next or previous file"),
+    ("c", "Remark on the selected lines"),
+    ("Esc", "Leave a text, which is saved as you type"),
+    ("v", "Mark the file as read, and go on"),
+    ("m", "Write the summary"),
+    ("a  r  o", "Approve, reject, or only comment"),
+    ("]", "Next change"),
+    ("s", "Confirm in the terminal"),
+    ("?", "These keys"),
+];
+
+/// The bar of a change's page. It is outside of what updates replace, so it keeps its version.
+pub fn change_bar(change: &ProposalView, desk: &Desk, place: &Place<'_>) -> Markup {
+    let start = json!({
+        "change": change.change_id,
+        "version": change.id,
+        "draft": desk.draft(change.change_id),
+        "read": desk.read_files(),
+    });
+    let fields = html! {
+        textarea #summary rows="1" placeholder="Summary for the author" aria-label="Summary" {}
+        div.verdicts role="group" aria-label="Verdict" {
+            button.good type="button" data-verdict="approve" aria-pressed="false" { "Approve" }
+            button.bad type="button" data-verdict="reject" aria-pressed="false" title="Ask the author for a revision" { "Reject" }
+            button.busy type="button" data-verdict="comment" aria-pressed="false" { "Comment" }
+        }
+    };
+    bar(&start, &fields, desk, place)
+}
+
+/// The bar of the list.
+pub fn list_bar(desk: &Desk, place: &Place<'_>) -> Markup {
+    bar(&json!({}), &html! {}, desk, place)
+}
+
+fn bar(start: &serde_json::Value, fields: &Markup, desk: &Desk, place: &Place<'_>) -> Markup {
+    html! {
+        footer #desk data-start=(start) data-address=(place.links.desk()) data-stays[desk.stays_open] {
+            div #outcome role="status" hidden {}
+            div.bar {
+                span #progress {}
+                (fields)
+                @if desk.stays_open { button #notify type="button" hidden { "Notify me" } }
+                a #next hidden { "Next change" }
+                button #sign type="button" disabled { "Confirm in terminal" }
+                button #help type="button" aria-label="Keys" title="Keys" { "?" }
+            }
+        }
+        dialog #keys {
+            h2 { "Keys" }
+            dl.facts { @for (keys, meaning) in KEYS { dt { kbd { (keys) } } dd { (meaning) } } }
+            p.more { "Click a line to write a remark, and drag over line numbers for a range." }
+        }
+    }
+}
+
+/// What the script must know after each update. `shown` is the change of the page.
+pub fn live_state(
+    waiting: &Waiting,
+    shown: Option<&ProposalView>,
+    place: &Place<'_>,
+    desk: &Desk,
+) -> Markup {
+    let changes = Vec::from_iter(waiting.changes.iter().map(|it| {
+        let id = it.view.change_id;
+        json!({"id": id, "title": it.view.title, "address": place.links.change(id)})
+    }));
+    let revision = shown.and_then(|it| it.status.replaced_by);
+    let state = json!({
+        "waiting": changes,
+        "bypasses": Vec::from_iter(waiting.bypasses.iter().map(bypass::sentence)),
+        "finished": desk.finished_drafts(),
+        "revision": revision.map(|id| place.links.change(id)),
+    });
+    html! { div #state hidden data-state=(state) {} }
+}
+
+pub fn bypasses(waiting: &Waiting) -> Markup {
+    html! {
+        @for it in &waiting.bypasses {
+            (notice(&format!("{}\n{}", bypass::sentence(it), bypass::ways_out(it))))
+        }
+    }
+}
