@@ -89,31 +89,28 @@ pub use git_quorum_core::{
     ledger::{Review, Verdict},
 };
 #[doc(inline)]
-pub use git_quorum_repository::repo::{Environment, Repo};
-pub use git_quorum_team::changes::forge::request::{RequestStage, RequestView};
-pub use git_quorum_team::changes::landing::land::{LandAnswer, land};
-pub use git_quorum_team::changes::proposing::propose::{
-    Propose, ProposeOptions, Proposed, Target, propose, propose_with,
+pub use git_quorum_repository::{
+    hint::Hint,
+    repo::{Environment, Repo},
 };
-pub use git_quorum_team::changes::reviewing::response::ProposalAnswer;
-pub use git_quorum_team::changes::reviewing::review::{ReviewOptions, review, review_with};
-pub use git_quorum_team::changes::state::next::{Agenda, Task, TaskKind, next};
-pub use git_quorum_team::changes::state::proposal::ProposalView;
-pub use git_quorum_team::changes::state::status::{
-    Blocker, Duty, ProposalState, StackStatus, Status, Turn,
-};
-pub use git_quorum_team::evidence::compat::verify::{
-    Verified, VerifiedWithRecords, Verify, verify, verify_with_records,
-};
-pub use git_quorum_team::evidence::compat::why::{
-    Why, WhyView, WhyWithRecords, why, why_with_records,
-};
-pub use git_quorum_team::evidence::records;
-pub use git_quorum_team::runtime::sync::{Synced, sync};
-pub use git_quorum_team::runtime::wait::{Wait, Waited, wait};
-pub use git_quorum_team::runtime::watch::{Event, EventKind, News, Watch, Watched, watch};
 #[doc(inline)]
 pub use git_quorum_team::{
-    Answer, Bounded, Code, Context, Error, Outcome, Participant, Result, Session, WriteOptions,
-    Writer,
+    Answer, Bounded, Code, Context, Error, Note, Outcome, Participant, Result, Session,
+    WriteOptions, Writer,
+    changes::landing::land::{LandAnswer, land},
+    changes::proposing::propose::{Propose, Proposed, Target, propose},
+    changes::reviewing::response::ProposalAnswer,
+    changes::reviewing::review::review,
+    changes::reviewing::review_request::ReviewRequest,
+    changes::state::next::{Agenda, Task, TaskKind, next},
+    changes::state::proposal::ProposalView,
+    changes::state::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn},
+    evidence::explanation::model::Why,
+    evidence::json::verify::Verified,
+    evidence::json::why::{WhyView, why},
+    evidence::verification::Verify,
+    evidence::verify::verify,
+    runtime::sync::{Synced, sync},
+    runtime::wait::{Wait, Waited, wait},
+    runtime::watch::{Event, EventKind, News, Watch, Watched, watch},
 };

@@ -6,7 +6,6 @@ mod clean;
 #[cfg(test)]
 mod command_lines;
 mod commands;
-mod compat;
 mod confining;
 mod dashed_values;
 mod design_news;
@@ -50,7 +49,6 @@ use std::process::ExitCode;
 use clap::{Args as _, FromArgMatches as _, Parser as _};
 pub use clean::clean;
 use commands::{Cli, Command, Global, HookArgs, command_line, wait_for_clone};
-pub use compat::html_page;
 use git_quorum_repository::store::despite_damage;
 use git_quorum_repository::{confine, interrupt};
 use git_quorum_team::Code;

@@ -12,11 +12,11 @@ use git_quorum_core::id::{EntryId, LedgerNonce, Oid};
 use git_quorum_core::ledger::{Ask, CheckReport, Review, Verdict};
 use git_quorum_team::changes::checks::check::check;
 use git_quorum_team::changes::landing::land::land;
-use git_quorum_team::changes::proposing::propose::{Propose, Target, propose};
+use git_quorum_team::changes::proposing::propose::{Propose, propose};
 use git_quorum_team::changes::reviewing::review::review;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::file::{RulesInput, assemble};
-use git_quorum_team::charter::propose::{NextCharter, ProposeCharter, propose_charter};
+use git_quorum_team::charter::propose::{ProposeCharter, propose_charter};
 use git_quorum_team::questions::ask::{ProposeAnswer, ask, propose_answer};
 use git_quorum_team::setup::init::{Init, init};
 use git_quorum_team::{
@@ -259,13 +259,11 @@ impl<'a> Team<'a> {
     fn propose(&mut self, author: usize, wanted: &Wanted<'_>) -> Result<EntryId> {
         let request = Propose {
             onto: Some(wanted.onto.to_owned()),
-            target: Target::Commit(wanted.to.to_string()),
             replaces: wanted.replaces.map(|id| id.to_string()),
-            title: Some(wanted.title.to_owned()),
             text: Some(wanted.text.to_owned()),
             because: wanted.because.clone(),
             ratify: wanted.ratify,
-            approve: true,
+            ..Propose::new(wanted.to.to_string(), wanted.title)
         };
         let context = self.context.clone();
         Ok(propose(self.writer(author)?, &context, &request)?.view.id)
@@ -389,7 +387,7 @@ impl<'a> Team<'a> {
         };
         let request = ProposeCharter {
             title: edit.title(),
-            next: NextCharter::Edited { edit, quorum: None },
+            next: edit.into(),
             text: "The key is old.".to_owned(),
             approve: true,
         };

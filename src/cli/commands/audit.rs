@@ -1,12 +1,12 @@
 //! `git quorum audit`: the report for auditors, in several formats. Each format is made from the
 //! same data.
 
-use git_quorum_team::evidence::compat::audit::json::ReportWithMerges;
-use git_quorum_team::evidence::compat::audit::report::DecisionRow;
 use git_quorum_team::evidence::examination::AuditVerdict;
 use git_quorum_team::evidence::export::{CharterRecord, Document};
 use git_quorum_team::evidence::findings::kind::FindingKind;
-use git_quorum_team::evidence::register::{Audit, Audited, Scope, audit_with_merges};
+use git_quorum_team::evidence::json::audit::Report;
+use git_quorum_team::evidence::json::decision_row::DecisionRow;
+use git_quorum_team::evidence::register::{Audit, Audited, audit};
 use git_quorum_team::evidence::violation::require_evidence;
 use git_quorum_team::evidence::wording::labels::verdict_label;
 use git_quorum_team::session::backend::fetch_published;
@@ -119,20 +119,18 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<ReportWithMerges>();
+pub const DATA: Data = Data::of::<Report>();
 
 pub fn run(args: AuditArgs) -> CommandResult {
+    let context = shell::context();
+    let repo = shell::open_repo()?;
+    other_ledger::refuse(&repo, &context)?;
     let request = Audit {
         from: args.from,
         to: args.to,
         name: args.name,
         sample: args.sample.zip(args.seed),
         certificates: args.format == Format::Html,
-    };
-    let context = shell::context();
-    let repo = shell::open_repo()?;
-    other_ledger::refuse(&repo, &context)?;
-    let scope = Scope {
         fetched: fetch_published(&repo, args.genesis.as_deref())?,
         commits: args.commits,
         genesis: args.genesis,
@@ -140,8 +138,8 @@ pub fn run(args: AuditArgs) -> CommandResult {
         reviewers: args.reviewers,
     };
 
-    let mut answer = audit_with_merges(repo.clone(), &context, &request, &scope)?;
-    let fetched = scope.fetched;
+    let mut answer = audit(repo.clone(), &context, &request)?;
+    let fetched = request.fetched;
     let view = &answer.view;
     let sync = if view.forge.next_step().is_some() {
         fetched.sync_first(&repo, answer.next.as_ref())?
@@ -178,7 +176,7 @@ pub fn run(args: AuditArgs) -> CommandResult {
             verdict_label(verdict)
         )));
     }
-    let answer = answer.map(ReportWithMerges::from);
+    let answer = answer.map(Report::from);
     if args.format == Format::Json {
         document = Some(json_text(&answer.view)?);
     }

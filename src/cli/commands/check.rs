@@ -16,9 +16,9 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_commas;
 use git_quorum_team::changes::checks::by_hand::{is_waiver, mark_if_by_hand, replaces_command};
+use git_quorum_team::changes::checks::check::CheckRequest;
 use git_quorum_team::changes::checks::check::{
-    check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway,
-    check_name_is_known,
+    check, check_is_tested, check_may_report, check_name_is_known,
 };
 use git_quorum_team::changes::checks::no_result::announce_no_result;
 use git_quorum_team::changes::checks::unusual_passes::changes_setup_after_failure;
@@ -181,13 +181,14 @@ pub fn run(args: CheckArgs) -> CommandResult {
     check_name_is_known(writer.session(), &report.name)?;
     let is_by_hand = args.pass || args.fail;
     let (_, charter) = writer.session().charter()?;
-    let sign = if args.anyway { check_anyway } else { check };
+    let anyway = args.anyway;
     if !args.fail
         && charter.command_of(&report.name).is_some()
         && is_deletion(&writer.session().loaded.tally, asked)
     {
         let name = report.name;
-        let answer = sign(&mut writer, nothing_to_test(asked, name.clone()))?;
+        let report = nothing_to_test(asked, name.clone());
+        let answer = check(&mut writer, CheckRequest { report, anyway })?;
         return reply(answer, |view| text_of(view, &name, true), never);
     }
     if (args.pass || !args.command.is_empty())
@@ -222,14 +223,16 @@ pub fn run(args: CheckArgs) -> CommandResult {
         if !waives {
             check_is_tested(writer.session(), asked, &report)?;
         }
-        let answer = sign(&mut writer, report)?;
+        let answer = check(&mut writer, CheckRequest { report, anyway })?;
         return reply(answer, |view| text_of(view, &name, args.pass), never);
     }
-    if args.anyway {
-        check_may_report_anyway(&writer, &report)?;
-    } else {
-        check_may_report(&writer, &report)?;
-    }
+    check_may_report(
+        &writer,
+        &CheckRequest {
+            report: report.clone(),
+            anyway,
+        },
+    )?;
     let member = writer.member().clone();
     let remote = writer.remote_in_use().filter(|_| !args.incomplete);
     let files = CheckFiles::of(writer.session(), report.proposal, remote)?;
@@ -266,7 +269,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let passed = report.passed;
     // Fetches again: the author may have withdrawn the proposal while the command ran.
     let mut writer = Writer::open(session, &context, &options)?;
-    let mut answer = sign(&mut writer, report)?.notes(renewal);
+    let mut answer = check(&mut writer, CheckRequest { report, anyway })?.notes(renewal);
     if is_ci && let Err(error) = ScratchBranches::default().delete_unused(&writer, None) {
         note_if_possible(format!("A branch for CI may be left. {}", error.message));
     }

@@ -7,7 +7,7 @@ use git_quorum_repository::quote::Untrusted;
 use git_quorum_team::NextStep;
 use git_quorum_team::Writer;
 use git_quorum_team::approver::only_proposes;
-use git_quorum_team::changes::reviewing::comment::comment_with_remarks;
+use git_quorum_team::changes::reviewing::comment::comment;
 use git_quorum_team::changes::reviewing::remark::Place;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
@@ -86,8 +86,8 @@ pub fn run(args: CommentArgs) -> CommandResult {
         let words = std::mem::take(&mut text);
         remarks.extend(check_text_at(writer.session(), proposal, place, words)?);
     }
-    let comment = Comment { proposal, text };
-    let mut answer = comment_with_remarks(&mut writer, comment, remarks.clone())?;
+    let said = Comment { proposal, text };
+    let mut answer = comment(&mut writer, said, remarks.clone())?;
     let session = writer.session();
     let member = writer.member();
     let mut in_loop = NextInLoop::default();

@@ -6,7 +6,7 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
 use git_quorum_team::changes::reviewing::change_view::PATCH_BYTES;
-use git_quorum_team::changes::reviewing::diff::{ProposalDiff, diff_with, step_after_look};
+use git_quorum_team::changes::reviewing::diff::{ProposalDiff, diff, step_after_look};
 use git_quorum_team::{Code, Error, NextStep};
 
 use crate::cli::pager::Pager;
@@ -71,7 +71,7 @@ pub fn run(args: DiffArgs) -> CommandResult {
         as_text: args.text,
     };
     let since = args.since.as_deref();
-    let (answer, patch) = diff_with(&session, &args.id, since, pathspecs, options)?;
+    let (answer, patch) = diff(&session, &args.id, since, pathspecs, options)?;
     let view = &answer.view;
     let mut notes = Vec::new();
     if patch.is_some() && view.stat.is_empty() && !args.paths.is_empty() {

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::evidence::export::{ExportSummary, export_with_merges};
+use git_quorum_team::evidence::export::{Export, Exported, export};
 use git_quorum_team::session::backend::fetch_published;
 
 use super::audit;
@@ -44,19 +44,23 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<ExportSummary>();
+pub const DATA: Data = Data::of::<Exported>();
 
 pub fn run(args: ExportArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let context = shell::context();
     other_ledger::refuse(&repo, &context)?;
     let fetched = fetch_published(&repo, None)?;
-    let answer = export_with_merges(repo, &context, &args.folder, &fetched, audit::documents)?;
+    let request = Export {
+        directory: &args.folder,
+        fetched: &fetched,
+        documents: audit::documents,
+    };
+    let answer = export(repo, &context, &request)?;
     reply(answer.notes(fetched.notes), exported_text, never)
 }
 
-fn exported_text(summary: &ExportSummary) -> Text {
-    let exported = &summary.exported;
+fn exported_text(exported: &Exported) -> Text {
     let decisions = counted(exported.decisions, "decision");
     let mut lines = vec![Text::from(format!(
         "{}: {} files about {decisions}\nSHA-256 of manifest.json: {}",
@@ -64,11 +68,11 @@ fn exported_text(summary: &ExportSummary) -> Text {
         exported.files,
         exported.manifest
     ))];
-    if summary.not_synced > 0 {
+    if exported.not_synced > 0 {
         let line = "NOT SYNCED: a protected ref is newer than this copy of the ledger";
         lines.push(Text::of(Role::Pending, line));
     }
-    let violations = exported.violations.saturating_sub(summary.not_synced);
+    let violations = exported.violations.saturating_sub(exported.not_synced);
     if violations > 0 {
         let line = format!("{violations} VIOLATIONS: see report.html");
         lines.push(Text::of(Role::Bad, line));
@@ -77,8 +81,8 @@ fn exported_text(summary: &ExportSummary) -> Text {
         let line = format!("changes with an OVERRIDE: {count}; see report.html");
         lines.push(Text::of(Role::Pending, line));
     }
-    if !summary.unapproved.is_empty() {
-        let count = summary.unapproved.len();
+    if !exported.unapproved.is_empty() {
+        let count = exported.unapproved.len();
         let line =
             format!("findings about commits WITHOUT A KNOWN DECISION: {count}; see report.html");
         lines.push(Text::of(Role::Bad, line));

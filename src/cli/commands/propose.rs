@@ -11,9 +11,7 @@ use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
 use git_quorum_team::changes::proposing::owners_override::OwnersOverride;
 use git_quorum_team::changes::proposing::plan_view::{LeftBehind, PlanView};
-use git_quorum_team::changes::proposing::propose::{
-    Propose, ProposeOptions, Proposed, Target, submit,
-};
+use git_quorum_team::changes::proposing::propose::{Propose, Proposed, Target, submit};
 use git_quorum_team::changes::proposing::propose_branch::{
     NewCommits, plan_branch, propose_branch,
 };
@@ -237,6 +235,11 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     } else {
         Target::Commit(args.commit)
     };
+    let (context, write) = (shell::context(), args.write.into());
+    let mut owner = None;
+    if args.overrides {
+        owner = OwnersOverride::open(&shell::open_repo()?, &context, &write)?;
+    }
     let request = Propose {
         onto: args.onto,
         target,
@@ -246,27 +249,20 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         because: args.because,
         ratify: args.ratify,
         approve: !args.no_approve,
+        keep_commits: args.keep_commits,
+        squashes: args.squash,
+        allows_credentials: args.allow_credentials,
+        revives: args.revive,
+        overrides: args.overrides && owner.is_none(),
+        asks_owner: args.ask_owner || owner.is_some(),
+        joins_queue: args.wait && !args.overrides,
+        merges_if_moved: true,
+        is_new: args.new,
     };
-    let (context, write) = (shell::context(), args.write.into());
-    let mut owner = None;
-    if args.overrides {
-        owner = OwnersOverride::open(&shell::open_repo()?, &context, &write)?;
-    }
-    let mut options = ProposeOptions::default();
-    options.keep_commits = args.keep_commits;
-    options.squashes = args.squash;
-    options.allows_credentials = args.allow_credentials;
-    options.revives = args.revive;
-    options.overrides = args.overrides && owner.is_none();
-    options.asks_owner = args.ask_owner || owner.is_some();
-    options.joins_queue = args.wait && !args.overrides;
-    options.merges_if_moved = true;
-    options.is_new = args.new;
     if args.wait {
         let repo = shell::open_repo()?;
         let order = ProposeWait {
             request,
-            options,
             asks_for_retry: args.retry,
             timeout: args.timeout.map_or(DEFAULT_TIMEOUT, Duration::from_secs),
         };
@@ -283,27 +279,13 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         && let Some(head) = &head
     {
         let (plan, _) = with_proposer(session, &context, &write, |writer| {
-            plan_branch(
-                writer,
-                &context,
-                head,
-                &request,
-                &options,
-                NewCommits::Stack,
-            )
+            plan_branch(writer, &context, head, &request, NewCommits::Stack)
         })?;
         return print_plan(plan);
     }
     let (submitted, mut writer) = with_proposer(session, &context, &write, |writer| match &head {
-        Some(head) => propose_branch(
-            writer,
-            &context,
-            head,
-            &request,
-            &options,
-            NewCommits::Stack,
-        ),
-        None => submit(writer, &context, &request, &options),
+        Some(head) => propose_branch(writer, &context, head, &request, NewCommits::Stack),
+        None => submit(writer, &context, &request),
     })?;
     if let Some(owner) = owner {
         owner.sign(submitted.id, request.text.as_deref())?;

@@ -1,16 +1,17 @@
 //! `git quorum review`: signs a judgement on a proposal.
 
 use git_quorum_core::charter::limits::COMMAND_BYTES;
-use git_quorum_core::ledger::{Review, Verdict};
+use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_team::changes::checks::unusual_passes::unusual_passes;
 use git_quorum_team::changes::reviewing::earlier_changes::check_rejections_were_shown;
 use git_quorum_team::changes::reviewing::remark::Place;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
-use git_quorum_team::changes::reviewing::review::{ReviewOptions, note_on_renewal};
+use git_quorum_team::changes::reviewing::review::note_on_renewal;
+use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
 use git_quorum_team::changes::reviewing::shown_commits::check_names_what_was_shown;
-use git_quorum_team::changes::reviewing::whole_review::{WholeReview, sign_reviews};
+use git_quorum_team::changes::reviewing::whole_review::sign_reviews;
 use git_quorum_team::changes::state::pending::record_owed;
 use git_quorum_team::charter::workflow::parse_names;
 use git_quorum_team::runtime::jobs::{Confine, TriedReview, review_after_trial, shell_command};
@@ -282,11 +283,7 @@ pub fn judge(
     verdict: Verdict,
     approval: ApprovalArgs,
 ) -> CommandResult {
-    let mut said = ReviewOptions::default();
-    said.seen = args.seen;
-    said.anyway = approval.anyway;
-    said.overrules = parse_names(&approval.overrule)?;
-    said.overrides = approval.overrides;
+    let overrules = parse_names(&approval.overrule)?;
     let typed_remarks = args.remarks.read(args.file.as_ref())?;
     if ids.len() > 1 && (args.run.is_some() || !typed_remarks.is_empty()) {
         let message = "Remarks and --run are about one change, and several were named.";
@@ -302,7 +299,7 @@ pub fn judge(
     let session = writer.session();
     check_may_judge(session, &member)?;
     let mut notes = Vec::new();
-    let mut reviews: Vec<WholeReview> = Vec::new();
+    let mut reviews: Vec<ReviewRequest> = Vec::new();
     let mut remarks = Vec::new();
     for typed in ids {
         let proposal = match args.run {
@@ -311,7 +308,7 @@ pub fn judge(
         };
         if verdict == Verdict::Approve {
             check_names_what_was_shown(session, &member, typed)?;
-            if !said.anyway && !said.overrides {
+            if !approval.anyway && !approval.overrides {
                 check_rejections_were_shown(session, proposal, &member)?;
             }
             for warning in unusual_passes(&session.loaded.tally, proposal) {
@@ -320,12 +317,15 @@ pub fn judge(
             say_if_no_review_is_needed(session, proposal, Some(&member))?;
         }
         notes.extend(note_on_renewal(session, typed)?);
-        let mut review = WholeReview {
+        let mut review = ReviewRequest {
             proposal,
             verdict: Some(verdict),
             summary: text.clone(),
             evidence: args.evidence.clone(),
             remarks: check_remarks(session, proposal, &typed_remarks)?,
+            anyway: approval.anyway,
+            overrules: overrules.clone(),
+            overrides: approval.overrides,
         };
         remarks.clone_from(&review.remarks);
         if let Some(place) = &args.place {
@@ -343,18 +343,12 @@ pub fn judge(
             let trial = args
                 .trial
                 .of(session, shell_command(line), options.key.clone())?;
-            let request = Review {
-                evidence: args.evidence,
-                proposal: only.proposal,
-                text: only.summary.clone(),
-                verdict,
+            let tried = TriedReview {
+                review: only.clone(),
+                line: line.clone(),
+                trial,
+                seen: args.seen,
             };
-            let mut tried = TriedReview::new(request, line, trial);
-            tried.seen = said.seen;
-            tried.anyway = said.anyway;
-            tried.overrules = said.overrules;
-            tried.overrides = said.overrides;
-            tried.remarks.clone_from(&only.remarks);
             let mut output = QuotedOutput::default();
             let print = &mut |piece: &[u8]| output.print(piece);
             let answer = review_after_trial(writer, (&context, &options), tried, print, &mut notes)
@@ -366,7 +360,7 @@ pub fn judge(
             (vec![answer], shell::open_session(&context)?)
         }
         _ => (
-            sign_reviews(&mut writer, reviews, &said)?,
+            sign_reviews(&mut writer, reviews, args.seen.as_deref())?,
             writer.into_session(),
         ),
     };

@@ -6,7 +6,7 @@ use git_quorum_team::changes::reviewing::change_view::{
     ChangeView, Extent, PatchView, Reader, change_view,
 };
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::changes::reviewing::since::{Since, since_up_to};
+use git_quorum_team::changes::reviewing::since::{Since, since};
 use git_quorum_team::changes::reviewing::unchanged_levels::is_unchanged;
 use git_quorum_team::{Code, Session, parse_name};
 use schemars::JsonSchema;
@@ -178,7 +178,7 @@ fn text_of(
 }
 
 fn show_revision(session: &Session, typed: &str, old: &str, reader: Reader<'_>) -> CommandResult {
-    let mut answer = since_up_to(session, typed, old, reader.extent.patch_bytes())?;
+    let mut answer = since(session, typed, old, reader.extent.patch_bytes())?;
     let since = Some(answer.view.since);
     let shown = change_view(session, typed, Reader { since, ..reader })?;
     let patch = PatchView::from(&answer.view);

@@ -5,18 +5,16 @@ use std::time::Duration;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{counted, override_clause};
 use git_quorum_team::evidence::audited_decision::AuditedDecision;
-use git_quorum_team::evidence::compat::verify::VerifiedWithRecords;
-use git_quorum_team::evidence::compat::violations::violations;
 use git_quorum_team::evidence::derivation::Detail;
-use git_quorum_team::evidence::examination::Examination;
 use git_quorum_team::evidence::findings::kind::FindingKind;
-use git_quorum_team::evidence::verification::{Checked, Verify, VerifyOptions, check};
-use git_quorum_team::evidence::verify_wait::verify_waiting;
+use git_quorum_team::evidence::json::verify::Verified;
+use git_quorum_team::evidence::verification::Verify;
+use git_quorum_team::evidence::verify::verify;
 use git_quorum_team::evidence::violation::require_evidence;
 use git_quorum_team::evidence::wording::handovers::earlier_ledger;
 use git_quorum_team::session::backend;
 use git_quorum_team::session::published::Refresh;
-use git_quorum_team::{Bounded, NextStep, SHOWN};
+use git_quorum_team::{NextStep, SHOWN};
 
 use crate::cli::reply::{reply, with_hint};
 use crate::cli::report::document::{Block, Section, Severity};
@@ -93,26 +91,25 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<VerifiedWithRecords>();
+pub const DATA: Data = Data::of::<Verified>();
 
 pub fn run(args: VerifyArgs) -> CommandResult {
+    let context = shell::context();
+    let repo = shell::open_repo()?;
+    other_ledger::refuse(&repo, &context)?;
+    let asked = args.genesis.as_deref();
+    let backend = backend::of(&repo)?;
+    let fetched = match args.wait {
+        Some(_) => backend.fetch_before_waiting(&repo, asked)?,
+        None => backend.fetch_for_audit(&repo, asked)?,
+    };
     let request = Verify {
         refs: args.refs,
         at: args.at,
         all_backed: args.backed,
         genesis: args.genesis,
         limit: if args.all { usize::MAX } else { SHOWN },
-    };
-    let context = shell::context();
-    let repo = shell::open_repo()?;
-    other_ledger::refuse(&repo, &context)?;
-    let asked = request.genesis.as_deref();
-    let backend = backend::of(&repo)?;
-    let fetched = match args.wait {
-        Some(_) => backend.fetch_before_waiting(&repo, asked)?,
-        None => backend.fetch_for_audit(&repo, asked)?,
-    };
-    let options = VerifyOptions {
+        wait: args.wait.map(Duration::from_secs),
         is_strict: args.strict,
         from: args.from,
         detail: if args.all || shell::is_json() {
@@ -125,11 +122,8 @@ pub fn run(args: VerifyArgs) -> CommandResult {
             ..fetched
         },
     };
-    let answer = match args.wait.map(Duration::from_secs) {
-        Some(wait) => verify_waiting(repo.clone(), &context, &request, &options, wait)?,
-        None => check(repo.clone(), &context, &request, &options)?,
-    };
-    let fetched = options.fetched;
+    let answer = verify(repo.clone(), &context, &request)?;
+    let fetched = request.fetched;
     let found = &answer.view.examination;
     require_evidence(fetched.failure.as_deref(), &found.failure_kinds())?;
     let sync = if args.wait.is_none() && found.failing_branch().is_some() {
@@ -145,17 +139,13 @@ pub fn run(args: VerifyArgs) -> CommandResult {
         Severity::Unknown
     };
     let text = verified_text(&answer.view, least, args.all);
-    let refusal = refusal(found, request.limit);
-    let view = answer.map(|checked| VerifiedWithRecords::of(checked, request.limit));
-    with_hint(
-        reply(view.notes(fetched.notes), |_| text, |_| refusal),
-        sync,
-    )
+    with_hint(reply(answer.notes(fetched.notes), |_| text, refusal), sync)
 }
 
 /// Why the result is negative.
-fn refusal(found: &Examination, limit: usize) -> String {
-    let violations = Bounded::first(violations(found), limit);
+fn refusal(verified: &Verified) -> String {
+    let found = &verified.examination;
+    let violations = &verified.violations;
     if violations.shown.is_empty() && found.is_pinned {
         let count = found
             .findings
@@ -188,8 +178,8 @@ fn refusal(found: &Examination, limit: usize) -> String {
 }
 
 /// Lists the findings that are at least as serious as `least`.
-fn verified_text(checked: &Checked, least: Severity, all: bool) -> Text {
-    let found = &checked.examination;
+fn verified_text(verified: &Verified, least: Severity, all: bool) -> Text {
+    let found = &verified.examination;
     let limit = if all { usize::MAX } else { SHOWN };
     let mut verdict = verdict::of(found, limit);
     let passing = found.earlier.iter().filter(|it| it.passes());
@@ -209,7 +199,7 @@ fn verified_text(checked: &Checked, least: Severity, all: bool) -> Text {
     if all {
         sections.extend(changes::on_each_ref(found, &[], limit));
         let values = Block::Lines(details::values(found));
-        let decisions = checked
+        let decisions = verified
             .decisions
             .shown
             .iter()

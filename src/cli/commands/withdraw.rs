@@ -5,7 +5,7 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_team::changes::proposing::stacking::withdraw_stacked;
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::design::Design;
-use git_quorum_team::questions::ask::withdraw_question_because;
+use git_quorum_team::questions::ask::withdraw_question;
 use git_quorum_team::questions::withdraw_design::{decision_to_withdraw, withdraw_or_repeal};
 use git_quorum_team::{Code, Error, NextStep, Result, Session, Writer};
 
@@ -62,7 +62,7 @@ pub fn run(args: WithdrawArgs) -> CommandResult {
         Err(error) => {
             let question = question_instead(writer.session(), &args.id, error)?;
             let Some(id) = decision_to_withdraw(writer.session(), question, &reason)? else {
-                let answer = withdraw_question_because(&mut writer, question, &reason)?;
+                let answer = withdraw_question(&mut writer, question, &reason)?;
                 let text = |it: &ProposalAnswer| format!("withdrawn: {:#}", it.proposal.subject);
                 return reply(answer, text, never);
             };

@@ -2,16 +2,15 @@
 //! members wrote.
 #![cfg(unix)]
 
-mod large_report;
-
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::Command;
 
-use git_quorum::cli::html_page;
+use testutils::past::Shape;
 use testutils::test_dir::TestDir;
+use testutils::world::{Seat, Team, id};
 
-use self::large_report::{id, report};
+use crate::growth::team_after;
 
 /// What the members of these reports write, wherever they may write.
 const HOSTILE: &str =
@@ -98,24 +97,46 @@ impl Browser {
     }
 }
 
-#[test]
-fn the_report_filters_decisions_and_shows_text_by_members_as_text() {
-    let page = html_page(&report(30, HOSTILE));
-    let address = format!("page.html#q=CHANGE+{}", id(17));
-    let dom = Browser::new().dom(&address, &page);
-    assert!(dom.contains(">1 of 30 decisions</output>"));
-    assert_eq!(dom.matches("<details hidden").count(), 29);
-    assert!(dom.contains("<title>Audit report"));
-    assert_eq!(dom.matches("<script").count(), 1);
-    assert_eq!(dom.matches("<img").count(), 0);
+fn html_report(seat: &Seat) -> String {
+    let run = seat.run(&["audit", "--format", "html"]);
+    assert_eq!(run.code, 0, "{}", run.err);
+    run.out
+}
+
+/// Returns the report on three changes with hostile texts, and the id of the last change.
+fn hostile_report() -> (String, String) {
+    let team = Team::new(&["alice", "bob"]);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    alice.git(&["config", "user.name", HOSTILE]);
+    alice.git(&["checkout", "-q", "--detach", "origin/main"]);
+    let mut change = String::new();
+    for number in 1..=3 {
+        alice.commit(&format!("{number}<img src=x>"), HOSTILE);
+        let title = format!("Change {number} {HOSTILE}");
+        change = id(&alice.ok(&["propose", "-m", &title, "--description", HOSTILE]));
+        bob.ok(&["comment", &change, "-m", HOSTILE]);
+        bob.ok(&["approve", &change, "-m", HOSTILE, "--evidence", HOSTILE]);
+        team.settle(&change);
+        alice.ok(&["land", &change]);
+    }
+    (html_report(alice), change)
+}
+
+fn long_report(decisions: usize) -> String {
+    let [team] = team_after(Shape::Format3, [decisions]);
+    html_report(&team.seats[0])
 }
 
 #[test]
-fn the_page_of_a_released_report_names_a_bypass_and_never_says_only_verified() {
-    let mut report = report(5, "");
-    assert!(html_page(&report).contains("MOVED WITHOUT A DECISION"));
-    report.population.unexplained.clear();
-    assert!(html_page(&report).contains("<strong>No violation:"));
+fn the_report_filters_decisions_and_shows_text_by_members_as_text() {
+    let (page, change) = hostile_report();
+    let dom = Browser::new().dom(&format!("page.html#q=CHANGE+{change}"), &page);
+    assert!(dom.contains(">1 of 3 decisions</output>"));
+    assert_eq!(dom.matches("<details hidden").count(), 2);
+    assert!(dom.contains("<title>Audit report"));
+    assert!(dom.contains("&lt;script&gt;document.title"));
+    assert_eq!(dom.matches("<script").count(), 1);
+    assert_eq!(dom.matches("<img").count(), 0);
 }
 
 #[test]
@@ -125,7 +146,7 @@ fn the_report_requests_nothing() {
     let careless = format!("<p>{HOSTILE}</p>");
     assert_eq!(browser.requests(&careless), BTreeSet::from([image]));
     // Even if some text became markup, the policy of the page would forbid the request.
-    let page = html_page(&report(30, HOSTILE));
+    let (page, _) = hostile_report();
     let broken = page.replace("<main>", &format!("<main>{HOSTILE}"));
     for page in [page, broken] {
         assert_eq!(browser.requests(&page), BTreeSet::new());
@@ -134,17 +155,18 @@ fn the_report_requests_nothing() {
 
 #[test]
 fn a_printed_report_shows_collapsed_decisions_even_without_the_script() {
-    let page = html_page(&report(40, ""));
+    let page = long_report(40);
     let (page, _script) = page.rsplit_once("<script>").unwrap();
-    // Closed, they fill two sheets.
-    let sheets = Browser::new().sheets(page);
-    assert!(sheets >= 8, "{sheets}");
+    let browser = Browser::new();
+    let sheets = browser.sheets(page);
+    let collapsed = browser.sheets(&page.replace("@media print", "@media not all"));
+    assert!(sheets >= collapsed + 6, "{sheets} and {collapsed}");
 }
 
 #[test]
 #[cfg_attr(not(has_chromium), ignore = "needs chromium")]
 fn two_thousand_decisions_have_less_than_five_megabytes_and_open_within_two_seconds() {
-    let page = html_page(&report(2000, HOSTILE));
+    let page = long_report(2000);
     assert!(page.len() < 5_000_000, "{}", page.len());
     let browser = Browser::new();
     // Counts processor time without that of the start, as other programs run at the same time.

@@ -1,9 +1,6 @@
 //! An honest team passes `verify --strict`. Its own watchers make its history, and it follows the
 //! advice that git-quorum gives about its charter. `HONEST_TEAMS` sets the number of seeds.
 
-use git_quorum::Context;
-use git_quorum::cli::html_page;
-use git_quorum_team::evidence::compat::audit::{Audit, audit as released_audit};
 use testutils::rng::{Rng, cases};
 use testutils::world::{Team, id};
 
@@ -158,21 +155,6 @@ fn the_honest_team_follows_every_command_that_changes_a_charter() {
     }
 }
 
-/// Asserts that the library's page finds no exception either, unless the tests have no command.
-fn assert_same_class_in_library(team: &Team) {
-    let alice = &team.seats[0];
-    let repo = team.world.open(&alice.dir.join(".git"));
-    let context = Context::new(alice.state.clone());
-    let mut report = released_audit(repo, &context, &Audit::default())
-        .unwrap()
-        .view;
-    assert!(html_page(&report).contains("<strong>No violation:"));
-    for step in &mut report.flow {
-        step.run = None;
-    }
-    assert!(html_page(&report).contains("<strong>Verified, with exceptions:"));
-}
-
 #[test]
 fn a_team_that_follows_our_advice_and_runs_its_watchers_passes_a_strict_verification() {
     for seed in 0..cases("HONEST_TEAMS", 1) {
@@ -211,6 +193,7 @@ fn a_team_that_follows_our_advice_and_runs_its_watchers_passes_a_strict_verifica
             report["findings"]
         );
         crew.team.seats[0].ok(&["verify", "--strict"]);
-        assert_same_class_in_library(&crew.team);
+        let page = crew.team.seats[0].run(&["audit", "--format", "html"]).out;
+        assert!(page.contains("<strong>Verified:"), "seed {seed}");
     }
 }

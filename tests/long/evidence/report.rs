@@ -1,6 +1,6 @@
 //! What a reader of `verify`, `why` and `audit` learns first.
 
-use git_quorum::{Context, Session, Verify, Why, verify_with_records, why_with_records};
+use git_quorum::{Context, Session, Verify, Why, verify, why};
 use testutils::fixtures::bypass::{slip, team};
 use testutils::fixtures::evidence::merges::scene::{Scene, report};
 use testutils::world::{Seat, Team};
@@ -144,38 +144,25 @@ fn html_has_every_line_of_the_details_and_its_links_lead_somewhere() {
 }
 
 #[test]
-fn the_library_returns_the_records_that_the_commands_show() {
+fn the_views_of_the_library_are_the_data_of_the_commands() {
     let mut scene = Scene::new();
     let merges = ["one", "two"].map(|file| Some(scene.merge(file).after));
     let auditor = scene.auditor();
     let repo = scene.world.open(&auditor.dir.join(".git"));
     let context = Context::new(auditor.state.clone());
     let request = Verify {
-        refs: Vec::new(),
-        at: None,
         all_backed: true,
-        genesis: None,
-        limit: 1,
+        ..Verify::default()
     };
-    let verified = verify_with_records(repo.clone(), &context, &request)
-        .unwrap()
-        .view;
-    assert_eq!(
-        Vec::from_iter(verified.records.iter().map(|it| it.commit)),
-        merges
-    );
+    let verified = verify(repo.clone(), &context, &request).unwrap().view;
+    assert_eq!(json!(verified), auditor.ok(&["verify", "--backed"]));
+    let records = &verified.examination.changes.records;
+    assert_eq!(Vec::from_iter(records.iter().map(|it| it.commit)), merges);
 
-    let request = Why {
-        asked: "one:1".to_owned(),
-        folder: String::new(),
-        name: None,
-    };
     let session = Session::open(repo, &context).unwrap();
-    let found = why_with_records(&session, &request).unwrap().view;
-    assert_eq!(
-        found.record_of(&found.why.origins.shown[0]).unwrap().commit,
-        merges[0]
-    );
+    let found = why(&session, &Why::new("one:1")).unwrap().view;
+    assert_eq!(json!(found), auditor.ok(&["why", "one:1"]));
+    assert_eq!(found.records[0].commit, merges[0]);
 }
 
 #[test]

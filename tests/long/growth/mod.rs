@@ -10,7 +10,7 @@ use testutils::past::{OldTeam, Shape, Story};
 use testutils::test_dir::TestDir;
 
 /// Returns one team at several ages, which are counted in decisions.
-fn team_after<const N: usize>(shape: Shape, ages: [usize; N]) -> [OldTeam; N] {
+pub fn team_after<const N: usize>(shape: Shape, ages: [usize; N]) -> [OldTeam; N] {
     let directory = TestDir::new();
     let mut story = Story::begin(directory.path(), shape);
     ages.map(|decisions| {

@@ -8,15 +8,12 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::CharterProposal;
 use git_quorum_team::changes::proposing::draft::approval;
 use git_quorum_team::changes::proposing::propose::Proposed;
-use git_quorum_team::changes::reviewing::overruling::ReviewOptions;
-use git_quorum_team::changes::reviewing::review::review_with;
+use git_quorum_team::changes::reviewing::review::review;
+use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::forge::ForgeEdit;
-use git_quorum_team::charter::propose::FurtherEdits;
-use git_quorum_team::charter::propose::{
-    NextCharter, ProposeCharter, propose_charter_with, submit,
-};
-use git_quorum_team::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
+use git_quorum_team::charter::propose::{NextCharter, ProposeCharter, propose_charter, submit};
+use git_quorum_team::charter::upgrade::{ProposeUpgrade, propose_upgrade};
 use git_quorum_team::runtime::sync::sync;
 use git_quorum_team::session::Session;
 use git_quorum_team::{Answer, Code, Error, Participant, Result, WriteOptions, Writer};
@@ -30,10 +27,12 @@ use crate::service::state::PanelHome;
 /// How many times each voter syncs at most, until a charter is decided.
 const SYNCS: usize = 6;
 
-pub(super) fn edited(edits: Vec<CharterEdit>) -> NextCharter {
+pub(super) fn edited(edits: Vec<CharterEdit>, forge: &[ForgeEdit]) -> NextCharter {
     NextCharter::Edited {
         edit: CharterEdit::Several(edits),
         quorum: None,
+        approvals: None,
+        forge: forge.to_vec(),
     }
 }
 
@@ -48,20 +47,13 @@ pub(super) fn amend(
         return Ok(());
     }
     let request = ProposeCharter {
-        next: edited(edits),
+        next: edited(edits, forge),
         title: "Change the panel".to_owned(),
         text: String::new(),
         approve: false,
     };
     decide(site, panel, owner, |writer| {
-        propose_charter_with(
-            writer,
-            &request,
-            FurtherEdits {
-                forge,
-                approvals: None,
-            },
-        )
+        propose_charter(writer, &request)
     })
 }
 
@@ -93,7 +85,7 @@ pub(super) fn upgrade(site: &Site<'_>, panel: &PanelHome, owner: &Owner) -> Resu
     };
     while site.session_of(panel)?.charter()?.1.version() < Version::FOUR {
         decide(site, panel, owner, |writer| {
-            propose_upgrade_towards(writer, &request, Version::FOUR)
+            propose_upgrade(writer, &request, Version::FOUR)
         })?;
     }
     Ok(())
@@ -102,9 +94,12 @@ pub(super) fn upgrade(site: &Site<'_>, panel: &PanelHome, owner: &Owner) -> Resu
 /// Approves the proposal of a charter in place of the reviewers.
 pub(super) fn override_charter(writer: &mut Writer, proposal: EntryId, why: &str) -> Result<()> {
     let node = writer.session().loaded.tally.dag().charter(proposal);
-    let mut options = ReviewOptions::default();
-    (options.seen, options.overrides) = (node.map(|it| it.digest.to_string()), true);
-    review_with(writer, approval(proposal, why), &options).map(drop)
+    let digest = node.map(|it| it.digest.to_string());
+    let request = ReviewRequest {
+        overrides: true,
+        ..approval(proposal, why).into()
+    };
+    review(writer, request, digest.as_deref()).map(drop)
 }
 
 /// Proposes a charter as the owner, overrides, and casts the votes.

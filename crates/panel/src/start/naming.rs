@@ -7,7 +7,7 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_gate::clone::POLL_HEADER;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
+use git_quorum_team::changes::proposing::propose::{Propose, propose};
 use git_quorum_team::changes::state::status::Blocker;
 use git_quorum_team::session::Session;
 use git_quorum_team::session::project::{LEDGER_FILE, Naming, WAYS_IN};
@@ -185,15 +185,12 @@ fn land_commit(
     site.repo.copy_into(&session.repo, &[commit.to_string()])?;
     let request = Propose {
         onto: Some(guidance.branch.to_owned()),
+        keep_commits: true,
+        overrides: true,
         ..Propose::new(commit.to_string(), instructed.subject)
     };
-    let mut options = ProposeOptions::default();
-    options.keep_commits = true;
-    options.overrides = true;
     let mut writer = Writer::open(session, site.context, &owner.options())?;
-    let change = propose_with(&mut writer, site.context, &request, &options)?
-        .view
-        .id;
+    let change = propose(&mut writer, site.context, &request)?.view.id;
     drop(writer);
     notes.extend(instructed.notes);
     // That push went by the repository's path, which the service does not notice.

@@ -98,7 +98,7 @@ pub(super) fn update(
     let edits = wishes.edits(&charter)?;
     if !edits.is_empty() {
         let request = ProposeCharter {
-            next: edited(edits),
+            next: edited(edits, &[]),
             title: format!(
                 "Let programs review: {:.150}",
                 with_commas(document.reviewers()?)

@@ -152,7 +152,11 @@ pub(super) fn update(
     let text = document.text();
     let mut changes = difference(signed.unwrap_or_default(), &text);
     if !edits.is_empty() {
-        changes.extend(plan_charter(&session, &edited(edits.clone()))?.view.changes);
+        changes.extend(
+            plan_charter(&session, &edited(edits.clone(), &[]))?
+                .view
+                .changes,
+        );
     }
     changes.extend(mode.iter().flat_map(|it| it.lines(&charter)));
     changes.extend(further.lines());

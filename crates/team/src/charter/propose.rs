@@ -56,7 +56,22 @@ pub enum NextCharter {
         /// The quorum afterwards. `None` means the smallest safe one, or the present one if it is
         /// larger.
         quorum: Option<usize>,
+        /// How many approvals a change needs afterwards. A number needs format version 5.
+        approvals: Option<Approvals>,
+        /// Changes of the forge branches and accounts. They need format version 4.
+        forge: Vec<ForgeEdit>,
     },
+}
+
+impl From<CharterEdit> for NextCharter {
+    fn from(edit: CharterEdit) -> Self {
+        Self::Edited {
+            edit,
+            quorum: None,
+            approvals: None,
+            forge: Vec::new(),
+        }
+    }
 }
 
 /// What a charter would change.
@@ -93,28 +108,10 @@ pub struct ProposeCharter {
     pub approve: bool,
 }
 
-/// Changes of the next charter for which [`CharterEdit`] has no variant.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct FurtherEdits<'a> {
-    /// Changes of the forge branches and accounts. They need format version 4.
-    pub forge: &'a [ForgeEdit],
-    /// How many approvals a change needs, beside an edit. A number needs format version 5.
-    pub approvals: Option<Approvals>,
-}
-
 /// Says what the next charter would change. Signs nothing.
 pub fn plan_charter(session: &Session, next: &NextCharter) -> Result<Answer<CharterPlan>> {
-    plan_charter_with(session, next, FurtherEdits::default())
-}
-
-/// The same as [`plan_charter`], with further changes.
-pub fn plan_charter_with(
-    session: &Session,
-    next: &NextCharter,
-    further: FurtherEdits<'_>,
-) -> Result<Answer<CharterPlan>> {
     let (_, in_force) = session.charter()?;
-    let Adjusted { charter, note } = next_charter(session, next, further)?;
+    let Adjusted { charter, note } = next_charter(session, next)?;
     let plan = CharterPlan::between(in_force, &charter);
     let notes = notes_about(session, next, &charter)?;
     Ok(Answer::yes(plan).notes(note).notes(notes))
@@ -228,11 +225,7 @@ fn unguarded_requirements(in_force: &Charter, next: &Charter) -> Vec<Note> {
 }
 
 /// Builds the next charter. Fails if it is the one in force.
-fn next_charter(
-    session: &Session,
-    next: &NextCharter,
-    further: FurtherEdits<'_>,
-) -> Result<Adjusted> {
+fn next_charter(session: &Session, next: &NextCharter) -> Result<Adjusted> {
     let (id, in_force) = session.charter()?;
     if let NextCharter::File { file, .. } = next
         && let Some(old) = file.follows
@@ -253,18 +246,24 @@ fn next_charter(
             charter: file.charter(folder, removed)?,
             note: None,
         },
-        NextCharter::Edited { edit, quorum } => {
+        NextCharter::Edited {
+            edit,
+            quorum,
+            approvals,
+            forge,
+        } => {
             let thresholds = Thresholds {
                 quorum: *quorum,
-                approvals: further.approvals,
+                approvals: *approvals,
             };
-            apply_and_adjust(edit, in_force, thresholds, removed)?
+            let adjusted = apply_and_adjust(edit, in_force, thresholds, removed)?;
+            Adjusted {
+                charter: with_forge_edits(adjusted.charter, forge)?,
+                ..adjusted
+            }
         }
     };
-    let charter = in_version(
-        with_forge_edits(edited.charter, further.forge)?,
-        in_force.version(),
-    )?;
+    let charter = in_version(edited.charter, in_force.version())?;
     if charter == *in_force {
         let message = "The proposed charter equals the one in force.";
         return Err(Error::new(Code::NothingToPropose, message).next(NextStep::ShowCharter));
@@ -279,19 +278,10 @@ fn next_charter(
 /// Proposes the next charter, approves the proposal, and pushes. The same proposal again adds
 /// nothing.
 pub fn propose_charter(writer: &mut Writer, request: &ProposeCharter) -> Result<Answer<Proposed>> {
-    propose_charter_with(writer, request, FurtherEdits::default())
-}
-
-/// The same as [`propose_charter`], with further changes.
-pub fn propose_charter_with(
-    writer: &mut Writer,
-    request: &ProposeCharter,
-    further: FurtherEdits<'_>,
-) -> Result<Answer<Proposed>> {
     check_title(&request.title)?;
     let session = writer.session();
     let (base, in_force) = session.charter()?;
-    let Adjusted { charter, note } = next_charter(session, &request.next, further)?;
+    let Adjusted { charter, note } = next_charter(session, &request.next)?;
     let changes = charter_changes(in_force, &charter);
     let notes = notes_about(session, &request.next, &charter)?;
     let proposal = writer.masked(CharterProposal {

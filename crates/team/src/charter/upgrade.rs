@@ -31,28 +31,17 @@ pub struct ProposeUpgrade {
     pub confirmed: bool,
 }
 
-/// Says what the upgrade to [`Version::LATEST`] would change. Signs nothing, and asks no remote.
-pub fn plan_upgrade(session: &Session) -> Result<Answer<CharterPlan>> {
-    plan_upgrade_towards(session, Version::LATEST)
-}
-
-/// The same as [`plan_upgrade`], for the next upgrade on the way to `goal`.
-pub fn plan_upgrade_towards(session: &Session, goal: Version) -> Result<Answer<CharterPlan>> {
+/// Says what the next upgrade on the way to `goal` would change. Signs nothing, and asks no remote.
+pub fn plan_upgrade(session: &Session, goal: Version) -> Result<Answer<CharterPlan>> {
     let (_, in_force) = session.charter()?;
     let charter = next_step(in_force, goal)?;
     let plan = CharterPlan::between(in_force, &charter);
     Ok(Answer::yes(plan).notes(what_follows(charter.version(), goal)))
 }
 
-/// Probes the gate, proposes the upgrade to [`Version::LATEST`], approves it, and pushes. The same
-/// proposal again adds nothing.
-pub fn propose_upgrade(writer: &mut Writer, request: &ProposeUpgrade) -> Result<Answer<Proposed>> {
-    propose_upgrade_towards(writer, request, Version::LATEST)
-}
-
-/// The same as [`propose_upgrade`], for the next upgrade on the way to `goal`. The gate must know
-/// `goal`.
-pub fn propose_upgrade_towards(
+/// Probes the gate, proposes the next upgrade on the way to `goal`, approves it, and pushes. The gate
+/// must know `goal`. The same proposal again adds nothing.
+pub fn propose_upgrade(
     writer: &mut Writer,
     request: &ProposeUpgrade,
     goal: Version,

@@ -17,8 +17,8 @@ use git_quorum_repository::store::{LoadError, read_other_copy};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::compat::verify::LaneProblemView;
 use super::fault_view::{FaultView, first_faults};
+use super::json::verify::LaneProblemView;
 use crate::answer::Answer;
 use crate::error::{Error, Result, path_setting};
 use crate::list::Bounded;

@@ -1,4 +1,6 @@
-//! `verify`: examines the values that a caller names, and finds the result and the next step.
+//! One pass of `verify`: examines the values that a caller names, and finds the result and the next step.
+
+use std::time::Duration;
 
 use git_quorum_audit::cherry_picks::missing_first_version;
 use git_quorum_audit::doubts::DoubtKind;
@@ -25,7 +27,7 @@ use super::wording::incidents::way_out;
 use crate::session::published::Refresh;
 use crate::session::ref_choice::choose_ref;
 use crate::session::{Session, pinned_ledger};
-use crate::{Answer, Bounded, Code, Context, Error, NextStep, Note, Result};
+use crate::{Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN};
 
 /// What helps if only evidence is missing.
 const FIND_EVIDENCE: &str = "missing evidence is no proof of misconduct; ask a member to sync, or \
@@ -45,21 +47,39 @@ pub struct Verify {
     pub genesis: Option<String>,
     /// How many items of each list the view has.
     pub limit: usize,
-}
-
-/// What the command adds to a [`Verify`].
-#[derive(Default)]
-pub struct VerifyOptions {
     /// Whether exceptions and unknowns fail too.
     pub is_strict: bool,
     /// The date or the entry before which exceptions do not count.
     pub from: Option<String>,
+    /// How long to fetch and verify again while a branch that a forge merges does not pass. `None`
+    /// verifies once, and fetches nothing.
+    pub wait: Option<Duration>,
+    /// What the caller has fetched.
     pub fetched: Refresh,
+    /// How much the result says about commits.
     pub detail: Detail,
 }
 
+impl Default for Verify {
+    /// Verifies every known value of all protected refs, as `git quorum verify --json` does.
+    fn default() -> Self {
+        Self {
+            refs: Vec::new(),
+            at: None,
+            all_backed: false,
+            genesis: None,
+            limit: SHOWN,
+            is_strict: false,
+            from: None,
+            wait: None,
+            fetched: Refresh::default(),
+            detail: Detail::Counts,
+        }
+    }
+}
+
 /// An examination, with the details of the ledger that `verify` lists.
-pub struct Checked {
+pub(super) struct Checked {
     pub examination: Examination,
     /// The latest decisions.
     pub decisions: Bounded<AuditedDecision>,
@@ -67,12 +87,7 @@ pub struct Checked {
     pub lane_problems: Vec<LaneProblem>,
 }
 
-pub fn check(
-    repo: Repo,
-    context: &Context,
-    request: &Verify,
-    options: &VerifyOptions,
-) -> Result<Answer<Checked>> {
+pub(super) fn check(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<Checked>> {
     let session = Session::open_named(repo, context, request.genesis.as_deref())?;
     session.check_complete()?;
     let request = &with_head_as_commit(&session, request)?;
@@ -87,7 +102,7 @@ pub fn check(
         refs_named: !request.refs.is_empty(),
         all_backed: request.all_backed,
     };
-    let mut selection = Selection::new(&session, [].into(), options.from.as_deref(), None)?;
+    let mut selection = Selection::new(&session, [].into(), request.from.as_deref(), None)?;
     if policy.refs_named {
         selection
             .names
@@ -104,14 +119,14 @@ pub fn check(
     let material = Material {
         verification: &found,
         values: session.protected_values()?,
-        fetched: &options.fetched,
+        fetched: &request.fetched,
         is_at_commit: request.at.is_some(),
         is_earlier: false,
-        detail: options.detail,
+        detail: request.detail,
     };
     let examination = derive(&selection, &material, forge.forge_branches)?;
 
-    let (code, next) = outcome(&session, &examination, &found, policy, options)?;
+    let (code, next) = outcome(&session, &examination, &found, policy, request)?;
     let mut notes = session.notes_on_forge()?;
     notes.extend_from_slice(&session.notes);
     notes.extend(session.former_remotes(&kept)?);
@@ -164,7 +179,7 @@ fn outcome(
     examination: &Examination,
     found: &Verification,
     policy: Strictness,
-    options: &VerifyOptions,
+    request: &Verify,
 ) -> Result<(Option<Code>, Option<NextStep>)> {
     let findings = &examination.findings;
     let branch = examination.failing_branch();
@@ -193,7 +208,7 @@ fn outcome(
             Some(NextStep::VerifyGenesis(session.ledger())),
         ));
     }
-    if options.is_strict && findings.iter().any(|it| it.fails_strictly()) {
+    if request.is_strict && findings.iter().any(|it| it.fails_strictly()) {
         let next = "examine the findings with `git quorum audit`; to leave settled ones behind, add --from DATE";
         return Ok((Some(Code::VerificationFailed), Some(NextStep::words(next))));
     }

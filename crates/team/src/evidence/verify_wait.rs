@@ -6,7 +6,7 @@ use std::time::Duration;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
 
-use super::verification::{Checked, Verify, VerifyOptions, check};
+use super::verification::{Checked, Verify, check};
 use crate::session::{Session, check_whole};
 use crate::{Answer, Context, Note, Result, Retry, choose_remote};
 
@@ -19,11 +19,10 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(8);
 ///
 /// # Errors
 /// If a fetch fails for good, or if the last one fails.
-pub fn verify_waiting(
+pub(super) fn verify_waiting(
     repo: Repo,
     context: &Context,
     request: &Verify,
-    options: &VerifyOptions,
     wait: Duration,
 ) -> Result<Answer<Checked>> {
     check_whole(&repo)?;
@@ -45,7 +44,7 @@ pub fn verify_waiting(
             Ok(fetched) => {
                 let answer = match last.take() {
                     Some((known, answer)) if known == fetched => answer,
-                    _ => check(repo.clone(), context, request, options)?,
+                    _ => check(repo.clone(), context, request)?,
                 };
                 if left.is_zero() || answer.view.examination.failing_branch().is_none() {
                     let problems = session.notes.into_iter().filter(|it| it.is_not_fetched());

@@ -171,13 +171,8 @@ fn find_question(writer: &Writer, question: &Ask) -> Option<EntryId> {
 }
 
 /// Withdraws a question of the member, and pushes. Nobody is asked to answer it any more, but others
-/// may still do so. Withdrawing it again adds nothing.
-pub fn withdraw_question(writer: &mut Writer, question: EntryId) -> Result<Answer<ProposalAnswer>> {
-    withdraw_question_because(writer, question, "")
-}
-
-/// The same as [`withdraw_question`], with a reason unless it is blank.
-pub fn withdraw_question_because(
+/// may still do so. Withdrawing it again adds nothing. The reason may be blank.
+pub fn withdraw_question(
     writer: &mut Writer,
     question: EntryId,
     reason: &str,

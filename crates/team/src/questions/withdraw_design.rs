@@ -8,7 +8,7 @@ use super::decide::{Decide, check_not_reserved, find_decision, sign};
 use super::seen_design::SeenDesign;
 use crate::changes::proposing::draft::approve;
 use crate::changes::reviewing::response::ProposalAnswer;
-use crate::changes::reviewing::review::withdraw_because;
+use crate::changes::reviewing::review::withdraw;
 use crate::changes::state::former_members::{give_up_once, is_inherited};
 use crate::design::{Design, DesignState, REPEAL, is_repeal};
 use crate::{Answer, Code, Error, NextStep, Result, Session, Writer};
@@ -33,7 +33,7 @@ pub fn withdraw_or_repeal(
         writer.finish(&[])?;
         return ProposalAnswer::of(writer, id);
     }
-    withdraw_because(writer, id, reason)
+    withdraw(writer, id, reason)
 }
 
 /// Returns the design decision that a user means who withdraws a topic: the latest one that is

@@ -18,7 +18,7 @@ use crate::changes::checks::test_result::KnownEntries;
 use crate::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
 use crate::changes::proposing::owners_override::OwnersOverride;
 use crate::changes::proposing::plan_view::PlanView;
-use crate::changes::proposing::propose::{Propose, ProposeOptions, submit};
+use crate::changes::proposing::propose::{Propose, submit};
 use crate::changes::proposing::propose_branch::{NewCommits, propose_branch};
 use crate::changes::reviewing::feedback::Feedback;
 use crate::changes::state::pending::{Knowledge, Waits};
@@ -41,7 +41,6 @@ const REPETITIONS: usize = 3;
 /// What to propose, and how long to wait for it.
 pub struct ProposeWait {
     pub request: Propose,
-    pub options: ProposeOptions,
     pub timeout: Duration,
     /// Whether to ask for one more run of the checks that have failed.
     pub asks_for_retry: bool,
@@ -231,15 +230,13 @@ fn propose(
     head: Option<&Head>,
 ) -> Result<Proposal> {
     let session = Session::open(repo.clone(), context)?;
-    let (request, options) = (&order.request, &order.options);
+    let request = &order.request;
     let (proposed, _) = with_proposer(session, context, write, |writer| {
         let known = KnownEntries::of(&writer.session().loaded.tally);
         let submitted = match head {
-            Some(head) => {
-                propose_branch(writer, context, head, request, options, NewCommits::Replace)
-                    .map_err(|error| advise(writer.session(), head, request, error))?
-            }
-            None => submit(writer, context, request, options)?,
+            Some(head) => propose_branch(writer, context, head, request, NewCommits::Replace)
+                .map_err(|error| advise(writer.session(), head, request, error))?,
+            None => submit(writer, context, request)?,
         };
         let id = writer.session().change_id(submitted.id);
         if order.asks_for_retry {

@@ -73,26 +73,13 @@ pub fn watch(
     context: &Context,
     options: &WriteOptions,
     request: Watch,
-    report: impl FnMut(News) -> ControlFlow<()>,
-) -> Result<Answer<Watched>> {
-    watch_and_check(repo, context, options, request, None, report)
-}
-
-/// The same as [`watch`], and `checker` runs the checks that are due from the member. With `once`,
-/// it ends when no check runs any more.
-pub fn watch_and_check(
-    repo: &Repo,
-    context: &Context,
-    options: &WriteOptions,
-    request: Watch,
-    checker: Option<Checker>,
     mut report: impl FnMut(News) -> ControlFlow<()>,
 ) -> Result<Answer<Watched>> {
     let duties = Duties {
         interval: request.interval,
         once: request.once,
         lander: request.land.then(Lander::default),
-        checker,
+        checker: None,
         polls: SharedPolls::default(),
         since: None,
         on_task: None,
@@ -164,7 +151,7 @@ impl Found {
     }
 }
 
-/// The same as [`watch_and_check`], with all that the command line reports.
+/// The same as [`watch`], with all that the command line reports.
 pub fn watch_in_full(
     repo: &Repo,
     context: &Context,

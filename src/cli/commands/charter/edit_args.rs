@@ -99,13 +99,18 @@ pub fn propose_derived(
         quorum, approvals, ..
     } = args;
     let title = args.title.unwrap_or(title);
-    propose_after_fetch(title, args.draft, approvals, |charter| {
+    propose_after_fetch(title, args.draft, |charter| {
         let mut edit = derive(charter)?;
         if let Some(approvals) = approvals {
             edit =
                 CharterEdit::Several([vec![edit], requirements_for(charter, approvals)?].concat());
         }
-        Ok(NextCharter::Edited { edit, quorum })
+        Ok(NextCharter::Edited {
+            edit,
+            quorum,
+            approvals,
+            forge: Vec::new(),
+        })
     })
 }
 

@@ -4,12 +4,10 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::Charter;
 use git_quorum_team::changes::proposing::propose::Proposed;
-use git_quorum_team::charter::approvals::Approvals;
 use git_quorum_team::charter::file::CharterFile;
 use git_quorum_team::charter::merged_lines::repeats_default;
-use git_quorum_team::charter::propose::FurtherEdits;
 use git_quorum_team::charter::propose::{
-    CharterPlan, NextCharter, ProposeCharter, plan_charter_with, propose_charter_with,
+    CharterPlan, NextCharter, ProposeCharter, plan_charter, propose_charter,
 };
 use git_quorum_team::{Answer, Error, Writer};
 
@@ -80,38 +78,29 @@ pub(super) fn read_next(path: &Path) -> Result<NextCharter, Failure> {
 
 /// Proposes a charter, or only shows what it would change.
 pub(super) fn propose_next(next: NextCharter, title: String, args: DraftArgs) -> CommandResult {
-    propose_after_fetch(title, args, None, |_| Ok(next))
+    propose_after_fetch(title, args, |_| Ok(next))
 }
 
 /// The same, where `next` derives the charter from the one that is in force after the fetch.
 pub(super) fn propose_after_fetch(
     title: String,
     args: DraftArgs,
-    approvals: Option<Approvals>,
     next: impl FnOnce(&Charter) -> Result<NextCharter, Error>,
 ) -> CommandResult {
-    let further = FurtherEdits {
-        approvals,
-        ..FurtherEdits::default()
-    };
     let context = shell::context();
     let session = shell::open_session(&context)?;
     if args.dry_run {
         let in_force = session.charter()?.1;
         let planned = next(in_force)?;
-        if approvals.is_none() && asks_for_default(&planned, in_force) {
+        if asks_for_default(&planned, in_force) {
             return nothing_to_change(in_force, MERGES_LINES);
         }
-        return reply(
-            plan_charter_with(&session, &planned, further)?,
-            plan_text,
-            never,
-        );
+        return reply(plan_charter(&session, &planned)?, plan_text, never);
     }
     let mut writer = Writer::open(session, &context, &args.write.into())?;
     let in_force = writer.session().charter()?.1;
     let planned = next(in_force)?;
-    if approvals.is_none() && asks_for_default(&planned, in_force) {
+    if asks_for_default(&planned, in_force) {
         return nothing_to_change(in_force, MERGES_LINES);
     }
     let request = ProposeCharter {
@@ -120,12 +109,12 @@ pub(super) fn propose_after_fetch(
         text: args.description,
         approve: !args.no_approve,
     };
-    let answer = propose_charter_with(&mut writer, &request, further)?;
+    let answer = propose_charter(&mut writer, &request)?;
     reply(answer, proposed_text, never)
 }
 
 fn asks_for_default(next: &NextCharter, in_force: &Charter) -> bool {
-    matches!(next, NextCharter::Edited { edit, quorum } if repeats_default(edit, in_force, *quorum))
+    matches!(next, NextCharter::Edited { edit, quorum, approvals: None, .. } if repeats_default(edit, in_force, *quorum))
 }
 
 /// Succeeds with an empty plan, for a request that the defaults of a new team have met.

@@ -4,7 +4,7 @@ pub use super::propose::DATA;
 use git_quorum_core::charter::Version;
 use git_quorum_team::Writer;
 use git_quorum_team::charter::upgrade::{
-    ProposeUpgrade, began_in_default, plan_upgrade_towards, propose_upgrade_towards,
+    ProposeUpgrade, began_in_default, plan_upgrade, propose_upgrade,
 };
 
 use super::propose::{DraftArgs, nothing_to_change, plan_text};
@@ -53,7 +53,7 @@ pub fn run(args: UpgradeArgs) -> CommandResult {
         return nothing_to_change(session.charter()?.1, &reason);
     }
     if args.draft.dry_run {
-        let plan = plan_upgrade_towards(&session, args.format)?;
+        let plan = plan_upgrade(&session, args.format)?;
         return reply(plan, plan_text, never);
     }
     let request = ProposeUpgrade {
@@ -62,6 +62,6 @@ pub fn run(args: UpgradeArgs) -> CommandResult {
         confirmed: args.yes,
     };
     let mut writer = Writer::open(session, &context, &args.draft.write.into())?;
-    let answer = propose_upgrade_towards(&mut writer, &request, args.format)?;
+    let answer = propose_upgrade(&mut writer, &request, args.format)?;
     reply(answer, proposed_text, never)
 }

@@ -13,7 +13,7 @@ use git_quorum_team::charter::warnings::open_points;
 use git_quorum_team::charter::workflow::parse_paths;
 use git_quorum_team::runtime::jobs::Protection;
 use git_quorum_team::session::own_key::OwnKey;
-use git_quorum_team::setup::team::{NewTeam, Team, TeamOptions, new_team_with};
+use git_quorum_team::setup::team::{NewTeam, Team, new_team};
 use git_quorum_team::{Code, Note, Result, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -233,14 +233,11 @@ fn make_team(args: NewArgs) -> CommandResult {
     let protection = protection::choose(&repo, args.unconfined, needs_consent)?;
     let request = NewTeam {
         names: members.here,
-        protect: None,
         check: args.check.or(ci_names.as_ref().map(CiNames::run)),
         lines: parse_paths(&args.lines)?,
         parent: args.dir.as_deref().map(shell::absolute).transpose()?,
         clones: args.clones,
         nonce: shell::new_nonce()?,
-    };
-    let options = TeamOptions {
         elsewhere: members.elsewhere,
         kind: parse_kind(&args.kind),
         humans,
@@ -254,7 +251,6 @@ fn make_team(args: NewArgs) -> CommandResult {
             .map(|it| parse_pattern(it))
             .collect::<Result<_>>()?,
         policy: args.policy.edits()?,
-        has_defaults: true,
         program: Some(install::this_program()?),
         passphrases: Some(Box::new(keys.clone())),
     };
@@ -265,16 +261,16 @@ fn make_team(args: NewArgs) -> CommandResult {
         ci = Some(CiSetup::examine(
             &repo,
             names,
-            &options.protect,
+            &request.protect,
             token_file,
         )?);
     }
-    let made = new_team_with(&repo, &context, &request, &options)?.notes(keys.notes());
+    let made = new_team(&repo, &context, &request)?.notes(keys.notes());
     protection::record(&repo, &made.view, &protection)?;
     let session = Session::open(repo, &context)?;
     let (_, charter) = session.charter()?;
     let mut answer = made.map(|team| MadeTeam {
-        elsewhere: options.elsewhere.into_iter().map(|it| it.name).collect(),
+        elsewhere: request.elsewhere.into_iter().map(|it| it.name).collect(),
         may_be_away: may_be_away(charter),
         team,
     });

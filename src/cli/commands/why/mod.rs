@@ -6,10 +6,9 @@ use std::mem::ManuallyDrop;
 
 use git_quorum_audit::account::CommitStatus;
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::evidence::compat::why::WhyWithRecords;
-use git_quorum_team::evidence::explanation::explain;
 use git_quorum_team::evidence::explanation::model::{Explanation, Source, Why};
 use git_quorum_team::evidence::freshness::Freshness;
+use git_quorum_team::evidence::json::why::{WhyView, why};
 use git_quorum_team::session::backend::fetch_published;
 use git_quorum_team::{Code, Error, NextStep, SHOWN, Session};
 
@@ -70,7 +69,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<WhyWithRecords>();
+pub const DATA: Data = Data::of::<WhyView>();
 
 pub fn run(args: WhyArgs) -> CommandResult {
     let repo = shell::open_repo()?;
@@ -81,26 +80,27 @@ pub fn run(args: WhyArgs) -> CommandResult {
     };
     let request = Why {
         asked: args.asked,
-        folder: shell::directory_in_tree(&session.repo),
+        directory: shell::directory_in_tree(&session.repo),
         name: args.name,
+        limit: if args.all { usize::MAX } else { SHOWN },
     };
-    let mut answer = match explain(&session, &request) {
+    let mut answer = match why(&session, &request) {
         Err(error) if error.code == Code::NotFound && !fetched.has_fetched => {
             return Err(or_not_synced(&session, error)?.into());
         }
         answer => answer?,
     };
     if fetched.has_fetched {
-        answer.view.freshness = Freshness::default();
+        answer.view.explanation.freshness = Freshness::default();
     }
-    let is_only_old = is_only_old(&answer.view);
+    let found = &answer.view.explanation;
+    let is_only_old = is_only_old(found);
     let step = match answer.next {
         _ if is_only_old => Some(NextStep::Verify),
         Some(NextStep::WhyOnRef { .. }) => None,
-        _ if may_be_new(&answer.view) => Some(NextStep::Sync),
+        _ if may_be_new(found) => Some(NextStep::Sync),
         _ => None,
     };
-    let found = &answer.view;
     let refusal = refusal(found);
     let mut lines = vec![
         Story {
@@ -123,10 +123,8 @@ pub fn run(args: WhyArgs) -> CommandResult {
         lines.push(Text::from(format!("design decisions made before {id}:")));
         lines.extend(texts::design::list(design));
     }
-    let limit = if args.all { usize::MAX } else { SHOWN };
-    let shortened = answer.map(|found| WhyWithRecords::of(found, limit));
     let result = reply(
-        shortened.notes(fetched.notes),
+        answer.notes(fetched.notes),
         |_| Text::lines(lines),
         |_| refusal,
     )

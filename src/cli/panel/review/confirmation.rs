@@ -11,8 +11,8 @@ use git_quorum_team::changes::reviewing::change_view::{Extent, Reader, change_vi
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
 use git_quorum_team::changes::reviewing::remark_check::check_remarks;
 use git_quorum_team::changes::reviewing::remark_list::{MOST_REMARKS, TypedRemark};
-use git_quorum_team::changes::reviewing::review::ReviewOptions;
-use git_quorum_team::changes::reviewing::whole_review::{WholeReview, sign_reviews};
+use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
+use git_quorum_team::changes::reviewing::whole_review::sign_reviews;
 use git_quorum_team::changes::state::proposal::{ProposalState, ProposalView};
 use git_quorum_team::setup::team::member_directories;
 use git_quorum_team::{Code, Error, Result, Session, Writer, check_may_judge};
@@ -32,7 +32,7 @@ struct Finished {
     draft: Draft,
     choice: Choice,
     change: ProposalView,
-    review: WholeReview,
+    review: ReviewRequest,
     /// What she should know before she signs.
     warnings: Vec<String>,
 }
@@ -130,12 +130,10 @@ impl Finished {
             warnings.extend(named_rejections(session, reviewer, draft.version)?);
         }
         Ok(Self {
-            review: WholeReview {
-                proposal: draft.version,
+            review: ReviewRequest {
                 verdict: choice.verdict(),
-                summary,
-                evidence: Vec::new(),
                 remarks: check_remarks(session, draft.version, &typed)?,
+                ..ReviewRequest::new(draft.version, summary)
             },
             draft,
             choice,
@@ -220,7 +218,7 @@ fn sign(session: Session, reviewer: &Reviewer, desk: &Desk, all: &[Finished]) ->
     let mut writer = Writer::open(session, &reviewer.context, &reviewer.options)?;
     check_may_judge(writer.session(), writer.member())?;
     let reviews = Vec::from_iter(all.iter().map(|it| it.review.clone()));
-    let answers = sign_reviews(&mut writer, reviews, &ReviewOptions::default())?;
+    let answers = sign_reviews(&mut writer, reviews, None)?;
     let session = writer.into_session();
     let mut outcome = Outcome {
         message: format!("Signed {}.", counted(all.len(), "review")),

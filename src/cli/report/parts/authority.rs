@@ -51,14 +51,6 @@ pub fn section(view: &Audited) -> Option<Section> {
     table_with(rows, lines)
 }
 
-/// The same for a register alone, which knows neither its period nor who can override.
-pub fn of_all_charters(register: &Register) -> Option<Section> {
-    let decisions = decisions_by_id(register);
-    let charters = register.charters.iter();
-    let rows = charters.map(|it| row(it, String::new(), &decisions));
-    table_with(rows.collect(), Vec::new())
-}
-
 /// States the earliest rules of the period, and how often they changed in it.
 pub fn first_rules(view: &Audited) -> Option<String> {
     let ((id, charter), later) = view.authority.charters.split_first()?;

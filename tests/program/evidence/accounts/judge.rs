@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use git_quorum::{Context, Session, Why, why_with_records};
+use git_quorum::{Context, Session, Why, why};
 use git_quorum_core::id::Oid;
 use git_quorum_team::Outcome;
 use serde_json::{Value, json};
@@ -312,11 +312,11 @@ impl<'a> Trial<'a> {
         let session = Session::open(self.world.open(&self.server), &context).unwrap();
         for row in list(&audit["commits"]) {
             let request = Why {
-                asked: row["commit"].as_str().unwrap().to_owned(),
-                folder: String::new(),
                 name: row["ref"].as_str().map(str::to_owned),
+                limit: usize::MAX,
+                ..Why::new(row["commit"].as_str().unwrap())
             };
-            let answer = why_with_records(&session, &request).unwrap();
+            let answer = why(&session, &request).unwrap();
             let is_approved = matches!(answer.outcome, Outcome::Yes);
             self.require(
                 is_approved == (row["status"] == "approved"),

@@ -13,7 +13,7 @@ use git_quorum_team::changes::reviewing::finding_likeness::latest_forms;
 use git_quorum_team::changes::reviewing::finding_state::{TrackedFinding, findings_of};
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
 use git_quorum_team::changes::reviewing::shown_commits::{LastRead, last_read};
-use git_quorum_team::changes::reviewing::since::since_up_to;
+use git_quorum_team::changes::reviewing::since;
 use git_quorum_team::changes::reviewing::unchanged_levels::levels_of_stack;
 use git_quorum_team::changes::state::proposal::ProposalView;
 use git_quorum_team::changes::state::versions::replaced_changes;
@@ -90,7 +90,7 @@ impl Reader {
         let mut view = change_view(session, &version, reader)?.view;
         let patch = match since {
             Some(old) => {
-                let difference = since_up_to(session, &version, &old.to_string(), usize::MAX)?;
+                let difference = since::since(session, &version, &old.to_string(), usize::MAX)?;
                 Some(PatchView::from(&difference.view))
             }
             None => view.material.as_mut().and_then(|it| it.patch.take()),

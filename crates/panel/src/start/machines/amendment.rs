@@ -11,8 +11,7 @@ use git_quorum_team::changes::forge::ending_approvals::{ended_by_charter, ended_
 use git_quorum_team::changes::messages::notice_format::{Notice, TeamSettings};
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::forge::{ForgeEdit, with_forge_edits};
-use git_quorum_team::charter::propose::FurtherEdits;
-use git_quorum_team::charter::propose::{ProposeCharter, propose_charter_with};
+use git_quorum_team::charter::propose::{ProposeCharter, propose_charter};
 use git_quorum_team::session::machines::{Machine, witnesses};
 use git_quorum_team::{
     Answer, Code, Error, Participant, Result, Retry, Session, WriteOptions, Writer,
@@ -130,21 +129,12 @@ impl Amendment {
             return describe(site, writer.session(), changes);
         }
         let request = ProposeCharter {
-            next: edited(self.edits),
+            next: edited(self.edits, &self.forge_edits),
             title: "Change the machines".to_owned(),
             text: String::new(),
             approve: false,
         };
-        let proposal = propose_charter_with(
-            &mut writer,
-            &request,
-            FurtherEdits {
-                forge: &self.forge_edits,
-                approvals: None,
-            },
-        )?
-        .view
-        .id;
+        let proposal = propose_charter(&mut writer, &request)?.view.id;
         // Before the override, so that whoever knows the decision also knows its settings.
         sign_settings(&mut writer, proposal, &self.settings)?;
         override_charter(&mut writer, proposal, "The owner has changed the machines.")?;

@@ -38,17 +38,35 @@ pub struct CheckOutcome {
     pub log: Digest,
 }
 
+/// A report to sign.
+#[derive(Debug, Clone)]
+pub struct CheckRequest {
+    pub report: CheckReport,
+    /// Whether to report although the author has withdrawn the proposal.
+    pub anyway: bool,
+}
+
+impl From<CheckReport> for CheckRequest {
+    fn from(report: CheckReport) -> Self {
+        Self {
+            report,
+            anyway: false,
+        }
+    }
+}
+
 /// Adds the report, casts the votes that it makes due, and pushes.
 ///
 /// Reporting a pass needs all objects of the proposal, which must be what the proposal says. A
 /// report is refused when the author has withdrawn the proposal ([`Code::Withdrawn`]).
-pub fn check(writer: &mut Writer, report: CheckReport) -> Result<Answer<ProposalAnswer>> {
-    check_not_withdrawn(writer, report.proposal)?;
-    check_anyway(writer, report)
-}
-
-/// The same as [`check()`], also for a proposal that its author has withdrawn.
-pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<ProposalAnswer>> {
+pub fn check(
+    writer: &mut Writer,
+    request: impl Into<CheckRequest>,
+) -> Result<Answer<ProposalAnswer>> {
+    let CheckRequest { report, anyway } = request.into();
+    if !anyway {
+        check_not_withdrawn(writer, report.proposal)?;
+    }
     let report = writer.masked(report);
     let id = report.proposal;
     let session = writer.session();
@@ -168,13 +186,11 @@ pub fn check_is_tested(session: &Session, tested: EntryId, report: &CheckReport)
 
 /// Fails if [`check()`] would refuse a report by the member on this check. So nobody runs a long
 /// check in vain.
-pub fn check_may_report(writer: &Writer, report: &CheckReport) -> Result<()> {
-    check_not_withdrawn(writer, report.proposal)?;
-    check_may_report_anyway(writer, report)
-}
-
-/// The same for [`check_anyway`].
-pub fn check_may_report_anyway(writer: &Writer, report: &CheckReport) -> Result<()> {
+pub fn check_may_report(writer: &Writer, request: &CheckRequest) -> Result<()> {
+    let report = &request.report;
+    if !request.anyway {
+        check_not_withdrawn(writer, report.proposal)?;
+    }
     if !follows_failure(&writer.session().loaded.tally, report) {
         check_not_superseded(writer, report.proposal)?;
     }

@@ -8,7 +8,7 @@ use super::catching_up::has_failure;
 use super::change_commits::{ChangeCommits, StandIns};
 use super::plan::{Plan, Role, Title, Top, plan};
 use super::propose_branch::NewCommits;
-use super::propose_request::ProposeOptions;
+use super::propose_request::Propose;
 use super::refusals::has_newer_version;
 use super::squash::title_of;
 use super::squash_text::without_skip_ci;
@@ -32,7 +32,7 @@ impl Survey<'_> {
     pub(super) fn plan(
         &self,
         top: Top,
-        options: &ProposeOptions,
+        request: &Propose,
         new_commits: NewCommits,
     ) -> Result<(Plan, Vec<Oid>)> {
         let mut findings = self.read(top)?;
@@ -42,16 +42,16 @@ impl Survey<'_> {
         }
         let tip = findings.commits.len() - 1;
         findings.situation.insists =
-            options.keep_commits || options.revives || new_commits == NewCommits::AsAsked;
+            request.keep_commits || request.revives || new_commits == NewCommits::AsAsked;
         for change in &mut findings.situation.changes {
             if change.role.is_own() && change.traces.end == Some(tip) {
                 let view = self.session.change_view(change.id)?;
-                change.health.needs_new_proposal = self.asks_for_more(&view, options, top)?;
+                change.health.needs_new_proposal = self.asks_for_more(&view, request, top)?;
             }
         }
         self.check_has_own_work(&findings)?;
         let mut plan = plan(&findings.situation).map_err(|stop| self.refusal(&stop, &findings))?;
-        if options.keep_commits {
+        if request.keep_commits {
             plan.merge_into_top();
         }
         Ok((plan, findings.commits))
@@ -108,19 +108,14 @@ impl Survey<'_> {
     }
 
     /// Returns whether a change that has every commit of the branch needs a new proposal all the same.
-    fn asks_for_more(
-        &self,
-        view: &ProposalView,
-        options: &ProposeOptions,
-        top: Top,
-    ) -> Result<bool> {
+    fn asks_for_more(&self, view: &ProposalView, request: &Propose, top: Top) -> Result<bool> {
         let session = self.session;
         let corrects_title = view.state.is_open()
             && self.commits.len() > 1
             && view.rejections.is_empty()
             && self.title_for(view) == Title::New;
         let ends_wait_in_stack = match &view.status.stack {
-            Some(stack) => options.keep_commits || (options.revives && stack.obstacle.is_some()),
+            Some(stack) => request.keep_commits || (request.revives && stack.obstacle.is_some()),
             None => false,
         };
         // A script that repeats `--wait` must not replace its change for a date in the description.

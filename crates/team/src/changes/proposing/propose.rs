@@ -2,7 +2,7 @@
 
 use super::branch_change::Head;
 use super::propose_branch::{NewCommits, propose_branch};
-pub use super::propose_request::{Propose, ProposeOptions, Target};
+pub use super::propose_request::{Propose, Target};
 pub use super::proposed::{Proposed, Submitted};
 use super::submission::{Run, Step, Submission};
 use crate::Context;
@@ -26,40 +26,19 @@ pub fn propose(
     context: &Context,
     request: &Propose,
 ) -> Result<Answer<Proposed>> {
-    propose_with(writer, context, request, &ProposeOptions::default())
-}
-
-/// The same as [`propose`], and the proposer can keep the commits or override the quorum.
-pub fn propose_with(
-    writer: &mut Writer,
-    context: &Context,
-    request: &Propose,
-    options: &ProposeOptions,
-) -> Result<Answer<Proposed>> {
     let submitted = match Head::of_target(&writer.session().repo, &request.target)? {
-        Some(head) => propose_branch(
-            writer,
-            context,
-            &head,
-            request,
-            options,
-            NewCommits::AsAsked,
-        )?,
-        None => submit(writer, context, request, options)?,
+        Some(head) => propose_branch(writer, context, &head, request, NewCommits::AsAsked)?,
+        None => submit(writer, context, request)?,
     };
     submitted.answer(writer)
 }
 
 /// Proposes a rewrite or a deletion, for which there is no branch to plan.
-pub fn submit(
-    writer: &mut Writer,
-    context: &Context,
-    request: &Propose,
-    options: &ProposeOptions,
-) -> Result<Submitted> {
+pub fn submit(writer: &mut Writer, context: &Context, request: &Propose) -> Result<Submitted> {
     let step = Step {
         request: writer.masked(request.clone()),
-        options: options.clone(),
+        revises: None,
+        is_lower_level: false,
         folded: Vec::new(),
     };
     loop {

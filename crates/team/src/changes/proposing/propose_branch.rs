@@ -7,7 +7,7 @@ use super::branch_change::{Head, Remembered};
 use super::draft::approve;
 use super::plan::{Action, Level, Plan, Top};
 use super::plan_view::{LeftBehind, LevelAction, LevelView, PlanView};
-use super::propose_request::{Propose, ProposeOptions};
+use super::propose_request::Propose;
 use super::proposed::Submitted;
 use super::proposed_value::override_own;
 use super::stack_files::BranchRecord;
@@ -35,12 +35,11 @@ pub fn propose_branch(
     context: &Context,
     head: &Head,
     request: &Propose,
-    options: &ProposeOptions,
     new_commits: NewCommits,
 ) -> Result<Submitted> {
     let request = &writer.masked(request.clone());
     let (planned, mut submitted) = loop {
-        let planned = Planned::read(writer, head, request, options, new_commits)?;
+        let planned = Planned::read(writer, head, request, new_commits)?;
         let work = planned.prepare(writer, context, Run::Real)?;
         let is_resumed = writer.has_unsent_entries();
         if is_resumed && request.approve {
@@ -76,11 +75,10 @@ pub fn plan_branch(
     context: &Context,
     head: &Head,
     request: &Propose,
-    options: &ProposeOptions,
     new_commits: NewCommits,
 ) -> Result<PlanView> {
     let request = &writer.masked(request.clone());
-    let mut planned = Planned::read(writer, head, request, options, new_commits)?;
+    let mut planned = Planned::read(writer, head, request, new_commits)?;
     let existing = match planned.prepare(writer, context, Run::Dry)? {
         Work::Sign(submission) => submission.existing_top(writer),
         Work::Keep(view) => Some(view.change_id),
@@ -119,7 +117,6 @@ impl Planned {
         writer: &Writer,
         head: &Head,
         request: &Propose,
-        options: &ProposeOptions,
         new_commits: NewCommits,
     ) -> Result<Self> {
         let session = writer.session();
@@ -131,7 +128,7 @@ impl Planned {
                 None => session.change_id(session.proposal(typed)?),
             }),
             // The same command again goes on with the change that it has made.
-            _ if options.is_new && !survey.is_proposed_as_it_is() => Top::New,
+            _ if request.is_new && !survey.is_proposed_as_it_is() => Top::New,
             (None, NewCommits::AsAsked) => Top::New,
             (None, NewCommits::Replace) => Top::Revises,
             (None, NewCommits::Stack) => Top::Stacks,
@@ -153,7 +150,7 @@ impl Planned {
                     vec![head.tip],
                 )
             }
-            None => survey.plan(survey.check_not_behind(asked)?, options, new_commits)?,
+            None => survey.plan(survey.check_not_behind(asked)?, request, new_commits)?,
         };
         let mut planned = Self {
             tip: head.tip,
@@ -164,7 +161,8 @@ impl Planned {
             name_of_lower: None,
             top: Step {
                 request: request.clone(),
-                options: options.clone(),
+                revises: None,
+                is_lower_level: false,
                 folded: Vec::new(),
             },
             same_files: None,
@@ -174,7 +172,7 @@ impl Planned {
         // She may take up the last change of the branch again, even if she has withdrawn it.
         let recorded = survey.recorded_change();
         let ended = recorded.filter(|it| !it.is_under_way() && !it.is_done());
-        planned.top.options.revises = ended.map(|it| it.change_id);
+        planned.top.revises = ended.map(|it| it.change_id);
         planned.add_lower_steps(&survey, asked)?;
         let is_new = planned
             .plan
@@ -226,17 +224,15 @@ impl Planned {
                     title,
                     text,
                     approve: survey.request.approve,
+                    asks_owner: self.top.request.asks_owner,
+                    revives: self.top.request.revives,
+                    squashes: self.top.request.squashes,
+                    allows_credentials: self.top.request.allows_credentials,
+                    merges_if_moved: true,
                     ..Propose::new(commit.to_string(), "")
                 },
-                options: ProposeOptions {
-                    asks_owner: self.top.options.asks_owner,
-                    revives: self.top.options.revives,
-                    squashes: self.top.options.squashes,
-                    allows_credentials: self.top.options.allows_credentials,
-                    merges_if_moved: true,
-                    is_lower_level: true,
-                    ..ProposeOptions::default()
-                },
+                revises: None,
+                is_lower_level: true,
                 folded: level.folded.clone(),
             });
         }
@@ -335,7 +331,7 @@ impl Planned {
         is_resumed: bool,
     ) -> Result<Submitted> {
         let is_public = writer.session().loaded.tally.proposal(view.id).is_some();
-        if self.top.options.overrides && is_public && !view.is_done() {
+        if self.top.request.overrides && is_public && !view.is_done() {
             override_own(writer, view.id, &view.title)?;
         }
         if is_resumed {

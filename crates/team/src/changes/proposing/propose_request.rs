@@ -1,7 +1,5 @@
 //! What a caller asks of `propose`.
 
-use git_quorum_core::id::EntryId;
-
 use crate::Code;
 use crate::error::{Error, Result};
 
@@ -28,6 +26,27 @@ pub struct Propose {
     pub ratify: bool,
     /// Whether the proposer approves the proposal at once.
     pub approve: bool,
+    /// Whether to propose the commits as they are, and at once. They do not become one commit, and
+    /// do not wait for an open proposal that they are built on.
+    pub keep_commits: bool,
+    /// Whether the one commit may also replace merged history, such as that of an upstream project.
+    pub squashes: bool,
+    /// Whether to upload commits that add a credential of a known format.
+    pub allows_credentials: bool,
+    /// Whether the proposer approves with an override. Its reason is the description, or the title.
+    pub overrides: bool,
+    /// Whether to propose a link that leaves the repository, or a submodule that other clones cannot
+    /// fetch. A panel then leaves the change to the owner. Only a clone of `start` refuses these.
+    pub asks_owner: bool,
+    /// Whether to propose the commits of changes that were withdrawn, replaced or dropped by a
+    /// rewrite, if the commit is built on them.
+    pub revives: bool,
+    /// Whether a commit that conflicts with the ref joins the conflict queue, instead of failing.
+    pub joins_queue: bool,
+    /// Whether [`Target::Commit`] is merged with a branch that has moved, where that loses nothing.
+    pub merges_if_moved: bool,
+    /// Whether the commits at the top of the branch are a new change, whatever they are like.
+    pub is_new: bool,
 }
 
 impl Propose {
@@ -52,6 +71,15 @@ impl Propose {
             because: Vec::new(),
             ratify: false,
             approve: true,
+            keep_commits: false,
+            squashes: false,
+            allows_credentials: false,
+            overrides: false,
+            asks_owner: false,
+            revives: false,
+            joins_queue: false,
+            merges_if_moved: false,
+            is_new: false,
         }
     }
 }
@@ -70,37 +98,6 @@ pub enum Target {
     Rewrite(String),
     /// It is deleted.
     Delete,
-}
-
-/// How to propose it.
-#[derive(Debug, Clone, Default)]
-#[non_exhaustive]
-pub struct ProposeOptions {
-    /// Whether to propose the commits as they are, and at once. They do not become one commit, and
-    /// do not wait for an open proposal that they are built on.
-    pub keep_commits: bool,
-    /// Whether the one commit may also replace merged history, such as that of an upstream project.
-    pub squashes: bool,
-    /// Whether to upload commits that add a credential of a known format.
-    pub allows_credentials: bool,
-    /// Whether the proposer approves with an override. Its reason is the description, or the title.
-    pub overrides: bool,
-    /// Whether to propose a link that leaves the repository, or a submodule that other clones cannot
-    /// fetch. A panel then leaves the change to the owner. Only a clone of `start` refuses these.
-    pub asks_owner: bool,
-    /// Whether to propose the commits of changes that were withdrawn, replaced or dropped by a
-    /// rewrite, if the commit is built on them.
-    pub revives: bool,
-    /// The change that was last proposed from the branch, if it is withdrawn or has lost.
-    pub(crate) revises: Option<EntryId>,
-    /// Whether the request is for a level below the one that the author has named.
-    pub(crate) is_lower_level: bool,
-    /// Whether a commit that conflicts with the ref joins the conflict queue, instead of failing.
-    pub joins_queue: bool,
-    /// Whether [`Target::Commit`] is merged with a branch that has moved, where that loses nothing.
-    pub merges_if_moved: bool,
-    /// Whether the commits at the top of the branch are a new change, whatever they are like.
-    pub is_new: bool,
 }
 
 /// Refuses a title of blanks: reviewers would see an empty line.

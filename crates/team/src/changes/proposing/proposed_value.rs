@@ -32,7 +32,8 @@ use crate::changes::forge::local_change::{cannot_stack, check_options, starting_
 use crate::changes::landing::known_queue::ask_for_queue;
 use crate::changes::landing::renewable::NextMove;
 use crate::changes::reviewing::others_work::withhold_approval;
-use crate::changes::reviewing::review::{ReviewOptions, review_with};
+use crate::changes::reviewing::review::review;
+use crate::changes::reviewing::review_request::ReviewRequest;
 use crate::changes::state::former_members::{give_up_once, giving_up};
 use crate::changes::state::status::ProposalState;
 use crate::changes::state::unreviewed::check_may_add_proposal;
@@ -834,12 +835,11 @@ pub(super) fn override_own(writer: &mut Writer, id: EntryId, reason: &str) -> Re
     if is_withheld {
         return Ok(());
     }
-    let review = approval(writer.session().latest_version(id), reason);
-    let options = ReviewOptions {
+    let request = ReviewRequest {
         overrides: true,
-        ..ReviewOptions::default()
+        ..approval(writer.session().latest_version(id), reason).into()
     };
-    review_with(writer, review, &options).map(drop)
+    review(writer, request, None).map(drop)
 }
 
 /// What to do if a new commit is on the protected branch itself. Without a remote, the branch here

@@ -17,7 +17,7 @@ use super::before_push::{Cleared, clear_for_push};
 use super::branch_claim::claim_target;
 use super::footing::{Unsigned, has_public_stacks, note_on_stacking};
 use super::implied_ref::{implied_ref, may_merge_unasked};
-use super::propose_request::{Propose, ProposeOptions, Target, check_title};
+use super::propose_request::{Propose, Target, check_title};
 use super::proposed::Submitted;
 use super::proposed_value::{
     Order, Prepared, approve_own, find_existing, override_own, withdraw_once,
@@ -39,7 +39,10 @@ use crate::{
 #[derive(Clone)]
 pub(super) struct Step {
     pub request: Propose,
-    pub options: ProposeOptions,
+    /// The change that was last proposed from the branch, if it is withdrawn or has lost.
+    pub revises: Option<EntryId>,
+    /// Whether the request is for a level below the one that the author has named.
+    pub is_lower_level: bool,
     /// The changes that it replaces beside the one that the request names.
     pub folded: Vec<EntryId>,
 }
@@ -85,7 +88,7 @@ impl Submission {
         top: &Step,
         run: Run,
     ) -> Result<Self> {
-        if top.options.overrides {
+        if top.request.overrides {
             check_may_override(writer)?;
         }
         let mut staged = Vec::<Staged>::new();
@@ -206,10 +209,8 @@ impl Resolved {
         run: Run,
     ) -> Result<Self> {
         let session = writer.session();
-        let Step {
-            request, options, ..
-        } = &step;
-        let mut keep_commits = options.keep_commits;
+        let Step { request, .. } = &step;
+        let mut keep_commits = request.keep_commits;
         let mut replaces = Vec::new();
         let mut replaced_version = None;
         let mut inherited = None;
@@ -225,7 +226,7 @@ impl Resolved {
                 replaces.push(session.change_id(replaced.id));
                 replaced_version = Some(replaced.id);
                 inherited = Some(replaced.intent(session)?);
-                keep_commits |= replaced.kept_commits(session) && !options.squashes;
+                keep_commits |= replaced.kept_commits(session) && !request.squashes;
                 merges_if_moved = !replaced.change.rewrite;
             }
         }
@@ -237,10 +238,10 @@ impl Resolved {
             .unwrap_or_default();
         check_names_commit(session, request, &title)?;
         check_title(&title)?;
-        let mut intent = intent_of(session, (request, options), title, inherited)?;
+        let mut intent = intent_of(session, request, step.revises, title, inherited)?;
         if replaces.is_empty() {
             merges_if_moved =
-                options.merges_if_moved && !keep_commits && may_merge_unasked(session, request)?;
+                request.merges_if_moved && !keep_commits && may_merge_unasked(session, request)?;
         }
         replaces.extend(&step.folded);
         intent.revises.extend(&step.folded);
@@ -265,7 +266,7 @@ impl Resolved {
             keep_commits: self.keep_commits,
             merges_if_moved: self.merges_if_moved,
             replaces: &self.replaces,
-            joins_queue: self.step.options.joins_queue && self.rests_on.is_none(),
+            joins_queue: self.step.request.joins_queue && self.rests_on.is_none(),
             seconds: self.seconds,
             rests_on: self.rests_on,
             is_dry_run: self.run == Run::Dry,
@@ -274,9 +275,7 @@ impl Resolved {
 
     /// Makes the commit to propose, and checks all that could refuse it.
     fn stage(self, writer: &mut Writer) -> Result<Staged> {
-        let Step {
-            request, options, ..
-        } = &self.step;
+        let Step { request, .. } = &self.step;
         let mut same_place = None;
         if let Some(typed) = &request.replaces
             && self.rests_on.is_none()
@@ -289,7 +288,7 @@ impl Resolved {
             && self.run == Run::Real
             && let Some(id) = continuing_version(writer, replaced, request)?
         {
-            if options.overrides {
+            if request.overrides {
                 override_own(writer, id, &self.intent.title)?;
             }
             return Ok(self.unchanged(id));
@@ -305,20 +304,20 @@ impl Resolved {
                 if let Some(replaced) = &same_place
                     && let Err(error) = check_differs(replaced, &ready.wanted)
                 {
-                    if !options.is_lower_level {
+                    if !self.step.is_lower_level {
                         return Err(error);
                     }
                     ready.record_sources(session)?;
                     return Ok(self.unchanged(replaced.id));
                 }
-                if !options.overrides && !options.asks_owner {
+                if !request.overrides && !request.asks_owner {
                     check_can_be_approved(writer, &ready.wanted)?;
                 }
             }
             Prepared::Waits { .. } => check_words(&self.intent)?,
             Prepared::Open(_) => {}
         }
-        if !options.asks_owner && !options.overrides {
+        if !request.asks_owner && !request.overrides {
             check_guards(session, &prepared)?;
         }
         Ok(Staged {
@@ -467,7 +466,8 @@ fn fit_conflict(error: Error, repo: &Repo, request: &Propose) -> Error {
 /// Completes a request with what the replaced change had, and with the defaults.
 fn intent_of(
     session: &Session,
-    (request, options): (&Propose, &ProposeOptions),
+    request: &Propose,
+    revises: Option<EntryId>,
     title: String,
     old: Option<Intent>,
 ) -> Result<Intent> {
@@ -484,13 +484,13 @@ fn intent_of(
     Ok(Intent {
         name,
         title,
-        revises: inherited.chain(options.revises).collect(),
-        revives: options.revives,
-        squashes: options.squashes,
-        allows_credentials: options.allows_credentials,
+        revises: inherited.chain(revises).collect(),
+        revives: request.revives,
+        squashes: request.squashes,
+        allows_credentials: request.allows_credentials,
         because,
         approve: request.approve,
-        overrides: options.overrides,
+        overrides: request.overrides,
         withdraws: old.as_ref().and_then(|old| old.withdraws),
         description: request.text.clone().or(old.and_then(|it| it.description)),
     })

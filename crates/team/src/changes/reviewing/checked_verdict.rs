@@ -9,7 +9,8 @@ use git_quorum_core::ledger::{Review, Statement, Verdict};
 
 use super::last_word::check_may_still_count;
 use super::only_approver::confirm_without_her;
-use super::overruling::{ReviewOptions, amendments};
+use super::overruling::amendments;
+use super::review_request::ReviewRequest;
 use super::show::charter_difference;
 use super::shown_rejections::ShownRejections;
 use super::withdrawn::check_not_withdrawn;
@@ -28,23 +29,28 @@ pub(super) struct CheckedVerdict {
 
 impl CheckedVerdict {
     /// Fails if the member must not sign this review. Signs nothing.
-    pub fn of(writer: &mut Writer, review: Review, options: &ReviewOptions) -> Result<Self> {
+    pub fn of(
+        writer: &mut Writer,
+        review: Review,
+        request: &ReviewRequest,
+        seen: Option<&str>,
+    ) -> Result<Self> {
         let mut review = writer.masked(review);
         let id = review.proposal;
         let approves = review.verdict == Verdict::Approve;
         let mut statements = Vec::new();
         if approves {
-            if !options.anyway {
+            if !request.anyway {
                 check_not_withdrawn(writer, id)?;
             }
             check_may_still_count(writer, id, None)?;
-            if !options.overrides {
+            if !request.overrides {
                 check_not_earlier_author(writer, id)?;
             }
-            if !options.overrides && !options.anyway {
+            if !request.overrides && !request.anyway {
                 check_not_own_commit(writer, id)?;
             }
-            statements = amendments(writer, &review, options)?;
+            statements = amendments(writer, &review, request)?;
             let session = writer.session();
             ShownRejections::to(writer.member(), &session.repo)
                 .name_in(&mut review, &session.loaded.tally);
@@ -58,7 +64,7 @@ impl CheckedVerdict {
                     check_not_superseded(writer, writer.session().latest_version(id))?;
                 }
                 check_objects(writer, id)?;
-                check_seen(writer, id, options.seen.as_deref())?;
+                check_seen(writer, id, seen)?;
             }
         }
         Ok(Self { review, statements })

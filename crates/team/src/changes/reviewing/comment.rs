@@ -5,36 +5,28 @@ use git_quorum_core::ledger::Comment;
 use super::finding_state::dismissed_findings;
 use super::remark_check::CheckedRemark;
 use super::response::ProposalAnswer;
-use super::review::ReviewOptions;
-use super::whole_review::{WholeReview, sign_review};
+use super::review::review;
+use super::review_request::ReviewRequest;
 use crate::Note;
 use crate::answer::Answer;
 use crate::error::Result;
 use crate::session::writer::Writer;
 
-/// Adds a comment and pushes. Repeating the last comment on a proposal adds nothing.
+/// Adds remarks and a comment, and pushes. Repeating the last comment on a proposal adds nothing.
 ///
 /// # Errors
 /// [`WouldNotCount`](crate::Code::WouldNotCount) if the format version of the ledger has no comments, and
-/// [`BadInput`](crate::Code::BadInput) if the text is blank.
-pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalAnswer>> {
-    comment_with_remarks(writer, comment, Vec::new())
-}
-
-/// The same as [`comment()`], after remarks. The text may then be blank.
-pub fn comment_with_remarks(
+/// [`BadInput`](crate::Code::BadInput) if the text is blank and there are no remarks.
+pub fn comment(
     writer: &mut Writer,
     comment: Comment,
     remarks: Vec<CheckedRemark>,
 ) -> Result<Answer<ProposalAnswer>> {
-    let review = WholeReview {
-        proposal: comment.proposal,
-        verdict: None,
-        summary: comment.text.clone(),
-        evidence: Vec::new(),
+    let request = ReviewRequest {
         remarks,
+        ..ReviewRequest::new(comment.proposal, &comment.text)
     };
-    let mut answer = sign_review(writer, review, &ReviewOptions::default())?;
+    let mut answer = review(writer, request, None)?;
     let session = writer.session();
     let mut asked = Vec::new();
     for line in comment.text.lines() {

@@ -55,23 +55,9 @@ pub struct ProposalDiff {
     pub background: Background,
 }
 
-/// Shows what the latest version of a proposal changes at `paths`, or everywhere if there are none.
-/// The paths are Git's pathspecs, from the top of the repository. `limit` bounds the patch, in bytes.
+/// Shows what the latest version of a proposal changes at `pathspecs`, or everywhere if there are none.
+/// Also returns the patch, which a charter lacks.
 pub fn diff(
-    session: &Session,
-    typed: &str,
-    paths: &[String],
-    limit: usize,
-) -> Result<Answer<ProposalDiff>> {
-    let pathspecs = Pathspecs {
-        patterns: paths,
-        directory: "",
-    };
-    Ok(diff_with(session, typed, None, pathspecs, TextOptions::up_to(limit))?.0)
-}
-
-/// Does what [`diff`] does, with all options. Also returns the patch, which a charter lacks.
-pub fn diff_with(
     session: &Session,
     typed: &str,
     since: Option<&str>,

@@ -36,6 +36,7 @@ pub mod remark_list;
 pub mod request_versions;
 pub mod response;
 pub mod review;
+pub mod review_request;
 pub mod show;
 pub mod shown_commits;
 pub(crate) mod shown_rejections;

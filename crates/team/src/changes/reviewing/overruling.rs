@@ -7,24 +7,11 @@ use git_quorum_core::ledger::{Override, Overrule, Review, Statement};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::wording::with_commas;
 
+use super::review_request::ReviewRequest;
 use crate::changes::state::objection::{ObjectionView, reasons_of};
 use crate::error::{Error, Result};
 use crate::session::writer::Writer;
 use crate::{Code, NextStep};
-
-/// What an approval says beyond its verdict. Other reviews ignore it.
-#[derive(Debug, Clone, Default)]
-#[non_exhaustive]
-pub struct ReviewOptions {
-    /// For a change of the charter: the first digits of the digest that comes with the changes.
-    pub seen: Option<String>,
-    /// Whether to approve although the author has withdrawn the proposal, or a member objects.
-    pub anyway: bool,
-    /// The members whose objections the approval answers.
-    pub overrules: Vec<MemberName>,
-    /// Whether the approval replaces those of a quorum.
-    pub overrides: bool,
-}
 
 /// Returns the statements that follow an approval in its entry. Leaves out those that stand already.
 ///
@@ -33,11 +20,11 @@ pub struct ReviewOptions {
 pub(super) fn amendments(
     writer: &Writer,
     review: &Review,
-    options: &ReviewOptions,
+    request: &ReviewRequest,
 ) -> Result<Vec<Statement>> {
     let (session, own, proposal) = (writer.session(), writer.member(), review.proposal);
     let tally = &session.loaded.tally;
-    if (options.overrides || !options.overrules.is_empty()) && review.text.trim().is_empty() {
+    if (request.overrides || !request.overrules.is_empty()) && review.text.trim().is_empty() {
         let message =
             "An override or overruling is an exception in the audit, so it needs a reason.";
         let hint = "repeat the command with -m WHY";
@@ -45,7 +32,7 @@ pub(super) fn amendments(
     }
     let objections = tally.objections(proposal);
     let mut statements = Vec::new();
-    for member in &options.overrules {
+    for member in &request.overrules {
         let statement = Statement::from(Overrule {
             member: member.clone(),
             proposal,
@@ -56,7 +43,7 @@ pub(super) fn amendments(
             statements.push(statement);
         }
     }
-    if options.overrides {
+    if request.overrides {
         check_may_override(writer)?;
         if !tally
             .overriders(tally.charter_in_force(), proposal)
@@ -64,11 +51,11 @@ pub(super) fn amendments(
         {
             statements.push(Override { proposal }.into());
         }
-    } else if !options.anyway {
+    } else if !request.anyway {
         let mut unanswered = objections;
         unanswered.retain(|it| {
             let is_answered =
-                options.overrules.contains(&it.member) || it.overruled_by.contains(own);
+                request.overrules.contains(&it.member) || it.overruled_by.contains(own);
             it.is_about_this_change && it.member != *own && !is_answered
         });
         if !unanswered.is_empty() {

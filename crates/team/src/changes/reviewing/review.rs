@@ -1,14 +1,14 @@
 //! Judging a proposal, and withdrawing one's own.
 
 use git_quorum_core::id::EntryId;
-use git_quorum_core::ledger::{Comment, Review, Statement, Withdraw};
+use git_quorum_core::ledger::{Comment, Statement, Withdraw};
 
 use super::comment_checks::is_repeated;
-pub use super::overruling::ReviewOptions;
 use super::response::ProposalAnswer;
-use super::whole_review::sign_review;
+use super::review_request::ReviewRequest;
+use super::whole_review::sign_reviews;
 use crate::answer::Answer;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::note::Note;
 use crate::session::Session;
 use crate::session::writer::Writer;
@@ -33,38 +33,13 @@ use crate::session::writer::Writer;
 /// [`Code::Objected`]: crate::Code::Objected
 pub fn review(
     writer: &mut Writer,
-    review: Review,
+    request: impl Into<ReviewRequest>,
     seen: Option<&str>,
 ) -> Result<Answer<ProposalAnswer>> {
-    let options = ReviewOptions {
-        seen: seen.map(str::to_owned),
-        ..ReviewOptions::default()
-    };
-    review_with(writer, review, &options)
-}
-
-/// The same as [`review()`], also for an approval of a proposal that its author has withdrawn, or
-/// to which a member objects.
-pub fn review_anyway(
-    writer: &mut Writer,
-    review: Review,
-    seen: Option<&str>,
-) -> Result<Answer<ProposalAnswer>> {
-    let options = ReviewOptions {
-        seen: seen.map(str::to_owned),
-        anyway: true,
-        ..ReviewOptions::default()
-    };
-    review_with(writer, review, &options)
-}
-
-/// The same as [`review()`], and an approval can overrule objections or override the quorum.
-pub fn review_with(
-    writer: &mut Writer,
-    review: Review,
-    options: &ReviewOptions,
-) -> Result<Answer<ProposalAnswer>> {
-    sign_review(writer, review.into(), options)
+    let mut answers = sign_reviews(writer, vec![request.into()], seen)?;
+    answers
+        .pop()
+        .ok_or_else(|| Error::internal("A signed review has no answer."))
 }
 
 /// Returns a note if the id that was typed is that of an earlier version. Then a judgement is about
@@ -90,17 +65,9 @@ pub fn note_on_renewal(session: &Session, typed: &str) -> Result<Option<Note>> {
 
 /// Withdraws a proposal of the member, and pushes. Other members may still decide it. A proposal
 /// that lost can be withdrawn too: then its author has given it up.
-pub fn withdraw(writer: &mut Writer, id: EntryId) -> Result<Answer<ProposalAnswer>> {
-    withdraw_because(writer, id, "")
-}
-
-/// The same as [`withdraw`], with a reason unless it is blank. The reason becomes a comment in the
-/// same entry. A ledger without comments gets the withdrawal alone.
-pub fn withdraw_because(
-    writer: &mut Writer,
-    id: EntryId,
-    reason: &str,
-) -> Result<Answer<ProposalAnswer>> {
+///
+/// A reason that is not blank becomes a comment in the same entry, if the ledger has comments.
+pub fn withdraw(writer: &mut Writer, id: EntryId, reason: &str) -> Result<Answer<ProposalAnswer>> {
     let comment = writer.masked(Comment {
         proposal: id,
         text: reason.to_owned(),

@@ -14,9 +14,6 @@ use crate::error::Result;
 use crate::list::{Bounded, SHOWN};
 use crate::session::Session;
 
-/// The longest difference that is shown by default, in bytes.
-const DIFFERENCE_BYTES: usize = 12_000;
-
 /// What changed between two versions of a proposal.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Since {
@@ -76,24 +73,11 @@ impl From<&Since> for PatchView {
 }
 
 /// Compares a proposal with an earlier version. `typed` and `since` are the first digits of the
-/// ids.
+/// ids. The difference is cut after `limit` bytes.
 ///
 /// # Errors
 /// If one of them changes the charter, or if commits are not in this repository.
-pub fn since(session: &Session, typed: &str, since: &str) -> Result<Answer<Since>> {
-    since_up_to(session, typed, since, DIFFERENCE_BYTES)
-}
-
-/// Does what [`since`] does, and cuts the difference after `limit` bytes.
-///
-/// # Errors
-/// As for [`since`].
-pub fn since_up_to(
-    session: &Session,
-    typed: &str,
-    since: &str,
-    limit: usize,
-) -> Result<Answer<Since>> {
+pub fn since(session: &Session, typed: &str, since: &str, limit: usize) -> Result<Answer<Since>> {
     let (new, old) = (session.proposal(typed)?, session.proposal(since)?);
     let proposal = session.view(new)?;
     let patch = patch_of(session, &proposal, Some(old), Pathspecs::default())?;

@@ -8,9 +8,8 @@ use git_quorum_core::ledger::{Comment, Review, Statement, Verdict, limits};
 
 use super::checked_verdict::CheckedVerdict;
 use super::comment_checks::{check_has_comments, is_repeated};
-use super::overruling::ReviewOptions;
-use super::remark_check::CheckedRemark;
 use super::response::ProposalAnswer;
+use super::review_request::ReviewRequest;
 use crate::answer::Answer;
 use crate::changes::forge::rejection::complete_rejection;
 use crate::session::writer::Writer;
@@ -22,30 +21,6 @@ const COMMENTS_IN_ENTRY: usize = limits::STATEMENTS / 2;
 /// How many bytes their texts have. Escapes in an entry can double a text.
 const BYTES_IN_ENTRY: usize = limits::ENTRY_BYTES / 4;
 
-/// All that a member says about one version of a change.
-#[derive(Debug, Clone)]
-pub struct WholeReview {
-    pub proposal: EntryId,
-    /// `None` if she only comments.
-    pub verdict: Option<Verdict>,
-    /// The text of the verdict, or else a comment after the remarks. It may be empty.
-    pub summary: String,
-    pub evidence: Vec<String>,
-    pub remarks: Vec<CheckedRemark>,
-}
-
-impl From<Review> for WholeReview {
-    fn from(review: Review) -> Self {
-        Self {
-            proposal: review.proposal,
-            verdict: Some(review.verdict),
-            summary: review.text,
-            evidence: review.evidence,
-            remarks: Vec::new(),
-        }
-    }
-}
-
 /// What is left to sign of a review.
 struct CheckedReview {
     proposal: EntryId,
@@ -54,13 +29,14 @@ struct CheckedReview {
 }
 
 /// Signs reviews, casts the votes that they make due, and pushes. Returns an answer for each.
+/// `seen` is as for [`review`](super::review::review).
 ///
 /// # Errors
 /// As for [`review`](super::review::review). If one review is refused, none is signed.
 pub fn sign_reviews(
     writer: &mut Writer,
-    reviews: Vec<WholeReview>,
-    options: &ReviewOptions,
+    reviews: Vec<ReviewRequest>,
+    seen: Option<&str>,
 ) -> Result<Vec<Answer<ProposalAnswer>>> {
     let has_several = reviews.len() > 1;
     let mut all = Vec::new();
@@ -68,7 +44,7 @@ pub fn sign_reviews(
         let id = writer.session().change_id(review.proposal).short();
         // An entry checks itself when it is signed, which is too late for those before it.
         let has_several_entries = has_several || !review.remarks.is_empty();
-        match CheckedReview::of(writer, review, options, has_several_entries) {
+        match CheckedReview::of(writer, review, seen, has_several_entries) {
             Ok(checked) => all.push(checked),
             Err(mut error) if has_several => {
                 error.message = format!("No review was signed, because of {id}. {}", error.message);
@@ -114,45 +90,34 @@ pub fn sign_reviews(
     Ok(answers)
 }
 
-/// Does what [`sign_reviews`] does, for one change.
-pub fn sign_review(
-    writer: &mut Writer,
-    review: WholeReview,
-    options: &ReviewOptions,
-) -> Result<Answer<ProposalAnswer>> {
-    let mut answers = sign_reviews(writer, vec![review], options)?;
-    answers
-        .pop()
-        .ok_or_else(|| Error::internal("A signed review has no answer."))
-}
-
 impl CheckedReview {
     fn of(
         writer: &mut Writer,
-        review: WholeReview,
-        options: &ReviewOptions,
+        request: ReviewRequest,
+        seen: Option<&str>,
         has_several_entries: bool,
     ) -> Result<Self> {
-        let proposal = review.proposal;
+        let proposal = request.proposal;
         if has_several_entries {
-            check_lengths(&review)?;
+            check_lengths(&request)?;
         }
-        let mut texts = Vec::from_iter(review.remarks.into_iter().map(|it| it.text));
+        let mut texts = Vec::from_iter(request.remarks.iter().map(|it| it.text.clone()));
         let mut verdict = None;
-        match review.verdict {
+        match request.verdict {
             Some(judged) => {
                 let statement = Review {
-                    evidence: review.evidence,
+                    evidence: request.evidence.clone(),
                     proposal,
-                    text: review.summary,
+                    text: request.summary.clone(),
                     verdict: judged,
                 };
-                let checked = verdict.insert(CheckedVerdict::of(writer, statement, options)?);
+                let checked =
+                    verdict.insert(CheckedVerdict::of(writer, statement, &request, seen)?);
                 if has_several_entries {
                     checked.check_counts(writer)?;
                 }
             }
-            None if !review.summary.trim().is_empty() => texts.push(review.summary),
+            None if !request.summary.trim().is_empty() => texts.push(request.summary),
             None if texts.is_empty() => {
                 check_has_comments(writer)?;
                 let next = "give the text with -m";
@@ -179,7 +144,7 @@ impl CheckedReview {
     }
 }
 
-fn check_lengths(review: &WholeReview) -> Result<()> {
+fn check_lengths(review: &ReviewRequest) -> Result<()> {
     let mut lines = review.evidence.iter();
     if review.summary.len() <= limits::TEXT_BYTES
         && lines.len() <= limits::EVIDENCE

@@ -10,13 +10,13 @@ use git_quorum_repository::repo::CommitHead;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::Bounded;
 use crate::evidence::facts::ProposalFacts;
 use crate::evidence::freshness::Freshness;
 use crate::evidence::merges::origins::ForgeOrigin;
 use crate::evidence::records::defects::KnownDefect;
 use crate::evidence::records::record::ChangeRecord;
 use crate::questions::design_list::DesignDecisionView;
+use crate::{Bounded, SHOWN};
 
 /// What to explain.
 #[derive(Debug, Clone)]
@@ -25,10 +25,24 @@ pub struct Why {
     /// of a proposal's id.
     pub asked: String,
     /// The directory of the working tree that paths are relative to. Empty for the top directory.
-    pub folder: String,
+    pub directory: String,
     /// The protected ref, as a full name or as a branch. `None` means the protected branch that
     /// HEAD belongs to, or the first ref that exists.
     pub name: Option<String>,
+    /// How many items of each list the view has.
+    pub limit: usize,
+}
+
+impl Why {
+    /// Returns a request about a path from the top directory, a commit, a tag or a proposal.
+    pub fn new(asked: impl Into<String>) -> Self {
+        Self {
+            asked: asked.into(),
+            directory: String::new(),
+            name: None,
+            limit: SHOWN,
+        }
+    }
 }
 
 /// A range of lines.

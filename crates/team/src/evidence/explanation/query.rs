@@ -32,7 +32,7 @@ pub(super) fn parse_query(session: &Session, request: &Why, value: Oid) -> Resul
     let asked = request.asked.as_str();
     let mut readings = Vec::new();
     for (path, lines) in locations(asked).into_iter().chain([(asked, Vec::new())]) {
-        readings.push((in_tree(repo, &request.folder, path)?, lines));
+        readings.push((in_tree(repo, &request.directory, path)?, lines));
     }
     for (path, lines) in &readings {
         let is_here = !repo.is_bare() && repo.work_dir().join(path).is_file();
@@ -73,7 +73,7 @@ pub(super) fn parse_query(session: &Session, request: &Why, value: Oid) -> Resul
     if let Some(commit) = repo.resolve(asked)? {
         return Ok(Query::Commit(commit));
     }
-    let path = in_tree(repo, &request.folder, asked)?;
+    let path = in_tree(repo, &request.directory, asked)?;
     without_file(session, value, &path)?.ok_or_else(|| {
         if !repo.is_bare() && repo.work_dir().join(&path).is_dir() {
             let message = format!(

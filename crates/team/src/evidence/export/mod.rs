@@ -13,11 +13,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::certificate::certificate_text;
-use super::compat::audit::report::Report;
-use super::compat::conclusions::FindingView;
-use super::compat::violations::violations;
 use super::examination::AuditVerdict;
 use super::findings::kind::{FindingKind, Severity};
+use super::json::conclusions::FindingView;
+use super::json::violations::violations;
 use super::merges::report::ForgeReport;
 use super::register::model::{CharterPeriod, Question, Register};
 use super::register::{Audited, report_of};
@@ -34,17 +33,11 @@ const VERIFY: &str = include_str!("verify.sh");
 /// Where to write the evidence, and in which form people read it.
 pub struct Export<'a> {
     /// The directory. It must not exist yet, or be empty.
-    pub folder: PathBuf,
-    /// Makes the files for people.
-    pub documents: &'a dyn Fn(&Evidence) -> Result<Vec<Document>>,
-}
-
-/// What the files for people are made from.
-pub struct Evidence {
-    /// The report on all decisions.
-    pub report: Report,
-    /// The charters that were in force, the first one first.
-    pub charters: Vec<CharterRecord>,
+    pub directory: &'a Path,
+    /// What the caller has fetched.
+    pub fetched: &'a Refresh,
+    /// Makes the files for people from the report on all decisions, and from the charters.
+    pub documents: fn(&Audited, &[CharterRecord]) -> Result<Vec<Document>>,
 }
 
 /// A charter that was in force.
@@ -87,13 +80,6 @@ pub struct Exported {
     /// How many changes a holder of `override` overrode. Absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overridden: Option<usize>,
-}
-
-/// A directory that was written.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct ExportSummary {
-    #[serde(flatten)]
-    pub exported: Exported,
     /// The findings about commits without a known approval, besides violations. Absent if there are
     /// none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -124,34 +110,15 @@ struct Manifest<'a> {
 /// A certificate has a signature for each key. No key occurs twice in a charter, because
 /// [`Charter`] cannot hold such a list.
 pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Answer<Exported>> {
-    let documents = |view: &Audited, charters: &[CharterRecord]| {
-        (request.documents)(&Evidence {
-            report: Report::of(view.register.clone(), &view.examination),
-            charters: charters.to_vec(),
-        })
-    };
-    let fetched = &Refresh::default();
-    let answer = export_with_merges(repo, context, &request.folder, fetched, documents)?;
-    Ok(answer.map(|it| it.exported))
-}
-
-/// The same as [`export`]. The files for people can also show what a forge has merged.
-pub fn export_with_merges(
-    repo: Repo,
-    context: &Context,
-    directory: &Path,
-    fetched: &Refresh,
-    documents: impl Fn(&Audited, &[CharterRecord]) -> Result<Vec<Document>>,
-) -> Result<Answer<ExportSummary>> {
     check_whole(&repo)?;
-    let mut folder = NewDirectory::begin(directory)?;
+    let mut folder = NewDirectory::begin(request.directory)?;
     let session = Session::open_afresh(repo, context, None)?;
     let audited = report_of(&session)?;
     let register = &audited.register;
     let mut refs = refs_of(&session, register)?;
     add_forge_refs(&session, &audited.forge, &mut refs)?;
     add_earlier_ledgers(&session, &mut refs)?;
-    for document in documents(&audited, &charters_of(&session, register)?)? {
+    for document in (request.documents)(&audited, &charters_of(&session, register)?)? {
         folder.write(&document.name, document.text.as_bytes())?;
     }
     for row in &register.decisions {
@@ -194,29 +161,26 @@ pub fn export_with_merges(
         .count();
     let exported = Exported {
         overridden: (overridden > 0).then_some(overridden),
-        folder: directory.to_owned(),
+        folder: request.directory.to_owned(),
         ledger: session.ledger(),
         manifest: Digest::of(manifest.as_bytes()),
         files: folder.files().len(),
         decisions: register.decisions.len(),
         violations: violations(examination).len(),
         unexplained: examination.settled_moves().len(),
-    };
-    folder.finish()?;
-    let next = NextStep::CheckEvidence {
-        folder: exported.folder.clone(),
-        ledger: exported.ledger,
-    };
-    let view = ExportSummary {
-        exported,
         unapproved,
         not_synced: examination
             .failures()
             .filter(|(it, _)| it.kind == FindingKind::NotSynced)
             .count(),
     };
+    folder.finish()?;
+    let next = NextStep::CheckEvidence {
+        folder: exported.folder.clone(),
+        ledger: exported.ledger,
+    };
     let mut notes = session.notes;
-    if !fetched.has_fetched
+    if !request.fetched.has_fetched
         && let Some(age) = examination.freshness.age()
     {
         notes.push(Note::ToDo(format!(
@@ -224,7 +188,7 @@ pub fn export_with_merges(
              include that, run `git quorum sync`, and export to a new directory."
         )));
     }
-    Ok(Answer::yes(view).next(next).notes(notes))
+    Ok(Answer::yes(exported).next(next).notes(notes))
 }
 
 /// Returns the refs of the bundle: those that carry the ledger, and the protected refs as the

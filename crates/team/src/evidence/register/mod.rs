@@ -61,6 +61,16 @@ pub struct Audit {
     pub sample: Option<(usize, String)>,
     /// Whether to add the certificate of each decision.
     pub certificates: bool,
+    /// The ledger id, or its first digits.
+    pub genesis: Option<String>,
+    /// The first digits of a ledger that this one continues. The report is then about that ledger.
+    pub earlier: Option<String>,
+    /// Whether to measure the reviewers.
+    pub reviewers: bool,
+    /// Whether to list every commit.
+    pub commits: bool,
+    /// What the caller has fetched.
+    pub fetched: Refresh,
 }
 
 /// An examination, with the tables that only the audit has.
@@ -74,29 +84,11 @@ pub struct Audited {
     pub authority: Authority,
 }
 
-/// Which ledger a report is about, and what it adds to an [`Audit`].
-#[derive(Debug, Clone, Default)]
-pub struct Scope {
-    /// The ledger id, or its first digits.
-    pub genesis: Option<String>,
-    /// The first digits of a ledger that this one continues. The report is then about that ledger.
-    pub earlier: Option<String>,
-    /// Whether to measure the reviewers.
-    pub reviewers: bool,
-    /// Whether to list every commit.
-    pub commits: bool,
-    pub fetched: Refresh,
-}
-
-/// Makes the report, with the merges and gaps of forge branches.
-pub fn audit_with_merges(
-    repo: Repo,
-    context: &Context,
-    request: &Audit,
-    scope: &Scope,
-) -> Result<Answer<Audited>> {
-    let latest = Session::open_named(repo, context, scope.genesis.as_deref())?;
-    let earlier = match &scope.earlier {
+/// Makes the report. Checks every signature again and trusts no cache. A violation is a part of the
+/// report, not a negative result.
+pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Audited>> {
+    let latest = Session::open_named(repo, context, request.genesis.as_deref())?;
+    let earlier = match &request.earlier {
         Some(typed) => Some(Predecessor::find(&latest, typed)?),
         None => None,
     };
@@ -112,8 +104,8 @@ pub fn audit_with_merges(
         request.from.as_deref(),
         request.to.as_deref(),
     )?;
-    let mut view = report_on(&latest, earlier.as_ref(), &selection, request, scope)?;
-    if scope.reviewers {
+    let mut view = report_on(&latest, earlier.as_ref(), &selection, request)?;
+    if request.reviewers {
         add_reviewers(&selection, &mut view.register);
     }
     let violations = &view.examination.failure_kinds();
@@ -125,7 +117,7 @@ pub fn audit_with_merges(
         ));
     }
     let mut verify = NextStep::Verify;
-    if scope.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
+    if request.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
         notes.extend(note_on_published_copy(
             violations,
             view.examination.lacks_decisions(),
@@ -150,13 +142,7 @@ fn add_reviewers(selection: &Selection<'_>, register: &mut Register) {
 /// Makes the report on all refs, for the whole time of a ledger.
 pub(crate) fn report_of(session: &Session) -> Result<Audited> {
     let selection = Selection::new(session, BTreeSet::new(), None, None)?;
-    report_on(
-        session,
-        None,
-        &selection,
-        &Audit::default(),
-        &Scope::default(),
-    )
+    report_on(session, None, &selection, &Audit::default())
 }
 
 /// Makes the report of the `latest` ledger, or of an `earlier` one up to its handover. Only the
@@ -166,7 +152,6 @@ fn report_on(
     earlier: Option<&Predecessor>,
     selection: &Selection<'_>,
     request: &Audit,
-    scope: &Scope,
 ) -> Result<Audited> {
     let session = selection.session;
     session.check_complete()?;
@@ -188,8 +173,8 @@ fn report_on(
     )?;
     // No fetch can add to what an earlier ledger had at its handover.
     let fetched = Refresh {
-        has_fetched: scope.fetched.has_fetched || earlier.is_some(),
-        ..scope.fetched.clone()
+        has_fetched: request.fetched.has_fetched || earlier.is_some(),
+        ..request.fetched.clone()
     };
     let material = Material {
         verification: &verified,
@@ -200,7 +185,7 @@ fn report_on(
         fetched: &fetched,
         is_at_commit: false,
         is_earlier: earlier.is_some(),
-        detail: if scope.commits {
+        detail: if request.commits {
             Detail::Commits
         } else {
             Detail::Counts

@@ -1,54 +1,27 @@
 //! A review that runs a command first, and signs how it ended as evidence.
 
-use git_quorum_core::charter::MemberName;
-use git_quorum_core::ledger::{Review, Verdict};
+use git_quorum_core::ledger::Verdict;
 
 use super::log::RunLog;
 use super::trial::{Trial, try_proposal};
 use crate::answer::Answer;
-use crate::changes::reviewing::remark_check::CheckedRemark;
 use crate::changes::reviewing::response::ProposalAnswer;
-use crate::changes::reviewing::review::ReviewOptions;
-use crate::changes::reviewing::whole_review::{WholeReview, sign_review};
+use crate::changes::reviewing::review::review;
+use crate::changes::reviewing::review_request::ReviewRequest;
 use crate::error::{Error, Result};
 use crate::{Code, Context, Note, WriteOptions, Writer};
 
 /// A review, and the command that comes before it.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct TriedReview {
     /// The review. The evidence is about its proposal, even if a renewal arrives meanwhile.
-    pub review: Review,
+    pub review: ReviewRequest,
     /// The command, as a line of the shell.
     pub line: String,
     /// How the command runs.
     pub trial: Trial,
-    /// The digest of a proposed charter, as in [`ReviewOptions`].
+    /// The digest of a proposed charter, as for [`review`].
     pub seen: Option<String>,
-    /// Whether to approve a proposal that its author has withdrawn, or to which a member objects.
-    pub anyway: bool,
-    /// The members whose objections an approval answers.
-    pub overrules: Vec<MemberName>,
-    /// Whether an approval replaces those of a quorum.
-    pub overrides: bool,
-    /// The remarks that come with the review.
-    pub remarks: Vec<CheckedRemark>,
-}
-
-impl TriedReview {
-    /// Creates a request. `line` is the command of the trial, as it was typed.
-    pub fn new(review: Review, line: &str, trial: Trial) -> Self {
-        Self {
-            review,
-            line: line.to_owned(),
-            trial,
-            seen: None,
-            anyway: false,
-            overrules: Vec::new(),
-            overrides: false,
-            remarks: Vec::new(),
-        }
-    }
 }
 
 /// Runs a command on a proposal, and then signs the review. The key is free while the command runs.
@@ -71,7 +44,7 @@ pub fn review_after_trial(
         output(piece);
     })?;
     notes.extend(tried.notes);
-    if request.review.verdict == Verdict::Approve && !tried.view.passed {
+    if request.review.verdict == Some(Verdict::Approve) && !tried.view.passed {
         let error = Error::new(
             Code::CommandFailed,
             format!("{} Nothing was signed.", tried.view.text),
@@ -85,16 +58,6 @@ pub fn review_after_trial(
         .review
         .evidence
         .extend(tried.view.evidence(&request.line));
-    let said = ReviewOptions {
-        seen: request.seen,
-        anyway: request.anyway,
-        overrules: request.overrules,
-        overrides: request.overrides,
-    };
     let mut writer = Writer::open(session, context, options)?;
-    let review = WholeReview {
-        remarks: request.remarks,
-        ..request.review.into()
-    };
-    sign_review(&mut writer, review, &said)
+    review(&mut writer, request.review, request.seen.as_deref())
 }

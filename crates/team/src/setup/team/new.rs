@@ -29,7 +29,7 @@ use crate::charter::approvers::requirements_for;
 use crate::charter::default_policy::with_default_policy;
 use crate::charter::edit::CharterEdit;
 use crate::charter::edit::Thresholds;
-use crate::charter::file::{RulesInput, assemble, in_version, parse_pattern};
+use crate::charter::file::{RulesInput, assemble, in_version};
 use crate::charter::first_check::{
     note_on_lines, with_policy_edits, with_team_defaults, with_tests,
 };
@@ -64,12 +64,9 @@ const WITHOUT_WORKTREES: &str = "remove the cause, and run the same command agai
     exists; if a filter such as git-crypt fails in worktrees, add --clones";
 
 /// A team to make.
-#[derive(Debug, Clone)]
 pub struct NewTeam {
-    /// The members. Each is an agent with a vote.
+    /// The members whose keys are on this machine.
     pub names: Vec<MemberName>,
-    /// The branch to protect. `None` means the remote's default branch.
-    pub protect: Option<String>,
     /// The shell command of the check `tests`. `None` asks for no check.
     pub check: Option<String>,
     /// The paths that are merged line by line. They count only with a check.
@@ -80,6 +77,27 @@ pub struct NewTeam {
     pub clones: bool,
     /// Random bytes from [`new_nonce`](git_quorum_repository::signer::new_nonce).
     pub nonce: LedgerNonce,
+    pub elsewhere: Vec<Elsewhere>,
+    /// The kind of all members. `None` means agents.
+    pub kind: Option<MemberKind>,
+    /// The members that are people, whatever `kind` says.
+    pub humans: Vec<MemberName>,
+    /// The members that approve, but neither vote nor test.
+    pub approvers: Vec<MemberName>,
+    /// The members that only propose and comment.
+    pub authors: Vec<MemberName>,
+    /// How many approvals a change needs. `None` means those of a quorum.
+    pub approvals: Option<Approvals>,
+    /// The format version. `None` means the highest one.
+    pub format: Option<Version>,
+    /// The refs to protect. None means the remote's default branch.
+    pub protect: Vec<RefPattern>,
+    /// Changes of the first charter's policy.
+    pub policy: Vec<CharterEdit>,
+    /// The program that the hooks call. `None` installs no hooks.
+    pub program: Option<PathBuf>,
+    /// Gives the new keys of approvers their passphrases. With `None` they get none.
+    pub passphrases: Option<Box<dyn ChoosePassphrase>>,
 }
 
 /// A team that is ready to work.
@@ -148,42 +166,7 @@ impl TeamMember {
     }
 }
 
-/// Makes a team and pushes its ledger. This clone becomes an observer, so that a further worktree
-/// does not sign in a member's name. The same request again continues an interrupted run.
-pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Answer<Team>> {
-    new_team_with(repo, context, request, &TeamOptions::default())
-}
-
-/// What a team can have beside a [`NewTeam`].
-#[derive(Default)]
-pub struct TeamOptions {
-    pub elsewhere: Vec<Elsewhere>,
-    /// The kind of all members. `None` means agents.
-    pub kind: Option<MemberKind>,
-    /// The members that are people, whatever `kind` says.
-    pub humans: Vec<MemberName>,
-    /// The members that approve, but neither vote nor test.
-    pub approvers: Vec<MemberName>,
-    /// The members that only propose and comment.
-    pub authors: Vec<MemberName>,
-    /// How many approvals a change needs. `None` means those of a quorum.
-    pub approvals: Option<Approvals>,
-    /// The format version of a ledger with the defaults. `None` means the highest one.
-    pub format: Option<Version>,
-    /// Further refs to protect.
-    pub protect: Vec<RefPattern>,
-    /// Changes of the first charter's policy.
-    pub policy: Vec<CharterEdit>,
-    /// Whether a new ledger gets the defaults of `team new`. A [`NewTeam`] alone says all that its
-    /// charter has.
-    pub has_defaults: bool,
-    /// The program that the hooks call. `None` installs no hooks.
-    pub program: Option<PathBuf>,
-    /// Gives the new keys of approvers their passphrases. With `None` they get none.
-    pub passphrases: Option<Box<dyn ChoosePassphrase>>,
-}
-
-impl TeamOptions {
+impl NewTeam {
     fn votes(&self, name: &MemberName) -> bool {
         !self.approvers.contains(name) && !self.authors.contains(name)
     }
@@ -195,17 +178,14 @@ pub struct Elsewhere {
     pub key: PublicKey,
 }
 
-/// The same as [`new_team`], with further options. If all members but one are elsewhere, this clone
-/// becomes that member's.
-pub fn new_team_with(
-    repo: &Repo,
-    context: &Context,
-    request: &NewTeam,
-    options: &TeamOptions,
-) -> Result<Answer<Team>> {
-    let program = options.program.as_deref();
+/// Makes a team and pushes its ledger. This clone becomes an observer, so that a further worktree
+/// does not sign in a member's name. The same request again continues an interrupted run.
+///
+/// If all members but one are elsewhere, this clone becomes that member's.
+pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Answer<Team>> {
+    let program = request.program.as_deref();
     let adopted = adopt_own_team(repo, context, request)?;
-    let plan = TeamPlan::make(repo, context, request, options).map_err(needing_remote)?;
+    let plan = TeamPlan::make(repo, context, request).map_err(needing_remote)?;
     plan.check_address()?;
     plan.check_ledger().map_err(needing_remote)?;
     plan.check_consent()?;
@@ -220,7 +200,7 @@ pub fn new_team_with(
     let first = plan
         .members
         .iter()
-        .min_by_key(|it| (!options.votes(&it.name), &it.name));
+        .min_by_key(|it| (!request.votes(&it.name), &it.name));
     let Some(founder) = first else {
         let message = "A member must sign the new ledger, and none has its key here.";
         let hint = "name yourself without a key, as in `git quorum team new alice bob=KEY`";
@@ -315,7 +295,7 @@ fn adopt_own_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<O
 /// Opens the ledger if the request only asks to make deleted directories again. The charter may
 /// have changed since the team was made, so such a request need not repeat the first one.
 fn team_to_repair(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Option<Session>> {
-    if request.protect.is_some() || request.check.is_some() || !request.lines.is_empty() {
+    if request.check.is_some() || !request.lines.is_empty() {
         return Ok(None);
     }
     let mut is_any_deleted = false;
@@ -361,7 +341,6 @@ struct TeamPlan<'a> {
     repo: &'a Repo,
     context: &'a Context,
     request: &'a NewTeam,
-    options: &'a TeamOptions,
     remote: Option<String>,
     protect: Vec<RefPattern>,
     /// The protected branch that members start from.
@@ -376,13 +355,8 @@ struct TeamPlan<'a> {
 }
 
 impl<'a> TeamPlan<'a> {
-    fn make(
-        repo: &'a Repo,
-        context: &'a Context,
-        request: &'a NewTeam,
-        options: &'a TeamOptions,
-    ) -> Result<Self> {
-        if request.names.len() + options.elsewhere.len() == 1 && !request.lines.is_empty() {
+    fn make(repo: &'a Repo, context: &'a Context, request: &'a NewTeam) -> Result<Self> {
+        if request.names.len() + request.elsewhere.len() == 1 && !request.lines.is_empty() {
             let message = "A team of one has nobody but the author to test merged lines.";
             let hint = "leave out --lines, or name a second member";
             return Err(Error::new(Code::BadCharter, message).hint(hint));
@@ -390,22 +364,20 @@ impl<'a> TeamPlan<'a> {
         check_whole(repo)?;
         let remote = choose_remote(repo, None)?;
         let mut repaired = None;
-        if options.policy.is_empty() && options.protect.is_empty() && options.approvals.is_none() {
+        if request.policy.is_empty() && request.protect.is_empty() && request.approvals.is_none() {
             repaired = team_to_repair(repo, context, request)?;
         }
-        let mut protect =
-            Vec::from_iter(request.protect.as_deref().map(parse_pattern).transpose()?);
-        protect.extend_from_slice(match &repaired {
-            Some(session) => session.charter()?.1.protected(),
-            None => &options.protect,
-        });
+        let mut protect = match &repaired {
+            Some(session) => session.charter()?.1.protected().to_vec(),
+            None => request.protect.clone(),
+        };
         let branch = match (first_branch(&protect), &remote) {
             (Some(branch), _) => branch.clone(),
             (None, Some(remote)) => default_branch(repo, remote)?,
             (None, None) => local_branch(repo)?,
         };
         protect.push(branch.clone());
-        let has_others = !options.elsewhere.is_empty();
+        let has_others = !request.elsewhere.is_empty();
         let start = match &remote {
             Some(remote) => pushed_value(repo, remote, &branch)?,
             None if request.clones || has_others => return Err(no_remote(repo, &branch)),
@@ -425,7 +397,6 @@ impl<'a> TeamPlan<'a> {
             repo,
             context,
             request,
-            options,
             remote,
             protect,
             branch,
@@ -482,10 +453,8 @@ impl<'a> TeamPlan<'a> {
             if matches_request(self.repo, ledger, first)? {
                 return Ok(());
             }
-        } else if !self.options.has_defaults {
-            return Ok(());
         }
-        let with_policy = with_default_policy(plain, &self.options.policy)?;
+        let with_policy = with_default_policy(plain, &self.request.policy)?;
         first.charter = with_team_defaults(with_policy, format)?;
         Ok(())
     }
@@ -493,13 +462,13 @@ impl<'a> TeamPlan<'a> {
     /// Returns the format version of a ledger with the defaults. A repeated request accepts the one that
     /// an earlier release has created.
     fn format(&self) -> Result<Version> {
-        if let Some(asked) = self.options.format {
+        if let Some(asked) = self.request.format {
             return Ok(asked);
         }
         if let [ledger] = find_ledgers(self.repo)?.as_slice()
             && let Some(first) = load(self.repo, *ledger, Trust::Cache)?.first_charter()
             && first.version() == Version::THREE
-            && self.options.approvals.is_none()
+            && self.request.approvals.is_none()
         {
             return Ok(Version::THREE);
         }
@@ -573,9 +542,9 @@ impl<'a> TeamPlan<'a> {
 
     /// Makes sure that a person is there for the steps that need one, before anything is created.
     fn check_consent(&self) -> Result<()> {
-        if let Some(chooser) = &self.options.passphrases {
+        if let Some(chooser) = &self.request.passphrases {
             for member in &self.members {
-                if self.options.approvers.contains(&member.name) && !member.key.exists() {
+                if self.request.approvers.contains(&member.name) && !member.key.exists() {
                     chooser.check_can_choose(&member.name)?;
                 }
             }
@@ -624,33 +593,33 @@ impl<'a> TeamPlan<'a> {
         let member_with = |name: &MemberName, key| Member {
             domain: name.clone(),
             key,
-            kind: if self.options.humans.contains(name) {
+            kind: if self.request.humans.contains(name) {
                 MemberKind::Human
             } else {
-                self.options.kind.unwrap_or(MemberKind::Agent)
+                self.request.kind.unwrap_or(MemberKind::Agent)
             },
             name: name.clone(),
             roles: Vec::new(),
-            vote: self.options.votes(name),
+            vote: self.request.votes(name),
         };
         let mut members = Vec::new();
         for member in &self.members {
             if !member.key.exists() {
-                let is_approver = self.options.approvers.contains(&member.name);
-                let chooser = self.options.passphrases.as_deref().filter(|_| is_approver);
+                let is_approver = self.request.approvers.contains(&member.name);
+                let chooser = self.request.passphrases.as_deref().filter(|_| is_approver);
                 keygen_with(member.key_directory(), &member.name, chooser)?;
             }
             members.push(member_with(&member.name, public_key(&member.key)?));
         }
         members.extend(
-            self.options
+            self.request
                 .elsewhere
                 .iter()
                 .map(|it| member_with(&it.name, it.key)),
         );
         let (approvers, others): (Vec<_>, Vec<_>) = members
             .into_iter()
-            .partition(|it| self.options.approvers.contains(&it.name));
+            .partition(|it| self.request.approvers.contains(&it.name));
         let plain = assemble(
             others,
             self.protect.clone(),
@@ -661,7 +630,7 @@ impl<'a> TeamPlan<'a> {
         if !approvers.is_empty() {
             charter = add_approvers(&charter, approvers)?.apply(&charter, None, |_| Vec::new())?;
         }
-        if let Some(approvals @ Approvals::Count(_)) = self.options.approvals {
+        if let Some(approvals @ Approvals::Count(_)) = self.request.approvals {
             let base = in_version(charter, Version::FIVE)?;
             let thresholds = Thresholds {
                 quorum: None,
@@ -673,7 +642,7 @@ impl<'a> TeamPlan<'a> {
         if let Some(command) = &self.request.check {
             charter = with_tests(&charter, command, self.request.lines.clone())?;
         }
-        with_policy_edits(charter, &self.options.policy)
+        with_policy_edits(charter, &self.request.policy)
     }
 
     fn make_directory(&self, member: &TeamMember, ledger: EntryId) -> Result<()> {

@@ -13,7 +13,7 @@ use serde::Serialize;
 use super::recorded_paths;
 use crate::changes::state::proposal::{ProposalState, ProposalView};
 use crate::charter::edit::CharterEdit;
-use crate::charter::propose::{NextCharter, ProposeCharter, plan_charter, propose_charter};
+use crate::charter::propose::{ProposeCharter, plan_charter, propose_charter};
 use crate::session::configured_member;
 use crate::{
     Answer, Bounded, Code, Context, Error, NextStep, Result, SHOWN, Session, WriteOptions, Writer,
@@ -129,7 +129,7 @@ fn propose_removal(
     let edit = CharterEdit::RemoveMember(member.clone());
     let removal = ProposeCharter {
         title: edit.title(),
-        next: NextCharter::Edited { edit, quorum: None },
+        next: edit.into(),
         text: String::new(),
         approve: true,
     };

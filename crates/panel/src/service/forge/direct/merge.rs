@@ -9,8 +9,8 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Ident, MergeOutcome};
 use git_quorum_team::changes::proposing::draft::expected_value;
-use git_quorum_team::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
-use git_quorum_team::changes::reviewing::review::withdraw_because;
+use git_quorum_team::changes::proposing::propose::{Propose, propose};
+use git_quorum_team::changes::reviewing::review::withdraw;
 use git_quorum_team::changes::state::proposal::ProposalView;
 use git_quorum_team::changes::state::status::{Blocker, Duty, ProposalState};
 use git_quorum_team::excerpt::{REASON, start_of};
@@ -82,7 +82,7 @@ impl<'a> ForgeMerger<'a> {
             .filter(|it| !it.state.is_decided())
         {
             let reason = "The forge has no commits left to merge.";
-            withdraw_because(&mut self.writer(session)?, own.id, reason)?;
+            withdraw(&mut self.writer(session)?, own.id, reason)?;
         }
         Ok(())
     }
@@ -145,13 +145,12 @@ impl<'a> ForgeMerger<'a> {
             replaces: replaces.map(|id| id.to_string()),
             text: Some(describe(session, &commits)?),
             approve: false,
+            keep_commits: true,
+            // The forge has these commits, whatever became of their proposals.
+            revives: true,
             ..Propose::new(merge.to_string(), title)
         };
-        let mut options = ProposeOptions::default();
-        options.keep_commits = true;
-        // The forge has these commits, whatever became of their proposals.
-        options.revives = true;
-        let proposed = propose_with(&mut writer, self.context, &request, &options)?;
+        let proposed = propose(&mut writer, self.context, &request)?;
         let change = proposed.view.proposal.change_id;
         Ok(MirrorCondition::Merging { forge, change })
     }

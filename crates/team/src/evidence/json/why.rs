@@ -1,7 +1,5 @@
 //! Why a protected ref has a line or a commit: the decision that let it in.
 
-use std::mem::take;
-
 use git_quorum_audit::account::CommitStatus;
 use git_quorum_core::charter::RefName;
 use schemars::JsonSchema;
@@ -9,8 +7,7 @@ use serde::Serialize;
 
 use super::decision_record::Dossier;
 use crate::evidence::explanation::explain;
-use crate::evidence::explanation::model::{Explanation, Source};
-pub use crate::evidence::explanation::model::{LineRange, Why};
+use crate::evidence::explanation::model::{Explanation, LineRange, Source, Why};
 use git_quorum_core::id::{EntryId, Oid};
 
 use crate::evidence::merges::origins::ForgeOrigin;
@@ -19,10 +16,11 @@ use crate::evidence::records::record::ChangeRecord;
 use crate::evidence::wording::rows::remarks_on_source;
 use crate::questions::design_list::DesignDecisionView;
 use crate::session::Session;
-use crate::{Answer, Bounded, Result, SHOWN};
+use crate::{Answer, Bounded, Result};
 
 /// Where something comes from, and what was decided about it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
+#[non_exhaustive]
 pub struct WhyView {
     /// The protected ref. `None` if a proposal was asked about.
     #[serde(rename = "ref")]
@@ -35,15 +33,6 @@ pub struct WhyView {
     pub origins: Bounded<Origin>,
     /// The decisions that let them in, and proposals that were asked about.
     pub decisions: Bounded<Dossier>,
-}
-
-/// Where something comes from, with the record of each change behind it.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-#[non_exhaustive]
-pub struct WhyWithRecords {
-    /// The commits and their decisions.
-    #[serde(flatten)]
-    pub why: WhyView,
     /// How the listed commits came into a branch that a forge merges. Absent if none did.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) forge: Vec<ForgeOrigin>,
@@ -64,6 +53,9 @@ pub struct WhyWithRecords {
     /// decided. Those that it cites come last. Absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     design: Option<Bounded<DesignDecisionView>>,
+    /// All that was found, whatever the limit.
+    #[serde(skip)]
+    pub explanation: Explanation,
 }
 
 /// The row of a commit in the account of the ref.
@@ -79,36 +71,22 @@ struct AccountRow {
     remarks: Vec<String>,
 }
 
-impl WhyWithRecords {
-    /// Returns the change or the gap that brought a commit. Returns `None` if none did.
-    pub fn record_of(&self, origin: &Origin) -> Option<&ChangeRecord> {
-        match self
-            .forge
-            .iter()
-            .find(|it| Some(it.commit) == origin.commit)
-        {
-            Some(merged) => self.records.iter().find(|it| it.commit == merged.carrier()),
-            None if origin.state == OriginState::Decided => self
-                .records
-                .iter()
-                .find(|it| it.proposal == origin.decision),
-            None => None,
-        }
-    }
-
+impl WhyView {
     /// Keeps the first `limit` origins and decisions, and what belongs to them.
-    pub fn of(mut found: Explanation, limit: usize) -> Self {
-        let sources = Bounded::first(take(&mut found.sources), limit);
-        let decisions = Bounded::first(take(&mut found.decisions), limit);
+    fn of(found: Explanation, limit: usize) -> Self {
+        let sources = Bounded::first(Vec::from_iter(&found.sources), limit);
+        let decisions = Bounded::first(Vec::from_iter(&found.decisions), limit);
+        let mut forge = found.forge.clone();
+        let mut records = found.records.clone();
         if sources.more > 0 {
-            found.forge.retain(|merged| {
+            forge.retain(|merged| {
                 sources
                     .shown
                     .iter()
                     .any(|it| it.commit == Some(merged.commit))
             });
-            found.records.retain(|record| {
-                found.forge.iter().any(|it| it.carrier() == record.commit)
+            records.retain(|record| {
+                forge.iter().any(|it| it.carrier() == record.commit)
                     || decisions
                         .shown
                         .iter()
@@ -127,21 +105,19 @@ impl WhyWithRecords {
                     remarks: remarks_on(&found, it),
                 })
             });
-        let commits = rows.collect();
         Self {
-            commits,
-            why: WhyView {
-                name: found.name,
-                value: found.value,
-                path: found.path,
-                origins: sources.map(origin),
-                decisions: decisions.map(Dossier::of),
-            },
-            forge: found.forge,
-            records: found.records,
-            known_defects: found.known_defects,
+            commits: rows.collect(),
+            name: found.name.clone(),
+            value: found.value,
+            path: found.path.clone(),
+            origins: sources.map(|it| origin(it.clone())),
+            decisions: decisions.map(|it| Dossier::of(it.clone())),
+            forge,
+            records,
+            known_defects: found.known_defects.clone(),
             differs_here: found.differs_here,
-            design: found.design,
+            design: found.design.clone(),
+            explanation: found,
         }
     }
 }
@@ -221,10 +197,5 @@ fn origin(source: Source) -> Origin {
 /// Explains lines of a file, a commit or a proposal. The result is negative if a part of it was not
 /// decided.
 pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
-    Ok(explain(session, request)?.map(|found| WhyWithRecords::of(found, SHOWN).why))
-}
-
-/// The same as [`why()`], with the record of each change, and with complete lists.
-pub fn why_with_records(session: &Session, request: &Why) -> Result<Answer<WhyWithRecords>> {
-    Ok(explain(session, request)?.map(|found| WhyWithRecords::of(found, usize::MAX)))
+    Ok(explain(session, request)?.map(|found| WhyView::of(found, request.limit)))
 }

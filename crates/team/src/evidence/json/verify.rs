@@ -1,34 +1,29 @@
-//! Whether protected refs hold what was decided. Checks every signature again and trusts no cache.
+//! The JSON of `verify`.
 
-use std::collections::BTreeSet;
 use std::mem::take;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::conclusions::{Conclusions, EarlierLedgerView};
-pub use super::violations::ViolationView;
 use git_quorum_audit::RefAudit;
 
-use super::violations::violations;
-pub use crate::evidence::audited_decision::AuditedDecision;
-use crate::evidence::derivation::Detail;
+use super::violations::{ViolationView, violations};
+use crate::evidence::audited_decision::AuditedDecision;
+use crate::evidence::examination::Examination;
 use crate::evidence::fault_view::{FaultView, evidence_of, first_faults};
 use crate::evidence::merges::branch::BranchView;
-use crate::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::evidence::unexplained::UnexplainedMove;
-pub use crate::evidence::verification::Verify;
-use crate::evidence::verification::{Checked, VerifyOptions, check};
-pub use crate::evidence::violation::ViolationKind;
+use crate::evidence::verification::Checked;
 use git_quorum_core::consensus::Evidence;
-use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::Repo;
+use git_quorum_core::id::EntryId;
 use git_quorum_repository::store::LaneProblem;
 
-use crate::{Answer, Bounded, Context, Result};
+use crate::Bounded;
 
-/// What a verification found.
+/// What a verification found. Its `refs` and `decisions` leave out the branches that a forge merges.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
+#[non_exhaustive]
 pub struct Verified {
     /// The ledger.
     pub ledger: EntryId,
@@ -53,15 +48,6 @@ pub struct Verified {
     pub charter: EntryId,
     /// Refs of the ledger in this clone that do not lead to entries of their owners.
     pub lane_problems: Bounded<LaneProblemView>,
-}
-
-/// What a verification found, with the record of each change.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-#[non_exhaustive]
-pub struct VerifiedWithRecords {
-    /// The result. Its `refs` and `decisions` leave out the branches that a forge merges.
-    #[serde(flatten)]
-    pub verified: Verified,
     /// The branches in pull-request mode. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) forge_branches: Vec<BranchView>,
@@ -69,11 +55,11 @@ pub struct VerifiedWithRecords {
     /// if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) earlier_ledgers: Vec<EarlierLedgerView>,
-    /// Every change that the verified values have, whatever the limit. The JSON of `audit` has them.
-    #[serde(skip)]
-    pub records: Vec<ChangeRecord>,
     #[serde(flatten)]
     pub(crate) conclusions: Conclusions,
+    /// All that was found, whatever the limit.
+    #[serde(skip)]
+    pub examination: Examination,
 }
 
 /// A ref of the ledger that does not lead to an entry of its owner.
@@ -101,52 +87,21 @@ impl From<&LaneProblem> for LaneProblemView {
     }
 }
 
-/// Verifies protected refs. The result is negative if there is a violation, or if nothing says that
-/// this is the right ledger.
-///
-/// A branch that a forge merges is not among `refs`. Its open gaps are a violation of the kind
-/// [`ViolationKind::NotBacked`], or [`ViolationKind::DecisionUnreadable`] if missing commits explain
-/// them all. A rewrite is a violation of the kind [`ViolationKind::SetBack`].
-pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<Verified>> {
-    let answer = check(repo, context, request, &VerifyOptions::default())?;
-    Ok(answer.map(|checked| VerifiedWithRecords::of(checked, request.limit).verified))
-}
-
-/// The same as [`verify`], with the record of each change.
-pub fn verify_with_records(
-    repo: Repo,
-    context: &Context,
-    request: &Verify,
-) -> Result<Answer<VerifiedWithRecords>> {
-    let options = VerifyOptions {
-        detail: Detail::Counts,
-        ..VerifyOptions::default()
-    };
-    let answer = check(repo, context, request, &options)?;
-    Ok(answer.map(|checked| VerifiedWithRecords::of(checked, request.limit)))
-}
-
-impl VerifiedWithRecords {
-    pub fn of(checked: Checked, limit: usize) -> Self {
+impl Verified {
+    pub(in crate::evidence) fn of(checked: Checked, limit: usize) -> Self {
         let found = checked.examination;
         let conclusions = Conclusions::of(&found).first(limit);
         let violations = Bounded::first(violations(&found), limit);
         let unexplained = Bounded::last(found.settled_moves(), limit);
-        let mut forge_branches = found.branches;
+        let mut forge_branches = found.branches.clone();
         forge_branches.retain(|it| !it.has_ended);
-        let walked = BTreeSet::from_iter(forge_branches.iter().flat_map(commits_of));
-        let mut records = found.changes.records;
-        records.retain(|record| match record.forge {
-            Some(_) => record.commit.is_some_and(|it| walked.contains(&it)),
-            None => record.state == ChangeState::Landed,
-        });
         for branch in &mut forge_branches {
             shorten(branch, limit);
         }
-        let verified = Verified {
+        Self {
             ledger: found.ledger,
             pinned: found.is_pinned,
-            refs: Bounded::first(found.values, limit),
+            refs: Bounded::first(found.values.clone(), limit),
             decisions: checked.decisions,
             evidence: evidence_of(&found.faults, limit),
             faults: first_faults(&found.faults, limit),
@@ -158,22 +113,12 @@ impl VerifiedWithRecords {
                 checked.lane_problems.iter().map(Into::into).collect(),
                 limit,
             ),
-        };
-        Self {
-            verified,
             forge_branches,
             earlier_ledgers: found.earlier.iter().map(EarlierLedgerView::of).collect(),
-            records,
             conclusions,
+            examination: found,
         }
     }
-}
-
-fn commits_of(branch: &BranchView) -> impl Iterator<Item = Oid> {
-    branch
-        .gaps()
-        .map(|it| it.commit)
-        .chain(branch.merges.shown.iter().map(|it| it.commit))
 }
 
 /// Cuts the complete lists of a branch.

@@ -1,31 +1,33 @@
-//! The report for auditors as one plain data structure.
+//! The JSON of `audit`.
 
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
-pub use super::row::{DecisionRow, changes};
+use super::conclusions::{Conclusions, EarlierLedgerView};
+use super::decision_row::DecisionRow;
 use git_quorum_audit::RefAudit;
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_repository::analysis::flow::FlowStep;
 use git_quorum_repository::analysis::reviewers::Reviewer;
 
-use crate::evidence::compat::violations::{ViolationView, violations};
-use crate::evidence::examination::Examination;
 use crate::evidence::fault_view::FaultView;
-pub use crate::evidence::register::model::{
-    CharterMember, CharterPeriod, Delays, Exception, LaneEnd, Question, Sample, SubjectCount,
-    Undecided,
+use crate::evidence::json::violations::{ViolationView, violations};
+use crate::evidence::merges::report::ForgeReport;
+use crate::evidence::records::record::ChangeRecord;
+use crate::evidence::register::Audited;
+use crate::evidence::register::model::{
+    CharterPeriod, Delays, Exception, LaneEnd, ListedDecision, Sample, SubjectCount, Undecided,
 };
-use crate::evidence::register::model::{ListedDecision, Register};
 use crate::evidence::register::questions::approvers_of;
-pub use crate::evidence::unexplained::UnexplainedMove;
+use crate::evidence::register::table::MergeTable;
+use crate::evidence::unexplained::UnexplainedMove;
 use git_quorum_core::id::EntryId;
 
 use crate::evidence::wording::limits::not_shown;
 
-/// What this clone knows about the decisions of a period.
+/// What this clone knows about the decisions of a period, and about what a forge has merged.
 ///
 /// The lists are complete. The same entries and refs give the same report, byte for byte.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -69,6 +71,29 @@ pub struct Report {
     pub decisions: Vec<DecisionRow>,
     /// What the report cannot show.
     pub not_shown: Vec<&'static str>,
+    #[serde(flatten)]
+    forge: ForgeReport,
+    /// The changes that landed in direct mode, and then the merges and gaps of each forge branch,
+    /// the earliest first.
+    records: Vec<ChangeRecord>,
+    /// The decided changes that have yet to land in direct mode. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    waiting: Vec<ChangeRecord>,
+    /// The changes that a member has rejected, and that never came in. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    rejected: Vec<ChangeRecord>,
+    #[serde(flatten)]
+    table: MergeTable,
+    /// The ledgers that this one continues, the latest first. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    earlier_ledgers: Vec<EarlierLedgerView>,
+    #[serde(flatten)]
+    conclusions: Conclusions,
+    /// The address of the repository, without secrets. Absent for a directory of this machine.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    repository: Option<String>,
+    /// The version of git-quorum that made the report.
+    program_version: &'static str,
 }
 
 /// The decisions and refs that this clone knows.
@@ -109,9 +134,14 @@ pub struct ApprovalPair {
     pub silent: usize,
 }
 
-impl Report {
-    pub(crate) fn of(register: Register, examination: &Examination) -> Self {
-        let not_shown = not_shown(&register, examination);
+impl From<Audited> for Report {
+    fn from(audited: Audited) -> Self {
+        let Audited {
+            register,
+            examination,
+            ..
+        } = audited;
+        let not_shown = not_shown(&register, &examination);
         let counts = register.counts;
         let population = Population {
             decided: counts.decided,
@@ -128,7 +158,7 @@ impl Report {
         Self {
             ledger: examination.ledger,
             pinned: examination.is_pinned,
-            violations: violations(examination),
+            violations: violations(&examination),
             faults: examination.faults.iter().map(FaultView::new).collect(),
             population,
             matrix: approval_matrix(&register.decisions),
@@ -144,6 +174,15 @@ impl Report {
             flow: register.flow,
             sample: register.sample,
             not_shown,
+            forge: audited.forge,
+            table: audited.table,
+            earlier_ledgers: Vec::from_iter(examination.earlier.iter().map(EarlierLedgerView::of)),
+            conclusions: Conclusions::of(&examination),
+            records: examination.changes.records,
+            waiting: examination.changes.waiting,
+            rejected: examination.changes.rejected,
+            repository: audited.repository.address,
+            program_version: env!("CARGO_PKG_VERSION"),
         }
     }
 }

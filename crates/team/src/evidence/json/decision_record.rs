@@ -6,11 +6,11 @@ use serde::Serialize;
 
 use crate::changes::reviewing::merged::MergeFact;
 use crate::evidence::amendments::{AmendmentFact, ObjectionFact};
-pub use crate::evidence::facts::{CheckFact, DecisionFact, ReviewFact, Signer, VoteFact};
+use crate::evidence::facts::{CheckFact, DecisionFact, ReviewFact, Signer};
 use git_quorum_core::consensus::{ConditionReport, Subject};
 use git_quorum_core::id::{EntryId, Oid};
 
-use crate::evidence::facts::{ProposalFacts, is_taken_back, taken_back_by};
+use crate::evidence::facts::ProposalFacts;
 
 /// A proposal, with what members said about it and how it was decided.
 ///
@@ -87,15 +87,5 @@ impl Dossier {
             objections: facts.objections,
             decision: facts.decision,
         }
-    }
-
-    /// Whether a review is an approval, and the last verdict of its member is another one.
-    pub fn is_taken_back(&self, review: &ReviewFact) -> bool {
-        is_taken_back(&self.reviews, review)
-    }
-
-    /// Returns the members that retracted their approval, each once.
-    pub fn taken_back_by(&self) -> Vec<&Signer> {
-        taken_back_by(&self.reviews)
     }
 }

@@ -1,4 +1,4 @@
-//! The released list of violations, which follows from the findings that fail.
+//! The list of violations, which follows from the findings that fail.
 
 use git_quorum_audit::Location;
 use git_quorum_audit::doubts::DoubtKind;
