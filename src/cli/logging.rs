@@ -141,7 +141,7 @@ mod tests {
             Filter::parse("repo=debug, info, git_quorum_repository::repo::refs=off, gate=trace")
                 .unwrap();
         for (target, level) in [
-            ("git_quorum::cli::hints", LevelFilter::INFO),
+            ("git_quorum::cli::output", LevelFilter::INFO),
             ("git_quorum_panel::service::daemon", LevelFilter::INFO),
             (
                 "git_quorum_repository::repo::process::git",

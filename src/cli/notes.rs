@@ -9,9 +9,6 @@ use git_quorum_team::{
     CharterWarning, Note, describe_lane_event, describe_refused_proposal, replace_refused,
 };
 
-use super::hints;
-use super::texts::bypass;
-
 /// Adds the notes of a further answer, without those that would be printed twice.
 pub fn add_new(known: &mut Vec<Note>, further: Vec<Note>) {
     for note in further {
@@ -33,7 +30,7 @@ fn sentences(note: &Note) -> String {
         Note::HooksGone { why } => format!(
             "The hooks of git-quorum are no longer in place ({why}). Install them again: git quorum install"
         ),
-        Note::ForOwner(next) => format!("In the owner's clone, {}", hints::step(next).text),
+        Note::ForOwner(next) => format!("In the owner's clone, {}", next.text),
         Note::Behind(branch) => format!(
             "{branch} is behind what has landed, because other commits, uncommitted work or \
              an unfinished command of Git are in the way. Finish that, and run: git quorum sync"
@@ -117,8 +114,8 @@ fn sentences(note: &Note) -> String {
         ),
         Note::Bypassed(found) => format!(
             "{} Nothing lands there until the members decide about it.\n{}",
-            bypass::sentence(found),
-            bypass::ways_out(found)
+            found.sentence(),
+            found.ways_out()
         ),
         Note::RuleWeakened {
             charter,

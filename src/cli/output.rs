@@ -16,7 +16,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::clean::clean_json;
-use super::hints;
+use super::error_hints;
 use super::pager::Pager;
 use super::progress;
 use super::style::{Role, Text};
@@ -181,7 +181,7 @@ impl Failure {
             is_result: false,
             obstacle: None,
             is_http_forbidden: false,
-            hint: Box::new(hints::usual(code)),
+            hint: Box::new(error_hints::usual(code)),
             data: None,
             text: Text::default(),
             notes: Vec::new(),

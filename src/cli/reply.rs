@@ -6,8 +6,9 @@ use git_quorum_repository::signer::SignerError;
 use git_quorum_team::{Answer, Code, Error, Note, Outcome};
 use serde::Serialize;
 
+use super::error_hints;
 use super::style::Text;
-use super::{CommandResult, Failure, Reply, hints, notes};
+use super::{CommandResult, Failure, Reply, notes};
 
 /// Prints a response of the client. `text` is the view for people. `refusal` says why the result is
 /// negative, in a sentence or in a line for each reason. Both quote what others wrote.
@@ -16,7 +17,7 @@ pub fn reply<V: Serialize, T: Into<Text>>(
     text: impl FnOnce(&V) -> T,
     refusal: impl FnOnce(&V) -> String,
 ) -> CommandResult {
-    let next = answer.next.as_ref().map(hints::step);
+    let next = answer.next.clone();
     let notes = answer.notes.iter().map(notes::describe);
     let text: Text = text(&answer.view).into();
     match answer.outcome {
@@ -81,7 +82,7 @@ described_by_the_client!(RepoError, RefError, SignerError);
 
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
-        let hint = hints::after(&error);
+        let hint = error_hints::after(&error);
         let mut failure = Failure::of_code(error.code, &error.message)
             .with_next(Some(hint))
             .or_obstacle(error.file_obstacle());

@@ -65,7 +65,7 @@ fn a_mistake_about_the_forge_is_named_with_its_line() {
             message.starts_with("line ") && message.contains(expected),
             "{message}"
         );
-        assert!(error.remedy.is_some(), "{message}");
+        assert!(error.offered_hint().is_some(), "{message}");
     }
 }
 

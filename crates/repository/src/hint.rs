@@ -55,10 +55,14 @@ impl Hint {
         }
     }
 
-    /// Words that lead to a command.
+    /// Words that lead to a command. Further lines of the words follow the command.
     pub fn after(words: &str, command: impl Into<String>) -> Self {
         let command = command.into();
-        Self::both(format!("{words}: {command}"), command)
+        match words.split_once('\n') {
+            Some((first, rest)) => Self::both(format!("{first}: {command}\n{rest}"), command),
+            None if words.is_empty() => Self::command(command),
+            None => Self::both(format!("{words}: {command}"), command),
+        }
     }
 
     /// Words that lead to a command which deletes evidence or commits. `loss` begins with a verb.

@@ -1,8 +1,8 @@
 //! What an action returns: a view, a positive or negative outcome, notes, and the next step.
 
 use crate::code::{Code, Exit};
-use crate::next_step::NextStep;
 use crate::note::Note;
+use git_quorum_repository::hint::Hint;
 
 /// What an action found or did.
 #[derive(Debug, Clone)]
@@ -12,7 +12,7 @@ pub struct Answer<V> {
     /// Whether the result is positive.
     pub outcome: Outcome,
     /// What is left to do. `None` if nothing is.
-    pub next: Option<NextStep>,
+    pub next: Option<Hint>,
     /// What the caller should know beside the result.
     pub notes: Vec<Note>,
 }
@@ -56,7 +56,7 @@ impl<V> Answer<V> {
     }
 
     /// The same result with a next step.
-    pub fn next(self, next: impl Into<Option<NextStep>>) -> Self {
+    pub fn next(self, next: impl Into<Option<Hint>>) -> Self {
         Self {
             next: next.into(),
             ..self

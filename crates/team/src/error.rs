@@ -1,7 +1,8 @@
-//! Why an action failed: a stable code, a message, and a typed next step.
+//! Why an action failed: a stable code, a message, and a hint.
 
 use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
+use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::reader::ReadError;
 use git_quorum_repository::repo::{
     FileObstacle, GitError, RefError, RepoError, TransportError, obstacle_behind,
@@ -11,8 +12,9 @@ use git_quorum_repository::signer::state::StateError;
 use git_quorum_repository::store::{AppendError, ExchangeError, LoadError};
 use serde_json::Value;
 
+use crate::change_step::ChangeStep;
 use crate::code::{Code, Exit, Retry};
-use crate::next_step::NextStep;
+use crate::hints;
 
 /// Why an action failed.
 #[derive(Debug, thiserror::Error)]
@@ -22,15 +24,12 @@ pub struct Error {
     pub code: Code,
     /// What happened and why, in full sentences and without commands.
     pub message: String,
-    /// What to do next. `None` means what is usual for the code.
-    pub next: Option<Box<NextStep>>,
-    /// What the user can do about a file, a key, an ssh-agent or git, in words. `None` if the
-    /// cause does not say.
-    pub remedy: Option<String>,
     /// What was found, where a program needs more than the message.
     pub details: Option<Box<Value>>,
-    /// The chosen hint of the layers so far. `next` and `remedy` repeat its words for callers.
+    /// The chosen hint of the layers so far.
     hint: Option<Box<Hint>>,
+    /// The step from which that hint was made, if it is about a change. Callers may adjust it.
+    step: Option<Box<ChangeStep>>,
     /// Whether the member's statement is signed, and waits in her lane for the next sync.
     is_kept: bool,
     /// Whether no retry can help, although one can with other errors of this code.
@@ -49,8 +48,7 @@ impl Error {
         Self {
             code,
             message: quote::without_credentials(&message.into()),
-            next: None,
-            remedy: None,
+            step: None,
             details: None,
             hint: None,
             is_kept: false,
@@ -65,51 +63,50 @@ impl Error {
         Self::new(Code::Internal, message)
     }
 
-    /// The same error with a next step.
-    pub fn next(self, next: NextStep) -> Self {
+    /// Offers a hint. It becomes the next step, unless an earlier one knows more.
+    pub fn hint(self, hint: impl Into<Hint>) -> Self {
+        let offered = hint.into();
+        if self.hint.as_ref().is_some_and(|it| it.rank > offered.rank) {
+            return self;
+        }
         Self {
-            next: Some(Box::new(next)),
-            hint: None,
+            hint: Some(Box::new(offered)),
+            step: None,
             ..self
         }
     }
 
-    pub(crate) fn next_if_any(self, next: Option<NextStep>) -> Self {
-        match next {
-            Some(step) => self.next(step),
+    pub(crate) fn hint_if_any(self, hint: Option<Hint>) -> Self {
+        match hint {
+            Some(hint) => self.hint(hint),
             None => self,
         }
     }
 
-    /// Offers a hint. It becomes the next step, unless an earlier one knows more.
-    pub fn hint(self, hint: impl Into<Hint>) -> Self {
-        let offered = hint.into();
-        let hint = match self.hint {
-            Some(earlier) => earlier.or(offered),
-            None => offered,
-        };
-        let next = if hint.rank >= Rank::Action {
-            Some(Box::new(NextStep::words(&hint.text)))
-        } else {
-            self.next
-        };
-        Self {
-            next,
-            remedy: Some(hint.text.clone()),
-            hint: Some(Box::new(hint)),
-            ..self
-        }
-    }
-
-    /// Returns the best hint that was offered. `None` if a typed step was named after it.
+    /// Returns the best hint that was offered. `None` means what is usual for the code.
     pub fn offered_hint(&self) -> Option<&Hint> {
         self.hint.as_deref()
     }
 
-    /// The same error with its typed step fitted to the user's situation.
-    pub(crate) fn map_next(self, fit: impl FnOnce(NextStep) -> NextStep) -> Self {
-        let next = self.next.map(|step| Box::new(fit(*step)));
-        Self { next, ..self }
+    /// Offers the hint of a step, and keeps the step.
+    pub(crate) fn with_step(self, step: ChangeStep) -> Self {
+        let error = self.hint(step.hint());
+        Self {
+            step: Some(Box::new(step)),
+            ..error
+        }
+    }
+
+    pub(crate) fn step(&self) -> Option<&ChangeStep> {
+        self.step.as_deref()
+    }
+
+    /// Adjusts the step to the user's situation, if the error has one.
+    pub(crate) fn map_step(mut self, adjust: impl FnOnce(ChangeStep) -> ChangeStep) -> Self {
+        match self.step.take() {
+            Some(step) => self.with_step(adjust(*step)),
+            None => self,
+        }
     }
 
     /// The same error, after which the next sync sends what the member has asked to sign.
@@ -157,7 +154,7 @@ impl Error {
         self.code.retry()
     }
 
-    /// The same error, which the same request would get again. Its released code says otherwise.
+    /// The same error, which the same request would get again. Its code says otherwise.
     pub(crate) fn lasting(self) -> Self {
         Self {
             is_lasting: true,
@@ -193,10 +190,7 @@ impl Error {
 
     /// Offers the hint that the cause has, if any.
     pub fn hint_of_cause(self, hint: Option<Hint>) -> Self {
-        match hint {
-            Some(hint) => self.hint(hint.ranked(Rank::Cause)),
-            None => self,
-        }
+        self.hint_if_any(hint.map(|it| it.ranked(Rank::Cause)))
     }
 
     pub(crate) fn of(code: Code, source: impl std::error::Error + Send + Sync + 'static) -> Self {
@@ -208,8 +202,8 @@ impl From<RepoError> for Error {
     fn from(error: RepoError) -> Self {
         let code = code_of(&error);
         if let RepoError::Git(GitError::StrayFile { file }) = &error {
-            let next = NextStep::RemoveStrayFile(file.clone());
-            return Error::of(code, error).next(next);
+            let next = hints::remove_stray_file(&file);
+            return Error::of(code, error).hint(next);
         }
         // Prefer the error's own hint, except where the usual advice for the code is better.
         let hint = match &error {
@@ -271,12 +265,12 @@ impl From<RefError> for Error {
 impl From<TransportError> for Error {
     fn from(error: TransportError) -> Self {
         let next = match &error {
-            TransportError::Misled { remote, found, .. } => Some(NextStep::DeleteOnRemote {
-                remote: remote.clone(),
-                name: found.clone(),
-            }),
-            TransportError::OtherFormat { ours, .. } => Some(NextStep::CloneInFormat(ours.other())),
-            TransportError::NoRemote { .. } => Some(NextStep::ListRemotes),
+            TransportError::Misled { remote, found, .. } => Some(delete_on_remote(&remote, &found)),
+            TransportError::OtherFormat { ours, .. } => Some(Hint::after(
+                "a ledger has one object format; to work with this remote",
+                format!("GIT_DEFAULT_HASH={} git clone URL", ours.other().name()),
+            )),
+            TransportError::NoRemote { .. } => Some(hints::list_remotes()),
             _ => None,
         };
         let code = match error {
@@ -303,7 +297,7 @@ impl From<TransportError> for Error {
             | TransportError::RemoteFailed { .. } => error.hint(),
             _ => None,
         };
-        Error::of(code, error).hint_of_cause(hint).next_if_any(next)
+        Error::of(code, error).hint_of_cause(hint).hint_if_any(next)
     }
 }
 
@@ -321,9 +315,13 @@ impl From<LoadError> for Error {
     fn from(error: LoadError) -> Self {
         match error {
             LoadError::Repo(error) => error.into(),
-            LoadError::NoLedger => Error::of(Code::NoLedger, error).next(NextStep::JoinOrInit),
+            LoadError::NoLedger => Error::of(Code::NoLedger, error).hint(Hint::both(
+            "if the project is not protected yet, use `git quorum team new NAME...` or `git quorum start`\n\
+             otherwise fetch its ledger, which git clone leaves out; to take part, add --as NAME --request",
+            "git quorum join",
+        )),
             LoadError::Several(_) => {
-                Error::of(Code::SeveralLedgers, error).next(NextStep::JoinGenesis(None))
+                Error::of(Code::SeveralLedgers, error).hint(Hint::command("git quorum join --genesis ID"))
             }
             LoadError::Genesis { .. } => Error::of(Code::BadGenesis, error),
             LoadError::UpgradeNeeded(_) => Error::of(Code::UpgradeNeeded, error),
@@ -374,7 +372,11 @@ impl From<AppendError> for Error {
                 Error::of(Code::BadInput, error).hint(next)
             }
             AppendError::Behind { .. } => {
-                Error::of(Code::SignStateAhead, error).next(NextStep::SyncWithAnother)
+                Error::of(Code::SignStateAhead, error).hint(Hint::both(
+            "fetch from a remote that has the entry: git quorum sync --remote NAME\nif the server \
+             lost it, another member that has it runs `git quorum sync` first",
+            "git quorum sync --remote NAME",
+        ))
             }
         }
     }
@@ -391,6 +393,18 @@ pub fn path_setting(path: &std::path::Path) -> Result<String> {
         return Err(error.hint_of_cause(Some("use a path in UTF-8".into())));
     };
     Ok(text.to_owned())
+}
+
+fn delete_on_remote(remote: &str, name: &str) -> Hint {
+    Hint::destructive(
+        "to remove it",
+        "DELETES the commits that only that ref has",
+        format!(
+            "git push {} --delete {}",
+            shell_word(remote),
+            shell_word(name)
+        ),
+    )
 }
 
 #[cfg(test)]

@@ -4,11 +4,14 @@ use std::path::Path;
 
 use git_quorum_core::charter::{KeyError, MemberName, NameError, PublicKey};
 use git_quorum_core::ledger::Dag;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::signer::read_public;
 
+use crate::Code;
 use crate::error::{Error, Result};
-use crate::{Code, NextStep};
+use crate::hints;
 
 /// Parses the name of a member.
 pub fn parse_name(text: &str) -> Result<MemberName> {
@@ -47,7 +50,7 @@ pub(crate) fn known_author(dag: &Dag, typed: &str) -> Result<MemberName> {
         }
     }
     let message = format!("No member {name} is known here.");
-    Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter))
+    Err(Error::new(Code::NoSuchMember, message).hint(hints::show_charter()))
 }
 
 /// Reads a number from Git's settings.
@@ -58,6 +61,9 @@ pub(crate) fn number_in_settings(repo: &Repo, key: &'static str, default: usize)
     text.trim().parse().map_err(|_| {
         let message = format!("{key} must be a number, and is {text:?}.");
         let value = default.to_string();
-        Error::new(Code::BadInput, message).next(NextStep::Configure { key, value })
+        Error::new(Code::BadInput, message).hint(Hint::command(format!(
+            "git config {key} {}",
+            shell_word(&value)
+        )))
     })
 }

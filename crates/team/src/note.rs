@@ -6,6 +6,7 @@ use git_quorum_core::charter::{Holders, MemberName, RefName};
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Reject;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::repo::FileObstacle;
 use git_quorum_repository::signer::state::Repair;
@@ -15,7 +16,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::bypass::Bypass;
-use crate::next_step::NextStep;
 use git_quorum_owners::Remark;
 
 /// Something to know beside the result.
@@ -34,7 +34,7 @@ pub enum Note {
         why: String,
     },
     /// What the owner of a panel does next, in her own clone.
-    ForOwner(NextStep),
+    ForOwner(Hint),
     /// This branch of the clone lacks commits that have landed. Holds its short name.
     Behind(String),
     /// Like [`Note::Behind`], because Git keeps the branch for a working tree that was deleted.

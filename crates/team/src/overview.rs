@@ -9,7 +9,9 @@ use git_quorum_repository::wording::{discount_detail, discount_reason};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::SHOWN;
 use crate::answer::Answer;
+use crate::change_step::ChangeStep;
 use crate::changes::forge::inherited::is_inheritance;
 use crate::changes::messages::pause::is_pause;
 use crate::changes::state::dormant::Dormant;
@@ -21,10 +23,10 @@ use crate::changes::state::proposal::{ProposalState, ProposalView};
 use crate::charter::warnings::charter_warnings;
 use crate::error::Result;
 use crate::evidence::fault_view::{FaultView, evidence_of, first_faults};
+use crate::hints;
 use crate::list::Bounded;
 use crate::note::{CharterWarning, Note};
 use crate::session::{Session, configured_member};
-use crate::{NextStep, SHOWN};
 
 /// The state of the ledger here.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -191,18 +193,18 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let mut stacked = stacks.shown;
     stacked.retain(|it| !mine || !origins.is_elsewhere(it.id));
     let next = if proposals.shown.iter().any(|it| session.should_land(it)) {
-        Some(NextStep::Land(None))
+        Some(ChangeStep::Land(None))
     } else {
         let own = stacked
             .iter()
             .filter(|it| Some(&it.proposer) == author.as_ref() && !origins.is_elsewhere(it.id));
         let mut stacks = own.filter_map(|it| it.status.stack.as_ref());
-        let stuck = stacks.find(|it| it.obstacle.is_some() || it.step == NextStep::Sync);
+        let stuck = stacks.find(|it| it.obstacle.is_some() || it.step == ChangeStep::Sync);
         match lost.shown.first() {
             Some(first) => {
                 let view = session.view(first.change_id)?;
                 Some(match view.status.needs_person {
-                    Some(_) => NextStep::AskOwner(view.change_id),
+                    Some(_) => ChangeStep::Other(hints::ask_owner(view.change_id)),
                     None => session.for_own_branch(first.next(), &view, author.as_ref()),
                 })
             }
@@ -239,7 +241,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         discounted: discounted(session, None, limit),
     };
     let answer = session
-        .daily_answer(view, next)
+        .daily_answer(view, next.map(|it| it.hint()))
         .notes(session.notes_on_watchers());
     Ok(answer.notes(warnings.into_iter().map(Note::Charter)))
 }
@@ -264,7 +266,9 @@ pub fn proposal_status(
         opinions: report.opinions,
         discounted: discounted(session, Some(id), limit),
     };
-    let answer = session.daily_answer(view, next).notes(notes);
+    let answer = session
+        .daily_answer(view, next.map(|it| it.hint()))
+        .notes(notes);
     Ok(answer.notes(session.notes_on_watchers()))
 }
 
@@ -285,7 +289,7 @@ pub fn change_status(session: &Session, typed: &str) -> Result<Answer<ProposalSt
         opinions: Vec::new(),
         discounted: Bounded::default(),
     };
-    Ok(session.daily_answer(view, next))
+    Ok(session.daily_answer(view, next.map(|it| it.hint())))
 }
 
 /// The latest statements that do not count; about one proposal, or all.

@@ -9,8 +9,9 @@ use git_quorum_team::evidence::json::decision_row::DecisionRow;
 use git_quorum_team::evidence::register::{Audit, Audited, audit};
 use git_quorum_team::evidence::violation::require_evidence;
 use git_quorum_team::evidence::wording::labels::verdict_label;
+use git_quorum_team::hints;
 use git_quorum_team::session::backend::fetch_published;
-use git_quorum_team::{Error, NextStep, Note, SHOWN};
+use git_quorum_team::{Error, Note, SHOWN};
 use serde::Serialize;
 
 use crate::cli::clean::clean_json;
@@ -19,7 +20,7 @@ use crate::cli::report::document;
 use crate::cli::report::{csv, html, markdown, parts, terminal};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, hints, other_ledger, shell};
+use crate::cli::{CommandResult, other_ledger, shell};
 
 /// The format of the report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -148,7 +149,7 @@ pub fn run(args: AuditArgs) -> CommandResult {
         .failures()
         .any(|(it, _)| it.kind == FindingKind::NotSynced)
     {
-        Some(hints::step(&NextStep::Sync))
+        Some(hints::sync())
     } else {
         None
     };

@@ -4,17 +4,18 @@ use std::path::PathBuf;
 
 use git_quorum_core::ledger::Comment;
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::NextStep;
 use git_quorum_team::Writer;
 use git_quorum_team::approver::only_proposes;
 use git_quorum_team::changes::reviewing::comment::comment;
 use git_quorum_team::changes::reviewing::remark::Place;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::changes::state::status::Duty;
+use git_quorum_team::hints;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::next_task::{NextInLoop, waits_for_others};
+use super::next_task::NextInLoop;
 use crate::cli::CommandResult;
 use crate::cli::remark_args::{RemarkArgs, check_text_at, echo};
 use crate::cli::reply::{never, reply};
@@ -91,11 +92,17 @@ pub fn run(args: CommentArgs) -> CommandResult {
     let session = writer.session();
     let member = writer.member();
     let mut in_loop = NextInLoop::default();
-    let waits = waits_for_others(answer.next.as_ref());
-    let is_own = answer.view.proposal.proposer == *member;
+    let proposal = &answer.view.proposal;
+    let waits = session.waits_for_others(proposal, member);
+    let is_own = proposal.proposer == *member;
     if waits && is_own && only_proposes(session.charter()?.1, member) {
-        answer.next = Some(NextStep::ProposeAndWait);
-    } else if waits || matches!(answer.next, Some(NextStep::Review(_))) {
+        answer.next = Some(hints::propose_and_wait());
+    } else if waits
+        || proposal
+            .status
+            .duties_of(member)
+            .any(|it| *it == Duty::Review)
+    {
         // Whoever has asked the author waits for the reply, and does not read the change again.
         in_loop = NextInLoop::of(session, member);
     }

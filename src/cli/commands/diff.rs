@@ -7,14 +7,15 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
 use git_quorum_team::changes::reviewing::change_view::PATCH_BYTES;
 use git_quorum_team::changes::reviewing::diff::{ProposalDiff, diff, step_after_look};
-use git_quorum_team::{Code, Error, NextStep};
+use git_quorum_team::hints;
+use git_quorum_team::{Code, Error};
 
 use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
-use crate::cli::{CommandResult, hints, shell};
+use crate::cli::{CommandResult, shell};
 
 /// Show what a proposal changes, as a patch.
 ///
@@ -85,8 +86,8 @@ pub fn run(args: DiffArgs) -> CommandResult {
         let Some(patch) = patch else {
             let message =
                 "The proposal changes the charter, so it has no patch for other programs.";
-            let step = NextStep::Show(view.change_id);
-            return Err(Error::new(Code::BadInput, message).next(step).into());
+            let step = hints::show(view.change_id);
+            return Err(Error::new(Code::BadInput, message).hint(step).into());
         };
         let facts = danger(view).map(str::to_owned).into_iter();
         for fact in facts.chain(patch::background(&view.background)) {
@@ -102,11 +103,9 @@ pub fn run(args: DiffArgs) -> CommandResult {
         notes.extend(patch::warnings(&view.stat));
     }
     let hint = if shows_stat {
-        Some(hints::step(&view.read_whole()))
+        Some(view.read_whole())
     } else if is_only_a_name {
         step_after_look(&session, view.id)?
-            .as_ref()
-            .map(hints::step)
     } else {
         (view.is_cut && !args.paths.is_empty()).then(|| rest_of_paths(view, &args.paths))
     };

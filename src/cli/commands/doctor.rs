@@ -66,7 +66,7 @@ pub fn run(args: DoctorArgs) -> CommandResult {
     {
         // The dry run of a push would wait for ever.
         let error = Error::new(Code::ServiceDown, format!("Nothing was tested. {why}"));
-        return Err(error.next(step).details(json!({ "panel": panel })).into());
+        return Err(error.hint(step).details(json!({ "panel": panel })).into());
     }
     let mut diagnosis = doctor(&repo)?.view;
     let mut notes = Vec::new();

@@ -13,7 +13,6 @@ use git_quorum_team::setup::join_request::{JoinRequest, RequestNeeds, Wishes, re
 use git_quorum_team::{Answer, Code, Session, WriteOptions, parse_name};
 
 use crate::cli::approver_keys::{ApproverKeys, PassphraseArgs};
-use crate::cli::hints;
 use crate::cli::reply::{incomplete, never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
@@ -95,12 +94,7 @@ fn request(options: &WriteOptions, wishes: Wishes, keys: &ApproverKeys) -> Comma
         notes.push(format!("Your private key stays in {}.", quote::path(key)));
     }
     // Standard output ends with the line to send, so the next step is a note.
-    notes.extend(
-        answer
-            .next
-            .take()
-            .map(|it| format!("Next, {}", hints::step(&it).text)),
-    );
+    notes.extend(answer.next.take().map(|it| format!("Next, {}", it.text)));
     Ok(reply(answer, |_| text, never)?.with_notes(notes))
 }
 

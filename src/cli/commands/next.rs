@@ -20,9 +20,10 @@ use git_quorum_team::changes::state::next::{Agenda, TASKS_SHOWN, Task, TaskKind,
 use git_quorum_team::changes::state::outvotable::Outvotable;
 use git_quorum_team::changes::state::proposal::ProposalView;
 use git_quorum_team::excerpt::start_with_quotations;
+use git_quorum_team::hints;
 use git_quorum_team::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
 use git_quorum_team::session::watch_mark::{Mark, is_watching};
-use git_quorum_team::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
+use git_quorum_team::{Answer, Bounded, Session, WriteOptions, configured_owner};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -33,7 +34,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
-use crate::cli::{CommandResult, Failure, feedback, hints, shell, texts};
+use crate::cli::{CommandResult, Failure, feedback, shell, texts};
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings or the charter of its first task.
@@ -251,12 +252,9 @@ impl Listed {
             };
             let mut changes = charter_difference(tally, proposal);
             changes.push(describe_absences(&node.charter));
-            let step = NextStep::ApproveCharter {
-                proposal,
-                seen: node.digest,
-            };
+            let step = hints::approve_charter(proposal, node.digest);
             if changes.concat().len() <= ROOM
-                && let Some(approval) = hints::step(&step).command
+                && let Some(approval) = step.command
             {
                 listed.charter = Some(CharterToReview { changes, approval });
             }
@@ -293,20 +291,7 @@ impl Listed {
 }
 
 pub fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> ListedTask {
-    let hint = hints::step(&task.step);
-    let show = format!("git quorum show {}", task.change_id.short());
-    let (command, words) = match (&task.step, hint.command) {
-        // Only its author can say that she has given a proposal up.
-        (NextStep::Withdraw(_), Some(withdraw)) => {
-            let words =
-                format!("repeat the command that made it, and close the old one: {withdraw}");
-            (show, words)
-        }
-        (NextStep::Repeat(repeat), Some(command)) => (command, hints::repeat_advice(*repeat)),
-        (NextStep::CatchUp { .. } | NextStep::Do(_), Some(command)) => (command, hint.text),
-        (_, Some(command)) => (command.clone(), command),
-        (_, None) => (show, hint.text),
-    };
+    let instructions = task.instructions();
     let outvotable = match task.kind {
         TaskKind::Revise => outvotable.get(&task.proposal).cloned(),
         _ => None,
@@ -314,9 +299,11 @@ pub fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> L
     ListedTask {
         task,
         request: None,
-        advice: Some(words).filter(|it| *it != command),
-        command,
-        warning: hint.warning.or(outvotable.as_ref().map(Outvotable::choice)),
+        advice: instructions.advice,
+        command: instructions.command,
+        warning: instructions
+            .warning
+            .or(outvotable.as_ref().map(Outvotable::choice)),
         outvotable,
         charter: None,
     }
@@ -460,7 +447,7 @@ fn wait(args: NextArgs) -> CommandResult {
         text.push_str("\ndo that first, and then wait for further tasks");
     } else if let Some(step) = &found.next {
         // An idle member gets this output again and again, so it has one line.
-        text.push_str(&format!("; next: {}", hints::step(step).text));
+        text.push_str(&format!("; next: {}", step.text));
         next_line = NextLine::InText;
     }
     let answer = Answer::yes(listed).next(found.next).notes(found.notes);
@@ -695,16 +682,12 @@ mod tests {
     use super::*;
 
     fn listed(count: usize, waiting: usize) -> Listed {
-        let task = |number| Task {
-            kind: TaskKind::Review,
-            proposal: EntryId::new([number; 32]),
-            change_id: EntryId::new([number; 32]),
-            title: "A title that is as long as a title may be ".repeat(4),
-            proposer: "a-member-with-a-name-of-32-bytes".parse().unwrap(),
-            reason: "a reason that goes on and on ".repeat(9),
-            findings: Vec::new(),
-            comment: None,
-            step: NextStep::Review(EntryId::new([number; 32])),
+        let title = "A title that is as long as a title may be ".repeat(4);
+        let author = "a-member-with-a-name-of-32-bytes".parse().unwrap();
+        let task = |number| {
+            let mut task = Task::to_review(EntryId::new([number; 32]), &title, &author);
+            task.reason = "a reason that goes on and on ".repeat(9);
+            task
         };
         let tasks = (0..count).map(|number| task(u8::try_from(number).unwrap()));
         Listed::of(

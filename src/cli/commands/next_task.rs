@@ -3,11 +3,11 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::hint::Hint;
 use git_quorum_team::runtime::after_review::{AfterReview, after_review};
-use git_quorum_team::{NextStep, Result, Session};
+use git_quorum_team::{Result, Session};
 
 use super::next::{self, ListedTask};
+use crate::cli::Reply;
 use crate::cli::output::NextLine;
-use crate::cli::{Reply, hints};
 
 /// Where a member's loop goes on. The default is a command outside of any loop.
 #[derive(Default)]
@@ -26,9 +26,9 @@ impl NextInLoop {
     fn read(session: &Session, member: &MemberName) -> Result<Self> {
         let (hint, task) = match after_review(session, member)? {
             None => return Ok(Self::default()),
-            Some(AfterReview::Wait(wait)) => (hints::step(&wait), None),
+            Some(AfterReview::Wait(wait)) => (wait, None),
             Some(AfterReview::Task(task)) => {
-                let hint = hints::step(&task.step);
+                let hint = task.hint();
                 let outvotable = session.outvotable_among(std::slice::from_ref(&task))?;
                 let listed = next::with_command(*task, &outvotable);
                 let text = next::advice(&listed);
@@ -55,17 +55,4 @@ impl NextInLoop {
             ))
             .showing_next(NextLine::Words)
     }
-}
-
-/// Returns whether a step only waits for one change, which would keep a member from her reviews.
-pub fn waits_for_others(step: Option<&NextStep>) -> bool {
-    matches!(
-        step,
-        Some(
-            NextStep::OthersReview(_)
-                | NextStep::OthersCheck(_)
-                | NextStep::OthersSync(_)
-                | NextStep::AuthorRevises { .. }
-        )
-    )
 }

@@ -6,8 +6,9 @@ use git_quorum_repository::wording::describe_approvals;
 use git_quorum_team::approver::{approvers, only_proposes};
 use git_quorum_team::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::changes::state::next::{TASKS_SHOWN, next};
+use git_quorum_team::hints;
 use git_quorum_team::setup::install::configured_remote;
-use git_quorum_team::{Answer, Bounded, NextStep, Session};
+use git_quorum_team::{Answer, Bounded, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -111,8 +112,8 @@ pub fn run(args: PrimeArgs) -> CommandResult {
             agenda = None;
             (AUTHOR_GUIDE.to_owned(), None)
         }
-        Some(_) => (full_guide(charter), Some(NextStep::AwaitTasks(None))),
-        None => (full_guide(charter), Some(NextStep::Join)),
+        Some(_) => (full_guide(charter), Some(hints::await_tasks(None))),
+        None => (full_guide(charter), Some(hints::join())),
     };
     let people = approvers(charter);
     if !people.is_empty() && member.as_ref().is_none_or(|it| !people.contains(&it)) {

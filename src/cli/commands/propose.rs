@@ -20,15 +20,15 @@ use git_quorum_team::changes::state::pending::record_owed;
 use git_quorum_team::changes::state::progress::Stage;
 use git_quorum_team::changes::state::proposal::ProposalView;
 use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::hints;
 use git_quorum_team::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use git_quorum_team::session::author::with_proposer;
-use git_quorum_team::{Answer, Code, Context, NextStep, Note, Outcome, Session, WriteOptions};
+use git_quorum_team::{Answer, Code, Context, Note, Outcome, Session, WriteOptions};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::next_task::waits_for_others;
 use crate::cli::feedback;
 use crate::cli::output::note_if_possible;
 use crate::cli::panel::{self, Panel};
@@ -297,8 +297,10 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     answer.view.proposal = Origins::of(session)?.label(answer.view.proposal);
     record_owed(session, &*context.clock, [&answer.view.proposal]);
     // If every voter only waited for her own change, nobody would review.
-    if waits_for_others(answer.next.as_ref()) && session.charter()?.1.votes(writer.member()) {
-        answer.next = Some(NextStep::AwaitTasks(None));
+    if session.waits_for_others(&answer.view.proposal, writer.member())
+        && session.charter()?.1.votes(writer.member())
+    {
+        answer.next = Some(hints::await_tasks(None));
     }
     let line =
         landed_commit_text(session, &answer.view).unwrap_or_else(|| commit_text(&answer.view));

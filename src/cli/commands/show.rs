@@ -12,7 +12,7 @@ use git_quorum_team::{Code, Session, parse_name};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::next_task::{NextInLoop, waits_for_others};
+use super::next_task::NextInLoop;
 use crate::cli::notes::add_new;
 use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
@@ -136,8 +136,18 @@ fn show_changes(
     let approval = reader
         .member
         .and_then(|it| approval_of_all(session, &views, it));
-    let in_loop = match reader.member {
-        Some(member) if waits_for_others(answer.next.as_ref()) => NextInLoop::of(session, member),
+    let first = &answer.view.first;
+    let is_cut = first
+        .material
+        .iter()
+        .flat_map(|it| &it.patch)
+        .any(|it| it.is_cut);
+    let in_loop = match (reader.member, &first.shown.about) {
+        (Some(member), Some(about))
+            if !is_cut && session.waits_for_others(&about.proposal, member) =>
+        {
+            NextInLoop::of(session, member)
+        }
         _ => NextInLoop::default(),
     };
     let shown = reply(answer, |_| text, never)?.with_notes(warnings);

@@ -21,7 +21,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
-use crate::cli::{CommandResult, hints, presentation, shell, texts};
+use crate::cli::{CommandResult, presentation, shell, texts};
 
 /// Show protected refs and open proposals, or one proposal.
 ///
@@ -207,7 +207,7 @@ fn reply_with_panel<V: Serialize>(
         if found.next.is_some()
             && let Some((_, step)) = panel.obstacle()
         {
-            repair = Some(hints::step(&step).ranked(Rank::Obstacle));
+            repair = Some(step.ranked(Rank::Obstacle));
         }
     }
     let answer = found.map(|view| WithPending {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{counted, override_clause};
+use git_quorum_team::SHOWN;
 use git_quorum_team::evidence::audited_decision::AuditedDecision;
 use git_quorum_team::evidence::derivation::Detail;
 use git_quorum_team::evidence::findings::kind::FindingKind;
@@ -12,9 +13,9 @@ use git_quorum_team::evidence::verification::Verify;
 use git_quorum_team::evidence::verify::verify;
 use git_quorum_team::evidence::violation::require_evidence;
 use git_quorum_team::evidence::wording::handovers::earlier_ledger;
+use git_quorum_team::hints;
 use git_quorum_team::session::backend;
 use git_quorum_team::session::published::Refresh;
-use git_quorum_team::{NextStep, SHOWN};
 
 use crate::cli::reply::{reply, with_hint};
 use crate::cli::report::document::{Block, Section, Severity};
@@ -22,7 +23,7 @@ use crate::cli::report::parts::{attention, changes, details, verdict};
 use crate::cli::report::terminal;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, hints, other_ledger, shell, texts};
+use crate::cli::{CommandResult, other_ledger, shell, texts};
 
 /// Check that everything on the protected refs has the required approvals.
 ///
@@ -129,7 +130,7 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     let sync = if args.wait.is_none() && found.failing_branch().is_some() {
         fetched.sync_first(&repo, answer.next.as_ref())?
     } else if request.at.is_some() && found.has(FindingKind::NotSynced) {
-        Some(hints::step(&NextStep::Sync))
+        Some(hints::sync())
     } else {
         None
     };

@@ -5,9 +5,10 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_team::changes::proposing::stacking::withdraw_stacked;
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::design::Design;
+use git_quorum_team::hints;
 use git_quorum_team::questions::ask::withdraw_question;
 use git_quorum_team::questions::withdraw_design::{decision_to_withdraw, withdraw_or_repeal};
-use git_quorum_team::{Code, Error, NextStep, Result, Session, Writer};
+use git_quorum_team::{Code, Error, Result, Session, Writer};
 
 use super::review::text_of;
 use crate::cli::CommandResult;
@@ -84,7 +85,7 @@ fn question_instead(session: &Session, typed: &str, no_proposal: Error) -> Resul
                 format!("{typed:?} is not an id, and no topic or question has this name.");
             let error = Error::new(Code::BadId, message);
             if Design::of(&session.loaded.tally).all().is_empty() {
-                return Err(error.next(NextStep::Overview));
+                return Err(error.hint(hints::overview()));
             }
             Err(error.hint(Hint::after("see the topics", "git quorum decide")))
         }

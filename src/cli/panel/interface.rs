@@ -10,7 +10,7 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_team::changes::attention::Need;
 use git_quorum_team::changes::state::progress::Progress;
 use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::{NextStep, Note, Result, Session, WriteOptions};
+use git_quorum_team::{Note, Result, Session, WriteOptions};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
@@ -22,7 +22,7 @@ pub trait Panel: std::fmt::Debug {
     fn to_json(&self) -> serde_json::Result<Value>;
 
     /// Returns why the panel does not run, and what helps. `None` if it runs or starts.
-    fn obstacle(&self) -> Option<(&str, NextStep)>;
+    fn obstacle(&self) -> Option<(&str, Hint)>;
 
     /// Returns whether the service has no process.
     fn is_down(&self) -> bool;

@@ -17,13 +17,12 @@ use git_quorum_team::changes::forge::roster::MachineRoster;
 use git_quorum_team::changes::state::progress::{Progress, Stage};
 use git_quorum_team::changes::state::proposal::ProposalView;
 use git_quorum_team::changes::state::status::Blocker;
-use git_quorum_team::{NextStep, Note, Result, Session};
+use git_quorum_team::{Note, Result, Session};
 use serde_json::Value;
 
 use super::home::{health_of, home};
 use super::interface::Panel;
 use super::{doctor, texts};
-use crate::cli::hints;
 use crate::cli::run_options::host;
 use crate::cli::shell::{self, now};
 use crate::cli::style::Text;
@@ -69,7 +68,7 @@ impl Panel for PanelHealth {
         serde_json::to_value(self)
     }
 
-    fn obstacle(&self) -> Option<(&str, NextStep)> {
+    fn obstacle(&self) -> Option<(&str, Hint)> {
         self.state.obstacle()
     }
 
@@ -163,7 +162,7 @@ impl Panel for PanelHealth {
 
     fn stall(&self) -> Option<(String, Hint)> {
         if let Some((_, step)) = self.state.obstacle() {
-            return Some((texts::state(&self.state), hints::step(&step)));
+            return Some((texts::state(&self.state), step));
         }
         Some((
             format!("the panel fails: {}", self.stuck_on()?),

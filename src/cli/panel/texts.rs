@@ -12,7 +12,6 @@ use git_quorum_repository::wording::{counted, duration};
 use git_quorum_team::Bounded;
 use git_quorum_team::changes::state::proposal::ProposalView;
 
-use crate::cli::hints;
 use crate::cli::style::{Role, Text};
 
 /// How many pull requests [`requests`] lists.
@@ -38,7 +37,7 @@ pub fn lines(health: &PanelHealth, now: u64, all: bool) -> Text {
         )));
     }
     if let Some((_, step)) = health.state.obstacle() {
-        lines.push(indented(&hints::step(&step).text));
+        lines.push(indented(&step.text));
     }
     Text::lines(lines)
 }

@@ -1,6 +1,5 @@
 //! Views that several commands show, as text for people.
 
-pub mod bypass;
 pub mod cautions;
 pub mod claims;
 pub mod conflict_queue;

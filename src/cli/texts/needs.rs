@@ -7,7 +7,6 @@ use git_quorum_team::changes::state::next::start_of;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::cli::hints;
 use crate::cli::style::{Role, Text};
 
 /// The longest title, in characters.
@@ -38,7 +37,7 @@ impl From<Need> for ListedNeed {
     fn from(need: Need) -> Self {
         let mut commands = Vec::new();
         let mut warnings = Vec::new();
-        for hint in hints::choices(&need) {
+        for hint in need.hints.clone() {
             let command = hint.command.unwrap_or(hint.text);
             if let Some(warning) = hint.warning {
                 let command = command.clone();
@@ -100,12 +99,12 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
     if let Some(request) = &need.request {
         text.push_str(&format!("\n  {}", request.link_with_author()));
     }
-    for (index, hint) in hints::choices(need).into_iter().enumerate() {
+    for (index, hint) in need.hints.clone().into_iter().enumerate() {
         let command = match need.kind {
             // Without their words, these commands would mislead.
             NeedKind::Takeover | NeedKind::RedMain => hint.text,
             NeedKind::Mirror => hint.text.replace('\n', "\n  "),
-            _ if hint.warning.is_some() || need.hint.is_some() => hint.text,
+            _ if hint.warning.is_some() || need.shows_words => hint.text,
             _ => hint.command.unwrap_or(hint.text),
         };
         let or = if index == 0 { "" } else { "or " };
@@ -116,17 +115,20 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
 
 #[cfg(test)]
 mod tests {
-    use git_quorum_team::NextStep;
+
+    use git_quorum_repository::hint::Hint;
+    use git_quorum_team::hints;
 
     use super::*;
 
     #[test]
     fn a_program_gets_the_warning_with_the_command_that_it_is_about() {
-        let deletion = NextStep::DeleteOnRemote {
-            remote: "origin".to_owned(),
-            name: "refs/heads/old".to_owned(),
-        };
-        let need = Need::of(NeedKind::Failure, "", "", vec![NextStep::Sync, deletion]);
+        let deletion = Hint::destructive(
+            "to remove it",
+            "DELETES the commits that only that ref has",
+            "git push origin --delete refs/heads/old",
+        );
+        let need = Need::of(NeedKind::Failure, "", "", vec![hints::sync(), deletion]);
         let listed = ListedNeed::from(need);
         let json = serde_json::to_value(&listed).unwrap();
         let expected = serde_json::json!([{

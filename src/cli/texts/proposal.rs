@@ -12,9 +12,9 @@ use git_quorum_team::changes::state::lost::LostProposal;
 use git_quorum_team::changes::state::objection::{FailedCheck, ObjectionView};
 use git_quorum_team::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
 use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::hints;
 use git_quorum_team::{Bounded, Result, Session};
 
-use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};
 
 /// How many parts of a batch are named.
@@ -450,14 +450,14 @@ fn lost_line(lost: &LostProposal, view: &ProposalView, refers_to_next: bool) -> 
         reasons.push(lost.why_overtaken());
     }
     let why = reasons.join(", and ");
-    let again = match lost.repeat {
+    let again = match &lost.repeat {
         None => String::new(),
         Some(_) if refers_to_next => "see git quorum next, or ".to_owned(),
-        Some(repeat) => format!("{}, or ", repeat_advice(repeat)),
+        Some(repeat) => format!("{}, or ", repeat.advice()),
     };
     let text = format!(
         " {title} {why}: {again}{}",
-        withdraw_command(lost.change_id)
+        hints::withdraw(lost.change_id).text
     );
     Text::of(Role::Bad, format!("your proposal {id}")).with(Role::Plain, text)
 }

@@ -6,13 +6,14 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::wording::counted;
+use git_quorum_team::Result;
 use git_quorum_team::changes::attention::{
     Need, NeedKind, needs_in_ledger, owner_here, pause_step, replacement_notices,
 };
 use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::hints;
 use git_quorum_team::session::Session;
 use git_quorum_team::session::machines::Machine;
-use git_quorum_team::{NextStep, Result};
 
 use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::health::{Dismissed, PanelHealth};
@@ -36,7 +37,9 @@ pub fn attention(
         needs.extend(replacement_notices(&session.loaded.tally));
         needs.retain(|need| !health.dismissed.contains(&need.subject()));
         for notice in needs.iter_mut().filter(|need| need.is_notice()) {
-            notice.steps.push(NextStep::Dismiss);
+            notice
+                .hints
+                .push(Hint::command("git quorum next --dismiss"));
         }
     }
     needs.sort_by_key(|need| need.kind);
@@ -152,7 +155,7 @@ fn red_main(check: &MainCheck) -> Need {
         NeedKind::RedMain,
         &check.branch,
         &text,
-        vec![NextStep::FixAndPropose],
+        vec![hints::fix_and_propose()],
     )
 }
 
@@ -178,7 +181,7 @@ fn landed_merge(session: &Session, mirror: &MirrorState) -> Option<Need> {
         return None;
     }
     let reason = "it has brought commits that reached the forge another way";
-    let steps = vec![NextStep::Show(view.change_id)];
+    let steps = vec![hints::show(view.change_id)];
     Some(Need {
         change_id: Some(view.change_id),
         ..Need::of(NeedKind::Merge, &view.title, reason, steps)
@@ -191,9 +194,10 @@ fn need_of_reviewer(
     reviewer: &ReviewerHealth,
 ) -> Option<Need> {
     let (kind, mut steps) = match reviewer.state {
-        ReviewerState::NeedsLogin if reviewer.has_login => {
-            (NeedKind::Login, vec![NextStep::LogIn(name.clone())])
-        }
+        ReviewerState::NeedsLogin if reviewer.has_login => (
+            NeedKind::Login,
+            vec![Hint::command(format!("git quorum start --login {name}"))],
+        ),
         ReviewerState::NeedsLogin => (NeedKind::Login, Vec::new()),
         ReviewerState::OutOfQuota | ReviewerState::CannotStart => {
             (NeedKind::Unavailable, Vec::new())

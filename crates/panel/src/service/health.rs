@@ -11,10 +11,12 @@ use std::time::Duration;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::failpoint;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{Keeper, Repo};
 use git_quorum_team::changes::state::proposal::ProposalView;
 use git_quorum_team::changes::state::versions::replaced_changes;
-use git_quorum_team::{Code, Error, NextStep, Result, pinned_ledger};
+use git_quorum_team::hints;
+use git_quorum_team::{Code, Error, Result, pinned_ledger};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -84,7 +86,7 @@ pub enum PanelState {
         reason: String,
         /// What helps.
         #[serde(skip)]
-        step: NextStep,
+        step: Hint,
     },
 }
 
@@ -203,7 +205,7 @@ impl PanelState {
     fn failed(reason: impl Into<String>) -> Self {
         Self::Failed {
             reason: reason.into(),
-            step: NextStep::StartService,
+            step: hints::start_service(),
         }
     }
 
@@ -222,7 +224,7 @@ impl PanelState {
         };
         Some(Self::Failed {
             reason: reason.to_owned(),
-            step: NextStep::words(step),
+            step: Hint::words(step),
         })
     }
 
@@ -283,17 +285,17 @@ impl PanelState {
     }
 
     /// Returns why the panel does not run, and what helps. `None` if it runs or starts.
-    pub fn obstacle(&self) -> Option<(&str, NextStep)> {
+    pub fn obstacle(&self) -> Option<(&str, Hint)> {
         Some(match self {
             Self::Running | Self::Starting => return None,
-            Self::ServiceDown => ("The service is not running.", NextStep::StartService),
+            Self::ServiceDown => ("The service is not running.", hints::start_service()),
             Self::ServiceFrozen => (
                 "The process of the service does not answer.",
-                NextStep::words("continue or end that process, and then run: git quorum start"),
+                Hint::words("continue or end that process, and then run: git quorum start"),
             ),
             Self::NotServed => (
                 "No process serves it.",
-                NextStep::words("git quorum serve FILE"),
+                Hint::words("git quorum serve FILE"),
             ),
             Self::Failed { reason, step } => (reason, step.clone()),
         })

@@ -11,8 +11,9 @@ use git_quorum_team::background::{Manager, linger_command};
 use git_quorum_team::detection::ci::Coverage;
 use git_quorum_team::detection::patterns::matches;
 use git_quorum_team::error::path_setting;
+use git_quorum_team::hints;
 use git_quorum_team::session::identity::note_on_owner_keys;
-use git_quorum_team::{Answer, Code, Error, NextStep, Note, Result, check_whole};
+use git_quorum_team::{Answer, Code, Error, Note, Result, check_whole};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -402,7 +403,7 @@ pub fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>> {
         }
         Answer::no(Code::TrialFailed, view)
     } else {
-        Answer::yes(view).next(proposal.map(NextStep::Status))
+        Answer::yes(view).next(proposal.map(hints::status))
     };
     Ok(answer.notes(notes).notes(instructed.notes))
 }

@@ -2,8 +2,9 @@
 
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Keeper, PANEL_KEY, Repo};
+use git_quorum_team::hints;
 use git_quorum_team::session::{Session, configured_member, pinned_ledger};
-use git_quorum_team::{Code, Error, NextStep, Result, parse_name};
+use git_quorum_team::{Code, Error, Result, parse_name};
 
 use super::detect::forge_remote;
 use super::document::Document;
@@ -113,6 +114,6 @@ pub fn dashboard_of(repo: &Repo, home: &Home) -> Result<Option<String>> {
     match home.address()? {
         Some(address) if home.is_served() => Ok(Some(address.dashboard())),
         _ => Err(Error::new(Code::ServiceDown, "The service is not running.")
-            .next(NextStep::StartService)),
+            .hint(hints::start_service())),
     }
 }

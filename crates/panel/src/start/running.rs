@@ -7,7 +7,8 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::signer::Signer;
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::file::replace;
-use git_quorum_team::{Code, Error, NextStep, Result};
+use git_quorum_team::hints;
+use git_quorum_team::{Code, Error, Result};
 
 use super::charter::key_in;
 use super::copies::named_in;
@@ -149,7 +150,7 @@ fn wait(
         if started.elapsed() >= limit {
             let seconds = limit.as_secs();
             let message = format!("The service has not tried the panel within {seconds} seconds.");
-            return Err(Error::new(Code::ServiceDown, message).next(NextStep::StopService));
+            return Err(Error::new(Code::ServiceDown, message).hint(hints::stop_service()));
         }
         if probed.elapsed() >= PROBE_INTERVAL {
             if service.is_frozen() {
@@ -164,7 +165,7 @@ fn wait(
         std::thread::sleep(Duration::from_millis(50));
     }
     let message = "The service ended or froze while it tried the panel.";
-    Err(Error::new(Code::ServiceDown, message).next(NextStep::StartService))
+    Err(Error::new(Code::ServiceDown, message).hint(hints::start_service()))
 }
 
 /// Says in a sentence when a change lands.
@@ -201,6 +202,6 @@ mod tests {
         let (home, host) = (&home, &host);
         let error = wait(&Service { home, host }, &home.draft("x"), limit, None).unwrap_err();
         assert!(error.message.contains("has not tried"), "{error:?}");
-        assert_eq!(error.next.as_deref(), Some(&NextStep::StopService));
+        assert_eq!(error.offered_hint(), Some(&hints::stop_service()));
     }
 }

@@ -47,6 +47,7 @@ pub fn in_bare_repository(line: &str, git_dir: &Path) -> String {
 }
 
 /// Where the user goes on with a commit. No command of ours detaches her `HEAD` for that.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Workplace {
     /// A branch that ends at the commit, as a word for a shell.
     Branch(String),
@@ -59,10 +60,9 @@ pub enum Workplace {
 // The commands have whole ids. Git would take a short one for a tag of that name, which anyone can
 // push.
 impl Workplace {
-    pub fn of(repo: Option<&Repo>, commit: Oid) -> Self {
+    pub fn of(repo: &Repo, commit: Oid) -> Self {
         // A new branch also works if the refs cannot be read.
-        let found = repo.and_then(|repo| Self::find(repo, commit).ok());
-        found.unwrap_or(Self::NewBranch(commit))
+        Self::find(repo, commit).unwrap_or(Self::NewBranch(commit))
     }
 
     fn find(repo: &Repo, commit: Oid) -> Result<Self, RepoError> {

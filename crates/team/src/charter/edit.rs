@@ -16,7 +16,7 @@ use super::workflow::{drop_step, edit_step};
 use crate::approver::APPROVER;
 use crate::code::Code;
 use crate::error::{Error, Result};
-use crate::next_step::NextStep;
+use crate::hints;
 
 /// One change of the charter.
 #[derive(Debug, Clone)]
@@ -383,12 +383,12 @@ fn replace(list: &mut Vec<Condition>, condition: &Condition) {
 
 pub(super) fn no_such_member(name: &MemberName) -> Error {
     let message = format!("The charter in force has no member {name}.");
-    Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter)
+    Error::new(Code::NoSuchMember, message).hint(hints::show_charter())
 }
 
 fn not_listed(what: &str, name: &impl std::fmt::Display) -> Error {
     let message = format!("The charter in force has no {what} {name}.");
-    Error::new(Code::NotFound, message).next(NextStep::ShowCharter)
+    Error::new(Code::NotFound, message).hint(hints::show_charter())
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use git_quorum_core::charter::Charter;
 use git_quorum_repository::analysis::flow::{
     Finding, FindingKind, Flow, FlowStep, Part, Routes, Silence,
 };
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::wording::with_commas;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -18,7 +19,7 @@ use crate::answer::Answer;
 use crate::error::{Error, Result};
 use crate::input::parse_name;
 use crate::session::Session;
-use crate::{Code, NextStep, Note};
+use crate::{Code, Note};
 
 /// What fixes a charter under which no change gets its approvals.
 const REMEDY: &str =
@@ -94,7 +95,7 @@ fn flow_of(charter: &Charter, request: &ShowFlow) -> Result<Answer<FlowView>> {
     if let Some(check) = &view.check
         && dead_step(&check.findings).is_some()
     {
-        return Ok(Answer::no(Code::BadCharter, view).next(NextStep::words(REMEDY)));
+        return Ok(Answer::no(Code::BadCharter, view).next(Hint::words(REMEDY)));
     }
     Ok(Answer::yes(view))
 }

@@ -11,7 +11,8 @@ use git_quorum_repository::quote::shell_word;
 
 use super::file::broken_rule;
 use crate::error::{Error, Result};
-use crate::{Code, NextStep, Note};
+use crate::hints;
+use crate::{Code, Note};
 
 /// One change of the forge branches or accounts.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -62,7 +63,7 @@ impl ForgeEdit {
             Self::RemoveBranch(name) => {
                 if forge.branch(name).is_none() {
                     let message = format!("The charter in force has {name} in direct mode.");
-                    return Err(Error::new(Code::NotFound, message).next(NextStep::ShowCharter));
+                    return Err(Error::new(Code::NotFound, message).hint(hints::show_charter()));
                 }
                 forge.branches.retain(|branch| branch.name != *name);
             }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::{Charter, RefPattern, Version};
 use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::reader::read_text;
 use git_quorum_repository::repo::{Repo, is_unprintable, valid_ref_name};
@@ -20,7 +21,7 @@ use crate::answer::Answer;
 use crate::error::{Error, Result};
 use crate::file::write_new;
 use crate::session::{Session, pinned_ledger, usual_remote};
-use crate::{Bounded, Code, Context, NextStep, Note, SHOWN};
+use crate::{Bounded, Code, Context, Note, SHOWN};
 use git_quorum_owners::{
     Draft, DraftCondition, Effect, ImportedRole, Ownership, Place, Remark, SourceError,
     check_characters, compile, count_patterns, github, gitlab, prow, ruleset,
@@ -127,7 +128,10 @@ pub fn import_charter(
     let notes = notes(&draft, in_force.map_or(Version::LATEST, Charter::version));
     let next = request.output.as_ref().map(|file| {
         if in_force.is_some_and(|charter| can_be_proposed(&toml, charter)) {
-            NextStep::ProposeCharter { file: file.clone() }
+            Hint::command(format!(
+                "git quorum charter propose --file {} -m TITLE",
+                shell_path(file)
+            ))
         } else {
             edit_draft_step(file, in_force.is_some())
         }
@@ -198,13 +202,13 @@ fn can_be_proposed(toml: &str, in_force: &Charter) -> bool {
 }
 
 /// The next step for a draft that would be refused as it is.
-fn edit_draft_step(file: &Path, has_charter: bool) -> NextStep {
+fn edit_draft_step(file: &Path, has_charter: bool) -> Hint {
     let command = if has_charter {
         "git quorum charter propose -h"
     } else {
         "git quorum init -h"
     };
-    NextStep::words(format!(
+    Hint::words(format!(
         "edit {} as the comments at its end say; `{command}` says how to go on with it",
         shell_path(file)
     ))

@@ -30,10 +30,11 @@ use crate::changes::reviewing::only_approver::confirm_without_her;
 use crate::changes::state::status::is_pending;
 use crate::changes::state::unreviewed::check_may_add_proposal;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::Session;
 use crate::session::missing_refs::missing_refs;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep, Note};
+use crate::{Code, Note};
 
 /// The next charter, as the caller describes it.
 #[derive(Debug)]
@@ -266,7 +267,7 @@ fn next_charter(session: &Session, next: &NextCharter) -> Result<Adjusted> {
     let charter = in_version(edited.charter, in_force.version())?;
     if charter == *in_force {
         let message = "The proposed charter equals the one in force.";
-        return Err(Error::new(Code::NothingToPropose, message).next(NextStep::ShowCharter));
+        return Err(Error::new(Code::NothingToPropose, message).hint(hints::show_charter()));
     }
     refuse_dead_steps(&charter)?;
     Ok(Adjusted {

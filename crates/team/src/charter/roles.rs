@@ -4,8 +4,9 @@ use git_quorum_core::charter::{Charter, Holders, Member, MemberName, RoleName};
 use git_quorum_repository::hint::Hint;
 
 use super::edit::{CharterEdit, no_such_member};
+use crate::hints;
 use crate::session::machines::MACHINE_ROLE;
-use crate::{Code, Error, NextStep, Note, Result};
+use crate::{Code, Error, Note, Result};
 
 /// Returns the roles for a new voter: those of checks that all voters hold. A role that also gives
 /// `override`, or a say in approvals, is never given unasked.
@@ -72,7 +73,7 @@ pub fn change_roles(
         .clone();
     if let Some(role) = taken.iter().find(|it| !member.roles.contains(it)) {
         let message = format!("{name} does not have the role {role}.");
-        return Err(Error::new(Code::NotFound, message).next(NextStep::ShowCharter));
+        return Err(Error::new(Code::NotFound, message).hint(hints::show_charter()));
     }
     if given
         .iter()

@@ -5,6 +5,7 @@ use git_quorum_core::charter::{PathPattern, RefName};
 use git_quorum_core::consensus::Period;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{Acknowledge, ForgeStatement, Statement};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::{self, shell_word};
 use git_quorum_repository::repo::objects::patch::Span;
 use git_quorum_repository::wording::with_commas;
@@ -16,10 +17,11 @@ use super::merges::commits::{AcceptedRange, GapView, view_gaps};
 use crate::changes::reviewing::change_view::{Extent, ReviewMaterial};
 use crate::changes::reviewing::move_view::move_view;
 use crate::changes::reviewing::overruling::check_may_override;
+use crate::hints;
 use crate::session::Session;
 use crate::session::ref_choice::choose_ref;
 use crate::session::writer::Writer;
-use crate::{Answer, Bounded, Code, Error, NextStep, Note, Result, SHOWN, WriteOptions};
+use crate::{Answer, Bounded, Code, Error, Note, Result, SHOWN, WriteOptions};
 
 /// How many acknowledgements share an entry. Each one repeats the reason, which can be long.
 const PER_ENTRY: usize = 8;
@@ -112,7 +114,7 @@ pub fn preview(
             arguments(&request.scope, &view.ranges),
             shell_word(view.name.short())
         );
-        Answer::no(Code::NotConfirmed, view).next(NextStep::words(next))
+        Answer::no(Code::NotConfirmed, view).next(Hint::words(next))
     };
     Ok(answer.notes(session.notes).notes(note))
 }
@@ -148,12 +150,12 @@ pub fn acknowledge(
     Ok(Answer::yes(view).next(next).notes(notes).notes(note))
 }
 
-fn after_signing(view: &Acknowledged) -> Option<NextStep> {
+fn after_signing(view: &Acknowledged) -> Option<Hint> {
     if view.still_open == 0 && !view.still_rewritten {
         return None;
     }
     let advice = "the branch does not pass yet; to see why: git quorum audit";
-    Some(NextStep::words(advice))
+    Some(Hint::words(advice))
 }
 
 /// Returns the arguments that sign exactly what was shown, whatever reaches the branch meanwhile.
@@ -240,7 +242,7 @@ fn choose_period(session: &Session, asked: Option<&str>) -> Result<Period> {
         let message = "Only a branch in pull-request mode has gaps, standing rules and starting \
                        points. In direct mode, a decision ratifies or undoes a move, and \
                        `git quorum acknowledge --all` shows one before the first decision.";
-        Error::new(Code::NotFound, message).next(NextStep::Verify)
+        Error::new(Code::NotFound, message).hint(hints::verify())
     })
 }
 

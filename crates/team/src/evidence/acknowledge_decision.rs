@@ -14,10 +14,11 @@ use super::unexplained::MoveContent;
 use super::values::audited_values;
 use crate::changes::reviewing::change_view::{Extent, PatchView, ReviewMaterial};
 use crate::changes::reviewing::move_view::move_view;
+use crate::hints;
 use crate::session::Session;
 use crate::session::ref_choice::choose_ref;
 use crate::session::writer::Writer;
-use crate::{Code, Error, NextStep, Result};
+use crate::{Code, Error, Result};
 
 /// The fewest digits of an id.
 const ID_DIGITS: usize = 4;
@@ -149,7 +150,7 @@ pub(super) fn sign(writer: &mut Writer, doubt: &Doubt, reason: &str) -> Result<(
              {error}. Nothing was signed.",
             doubt.decision.short()
         );
-        return Err(Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch));
+        return Err(Error::new(Code::Incomplete, message).hint(hints::sync_and_fetch()));
     }
     let notice = AcceptedDecision {
         decision: doubt.decision,

@@ -18,10 +18,11 @@ use super::unapproved_move::{ABSENT, AcknowledgeMove, AcknowledgedMove};
 use super::unexplained::MoveContent;
 use crate::changes::reviewing::change_view::Extent;
 use crate::changes::reviewing::move_view::move_view;
+use crate::hints;
 use crate::session::Session;
 use crate::session::ref_choice::choose_ref;
 use crate::session::writer::Writer;
-use crate::{Answer, Code, Error, NextStep, Note, Result, WriteOptions};
+use crate::{Answer, Code, Error, Note, Result, WriteOptions};
 
 /// Returns whether `acknowledge` is about a ref in direct mode, and not about a forge's gaps.
 pub fn is_direct(session: &Session, request: &AcknowledgeMove) -> Result<bool> {
@@ -63,7 +64,7 @@ pub fn preview(
         "if you accept that, sign it with your reason: {}",
         view.command()
     );
-    let answer = Answer::no(Code::NotConfirmed, view).next(NextStep::words(next));
+    let answer = Answer::no(Code::NotConfirmed, view).next(Hint::words(next));
     Ok(answer.notes(session.notes))
 }
 
@@ -100,7 +101,7 @@ pub fn acknowledge(
     };
     let mut next = None;
     if !view.is_accepted {
-        next = Some(NextStep::words(format!(
+        next = Some(Hint::words(format!(
             "ask further members to run: {}",
             view.command()
         )));
@@ -206,7 +207,7 @@ fn with_move<T>(
             let message = "No ref was moved before its first decision, and no decision differs \
                            from its commits, so there is nothing to acknowledge. A decision ratifies \
                            or undoes any later move.";
-            return Err(Error::new(Code::NotFound, message).next(NextStep::Verify));
+            return Err(Error::new(Code::NotFound, message).hint(hints::verify()));
         }
         several => {
             let names = with_commas(several.iter().take(10).map(|it| it.name.short()));

@@ -12,6 +12,7 @@ use git_quorum_audit::{Location, RefAudit, Strictness};
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::{PAYLOAD_TYPE, Subject};
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{Repo, public_address};
 use git_quorum_repository::signer::AuditorKey;
 use git_quorum_repository::time::rfc3339;
@@ -33,10 +34,11 @@ use super::wording::labels::label;
 use crate::answer::Answer;
 use crate::error::{Error, Result};
 use crate::file::{json_line, write_new};
+use crate::hints;
 use crate::session::published::Refresh;
 use crate::session::ref_choice::choose_ref;
 use crate::session::{Session, usual_remote};
-use crate::{Code, Context, NextStep, Note};
+use crate::{Code, Context, Note};
 
 /// A request to attest the source level of a ref.
 #[derive(Debug, Clone)]
@@ -238,7 +240,10 @@ fn refuse_member(session: &Session, key: &AuditorKey, path: &Path) -> Result<()>
         path.display(),
         member.name
     );
-    Err(Error::new(Code::Key, message).next(NextStep::MakeAuditorKey))
+    Err(Error::new(Code::Key, message).hint(Hint::after(
+        "make a key for the auditor",
+        "git quorum keygen auditor",
+    )))
 }
 
 /// Verifies a ref as `verify --backed` does.
@@ -271,7 +276,7 @@ fn verified(session: &Session, name: &RefName) -> Result<Examination> {
     if let Some((worst, _)) = examination.failures().next() {
         let summary = findings::summary(worst);
         let message = format!("{name} does not pass. {}: {summary}", label(worst));
-        return Err(Error::new(Code::VerificationFailed, message).next(NextStep::Verify));
+        return Err(Error::new(Code::VerificationFailed, message).hint(hints::verify()));
     }
     Ok(examination)
 }

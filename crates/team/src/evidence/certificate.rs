@@ -9,6 +9,8 @@ use git_quorum_audit::grounds::grounds;
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::required_approvers;
 use schemars::JsonSchema;
@@ -17,8 +19,9 @@ use serde::Serialize;
 use crate::answer::Answer;
 use crate::error::{Error, Result};
 use crate::file::{json_line, read_json, write_new};
+use crate::hints;
 use crate::session::Session;
-use crate::{Code, Context, NextStep, Note};
+use crate::{Code, Context, Note};
 
 /// What comes before an ed25519 key in the DER form that PEM files hold (RFC 8410).
 const KEY_HEADER: [u8; 12] = [
@@ -118,7 +121,7 @@ pub fn write_certificate(
     let (Some(decision), Some(decided)) = (tally.decision(proposal), tally.proposal(proposal))
     else {
         let message = format!("Proposal {} is not decided.", asked.short());
-        return Err(Error::new(Code::NotDecided, message).next(NextStep::Status(asked)));
+        return Err(Error::new(Code::NotDecided, message).hint(hints::status(asked)));
     };
     let missing = || Error::internal("The entries of a decision are not here.");
     let certificate = certify(tally, &decision).ok_or_else(missing)?;
@@ -220,9 +223,14 @@ pub fn check_any_certificate(request: &CheckCertificate) -> Result<Answer<Checke
     if pinned {
         return Ok(Answer::yes(view).notes(rule));
     }
-    let next = NextStep::CheckCertificate {
-        file: request.file.clone(),
-    };
+    let next = Hint::after(
+        "ask somebody you trust for the digest that `git quorum certificate ID --output FILE` \
+             prints, and run",
+        format!(
+            "git quorum check-certificate {} --charter DIGEST",
+            shell_path(&request.file)
+        ),
+    );
     Ok(Answer::no(Code::Unpinned, view).next(next).notes(rule))
 }
 
@@ -234,5 +242,5 @@ fn parse_digest(text: &str) -> Result<Digest> {
 }
 
 fn bad_proof(reason: String) -> Error {
-    Error::new(Code::BadProof, reason + ".").next(NextStep::DistrustFile)
+    Error::new(Code::BadProof, reason + ".").hint(hints::distrust_file())
 }

@@ -7,6 +7,8 @@ use git_quorum_audit::dsse::EnvelopeSignature;
 use git_quorum_audit::{Location, audit_ref};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
@@ -16,7 +18,7 @@ use crate::answer::Answer;
 use crate::error::Result;
 use crate::file::{json_line, write_new};
 use crate::session::Session;
-use crate::{Context, Identity, NextStep, WriteOptions};
+use crate::{Context, Identity, WriteOptions};
 
 /// A checkpoint that was written.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -72,7 +74,10 @@ pub fn write_checkpoint(
         refs: checkpoint.refs.len(),
         signed_by: member,
     };
-    let next = NextStep::CompareWith(file.to_owned());
+    let next = Hint::after(
+        "at any later time, in any clone",
+        format!("git quorum compare {}", shell_path(file)),
+    );
     Ok(Answer::yes(view).next(next).notes(session.notes))
 }
 

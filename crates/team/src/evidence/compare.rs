@@ -11,6 +11,8 @@ use git_quorum_audit::{LaneComparison, Location, Relation, audit_ref, compare_la
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::BrokenSlot;
 use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::reader::read_text;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::{LoadError, read_other_copy};
@@ -21,9 +23,10 @@ use super::fault_view::{FaultView, first_faults};
 use super::json::verify::LaneProblemView;
 use crate::answer::Answer;
 use crate::error::{Error, Result, path_setting};
+use crate::hints;
 use crate::list::Bounded;
 use crate::session::{Session, check_whole, usual_remote};
-use crate::{Code, Context, NextStep};
+use crate::{Code, Context};
 
 /// Which copy to compare with.
 #[derive(Debug, Clone)]
@@ -158,15 +161,15 @@ fn compare_repository(
     };
     let is_usual = usual_remote(&session.repo)?.as_ref() == Some(&address);
     let answer = if view.is_contradiction() {
-        Answer::no(Code::SplitView, view).next(NextStep::FetchFrom(address))
+        Answer::no(Code::SplitView, view).next(fetch_from(&address))
     } else if !view.damaged.is_empty() {
-        Answer::no(Code::Faults, view).next(NextStep::AskOperator)
+        Answer::no(Code::Faults, view).next(hints::ask_operator())
     } else if !view.lacks_entries() {
         Answer::yes(view)
     } else if is_usual {
-        Answer::yes(view).next(NextStep::Sync)
+        Answer::yes(view).next(hints::sync())
     } else {
-        Answer::yes(view).next(NextStep::FetchFrom(address))
+        Answer::yes(view).next(fetch_from(&address))
     };
     Ok(answer.notes(session.notes))
 }
@@ -194,9 +197,9 @@ fn compare_checkpoint(
         ..Comparison::new(&session, request, lanes)
     };
     let answer = if view.is_contradiction() {
-        Answer::no(Code::SplitView, view).next(NextStep::AskOperator)
+        Answer::no(Code::SplitView, view).next(hints::ask_operator())
     } else if view.lacks_entries() {
-        Answer::yes(view).next(NextStep::Sync)
+        Answer::yes(view).next(hints::sync())
     } else {
         Answer::yes(view)
     };
@@ -208,9 +211,9 @@ fn checkpoint_error(error: CheckpointError) -> Error {
     match error {
         CheckpointError::OtherLedger(_) => Error::new(Code::OtherLedger, message),
         // The charter that lists the key can be newer than this clone.
-        CheckpointError::UnknownKey(_) => Error::new(Code::BadProof, message).next(NextStep::Sync),
+        CheckpointError::UnknownKey(_) => Error::new(Code::BadProof, message).hint(hints::sync()),
         CheckpointError::Form(_) | CheckpointError::BadSignature(_) => {
-            Error::new(Code::BadProof, message).next(NextStep::DistrustFile)
+            Error::new(Code::BadProof, message).hint(hints::distrust_file())
         }
     }
 }
@@ -227,10 +230,17 @@ fn read_envelope(path: &Path) -> Result<Option<Envelope>> {
             Ok(envelope) => Ok(Some(envelope)),
             Err(error) => {
                 let message = format!("{} is not a checkpoint: {error}.", path.display());
-                Err(Error::new(Code::BadProof, message).next(NextStep::DistrustFile))
+                Err(Error::new(Code::BadProof, message).hint(hints::distrust_file()))
             }
         },
         Err(error) if error.is_io() => Err(Error::input(error, Code::Io)),
         Err(_) => Ok(None),
     }
+}
+
+fn fetch_from(remote: &str) -> Hint {
+    Hint::after(
+        "to get the entries of that copy",
+        format!("git quorum faults --remote {}", shell_word(remote)),
+    )
 }

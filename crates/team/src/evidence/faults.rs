@@ -6,6 +6,7 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{BrokenSlot, own_tips};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::LedgerRefs;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::{LaneEvent, lane_regressions};
 use schemars::JsonSchema;
@@ -14,11 +15,12 @@ use serde::Serialize;
 use super::fault_view::{FaultView, convicted, first_faults};
 use crate::answer::Answer;
 use crate::error::Result;
+use crate::hints;
 use crate::input::known_author;
 use crate::list::Bounded;
 use crate::note::describe_lane_event;
 use crate::session::Session;
-use crate::{Code, Context, NextStep};
+use crate::{Code, Context};
 
 /// Which faults to list.
 #[derive(Debug, Clone)]
@@ -148,8 +150,11 @@ pub fn faults(repo: Repo, context: &Context, request: &Faults) -> Result<Answer<
     let needs_explanation = observed.iter().any(|seen| seen.what.needs_explanation());
     let is_clean = broken.is_empty() && faults.is_empty() && !needs_explanation;
     let next = match faults.first() {
-        Some(fault) => NextStep::Prove(fault.id),
-        None => NextStep::AskOperator,
+        Some(fault) => Hint::after(
+            "to make a proof for others",
+            format!("git quorum faults --prove {} -o FILE", fault.id.short()),
+        ),
+        None => hints::ask_operator(),
     };
     let view = FaultsView {
         ledger: session.ledger(),

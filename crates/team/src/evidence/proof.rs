@@ -7,6 +7,8 @@ use git_quorum_audit::proof::{Proof, ProofError, check_within, prove};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Fault;
 use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -15,9 +17,10 @@ use super::fault_view::{FaultView, convicted};
 use crate::answer::Answer;
 use crate::error::{Error, Result};
 use crate::file::{read_proof, write_new};
+use crate::hints;
 use crate::list::Bounded;
 use crate::session::{Session, find_id};
-use crate::{Code, Context, NextStep};
+use crate::{Code, Context};
 
 /// A proof to write.
 #[derive(Debug, Clone)]
@@ -76,7 +79,7 @@ pub fn write_proof(repo: Repo, context: &Context, request: &Prove) -> Result<Ans
     let faults = tally.faults();
     let ids = faults.iter().map(|fault| fault.id);
     let id =
-        find_id(&request.fault, "fault", ids).map_err(|error| error.next(NextStep::ListFaults))?;
+        find_id(&request.fault, "fault", ids).map_err(|error| error.hint(hints::list_faults()))?;
     let fault = faults
         .iter()
         .find(|fault| fault.id == id)
@@ -91,10 +94,11 @@ pub fn write_proof(repo: Repo, context: &Context, request: &Prove) -> Result<Ans
         ledger: session.ledger(),
         fault: FaultView::new(fault),
     };
-    let next = NextStep::CheckProof {
-        file: file.clone(),
-        ledger: Some(view.ledger),
-    };
+    let next = Hint::command(format!(
+        "git quorum check-proof {} --ledger {}",
+        shell_path(file),
+        view.ledger
+    ));
     Ok(Answer::yes(view).next(next).notes(session.notes))
 }
 
@@ -112,7 +116,9 @@ pub fn check_proof(request: &CheckProof) -> Result<Answer<CheckedProof>> {
         && asked != ledger
     {
         let message = format!("The proof is about ledger {ledger}, not {asked}.");
-        return Err(Error::new(Code::OtherLedger, message).next(NextStep::DistrustLedger));
+        return Err(Error::new(Code::OtherLedger, message).hint(Hint::words(
+            "it says nothing about members of your ledger, whatever their names are",
+        )));
     }
     let faults = proof
         .faults
@@ -128,10 +134,10 @@ pub fn check_proof(request: &CheckProof) -> Result<Answer<CheckedProof>> {
     if view.pinned {
         return Ok(Answer::yes(view));
     }
-    let next = NextStep::CheckProof {
-        file: file.clone(),
-        ledger: None,
-    };
+    let next = Hint::both(
+        "get the id from a member or a clone, then: git quorum check-proof FILE --ledger ID",
+        format!("git quorum check-proof {} --ledger ID", shell_path(file)),
+    );
     Ok(Answer::no(Code::Unpinned, view).next(next))
 }
 
@@ -158,15 +164,20 @@ fn proof_error(error: ProofError, file: &Path, asked: Option<EntryId>) -> Error 
         ProofError::Repo(error) => error.into(),
         ProofError::UpgradeNeeded(_) => Error::new(Code::UpgradeNeeded, message),
         ProofError::Nothing => {
-            Error::new(Code::NothingProved, message).next(NextStep::DistrustFile)
+            Error::new(Code::NothingProved, message).hint(hints::distrust_file())
         }
         ProofError::TooMuchMemory(_) => {
-            let file = file.to_owned();
-            Error::new(Code::TooLarge, message).next(match asked {
-                Some(ledger) => NextStep::AllowMoreMemoryFor { file, ledger },
-                None => NextStep::AllowMoreMemory { file },
-            })
+            let ledger = asked.map_or(String::new(), |it| format!(" --ledger {it}"));
+            Error::new(Code::TooLarge, message).hint(Hint::after(
+                "few ledgers have forks like that; to check it all the same",
+                format!(
+                    "git quorum check-proof {}{ledger} --memory BYTES",
+                    shell_path(file)
+                ),
+            ))
         }
-        _ => Error::new(Code::BadProof, message).next(NextStep::AskForProof),
+        _ => Error::new(Code::BadProof, message).hint(Hint::words(
+            "ask for the file again, as `git quorum faults --prove ID -o FILE` writes it",
+        )),
     }
 }

@@ -7,15 +7,17 @@
 use git_quorum_audit::sample::is_drawn;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::Code;
 use crate::answer::Answer;
 use crate::changes::forge::clearance::last_merges;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::list::{Bounded, SHOWN};
 use crate::session::Session;
-use crate::{Code, NextStep};
 
 /// The setting with the percentage of decided changes that are drawn.
 pub(crate) const PERCENT_KEY: &str = "quorum.spotChecks";
@@ -55,7 +57,7 @@ pub fn spot_checks(session: &Session) -> Result<Answer<SpotChecks>> {
         Some(member) => session.due_spot_checks(&member)?,
         None => Vec::new(),
     };
-    let next = due.first().map(|due| NextStep::ReadPatch(due.change_id));
+    let next = due.first().map(|due| hints::read_patch(due.change_id));
     let view = SpotChecks {
         percent: session.spot_check_percent()?,
         due: Bounded::first(due, SHOWN),
@@ -117,5 +119,5 @@ impl Session {
 }
 
 fn bad_setting(message: String) -> Error {
-    Error::new(Code::BadConfig, message).next(NextStep::SetSpotChecks)
+    Error::new(Code::BadConfig, message).hint(Hint::after("set both", "git quorum spot-checks 10"))
 }

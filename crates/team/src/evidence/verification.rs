@@ -8,8 +8,11 @@ use git_quorum_audit::{Backing, Location, Strictness, Verification, Violation};
 use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::landing::furthest;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::LaneProblem;
+use git_quorum_repository::wording::with_commas;
 
 use super::audited_decision::AuditedDecision;
 use super::derivation::{Detail, Material, derive};
@@ -24,10 +27,11 @@ use super::values::{audited_values, back_by_earlier_decisions, ref_of_remote, re
 use super::violation::{ViolationKind, last_decided, note_on_published_copy, verify_with_progress};
 use super::wording::doubts;
 use super::wording::incidents::way_out;
+use crate::hints;
 use crate::session::published::Refresh;
 use crate::session::ref_choice::choose_ref;
 use crate::session::{Session, pinned_ledger};
-use crate::{Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN};
+use crate::{Answer, Bounded, Code, Context, Error, Note, Result, SHOWN};
 
 /// What helps if only evidence is missing.
 const FIND_EVIDENCE: &str = "missing evidence is no proof of misconduct; ask a member to sync, or \
@@ -180,7 +184,7 @@ fn outcome(
     found: &Verification,
     policy: Strictness,
     request: &Verify,
-) -> Result<(Option<Code>, Option<NextStep>)> {
+) -> Result<(Option<Code>, Option<Hint>)> {
     let findings = &examination.findings;
     let branch = examination.failing_branch();
     if examination.fails() {
@@ -191,12 +195,12 @@ fn outcome(
             Code::VerificationFailed
         };
         let next = match branch {
-            _ if examination.has(FindingKind::InsideChange) => NextStep::words(
+            _ if examination.has(FindingKind::InsideChange) => Hint::words(
                 "verify and release the commit at which that decision ends, or a later one",
             ),
             Some(branch) if found.violations.is_empty() => branch.next_after_verification(),
             _ => match first_way_out(examination) {
-                Some(way_out) => NextStep::words(way_out),
+                Some(way_out) => Hint::words(way_out),
                 None => next_after(session, found),
             },
         };
@@ -205,12 +209,12 @@ fn outcome(
     if !session.pinned {
         return Ok((
             Some(Code::Unpinned),
-            Some(NextStep::VerifyGenesis(session.ledger())),
+            Some(hints::verify_genesis(session.ledger())),
         ));
     }
     if request.is_strict && findings.iter().any(|it| it.fails_strictly()) {
         let next = "examine the findings with `git quorum audit`; to leave settled ones behind, add --from DATE";
-        return Ok((Some(Code::VerificationFailed), Some(NextStep::words(next))));
+        return Ok((Some(Code::VerificationFailed), Some(Hint::words(next))));
     }
     let next = old_branch(found, policy).map(|(name, value)| follow(session, &name, value));
     Ok((None, next.transpose()?))
@@ -275,7 +279,7 @@ fn verify_forge_branches(session: &Session, request: &Verify) -> Result<Vec<Bran
         let found = match remote {
             Some(remote) => session.value_at_remote(&remote, &name)?.ok_or_else(|| {
                 let message = format!("This clone has not fetched {name} from {remote}.");
-                Error::new(Code::NotFetched, message).next(NextStep::SyncAndFetch)
+                Error::new(Code::NotFetched, message).hint(hints::sync_and_fetch())
             })?,
             None => session.forge_value(&name)?,
         };
@@ -318,28 +322,34 @@ fn old_branch(found: &Verification, policy: Strictness) -> Option<(RefName, Opti
 }
 
 /// What to do about the violations.
-fn next_after(session: &Session, found: &Verification) -> NextStep {
+fn next_after(session: &Session, found: &Verification) -> Hint {
     let mut violations = found.violations.iter();
     if violations.all(|it| matches!(it, Violation::DecisionUnreadable { .. })) {
-        return NextStep::words(FIND_EVIDENCE);
+        return Hint::words(FIND_EVIDENCE);
     }
     let may_be_old = found.refs.iter().any(|audit| {
         matches!(audit.place, Location::Tracking(_)) && audit.backing == Backing::NotBacked
     });
     if may_be_old {
-        return NextStep::FetchAndVerify;
+        return Hint::both(
+            "the decision may have come since: fetch, run `git quorum sync`, and verify again",
+            "git fetch; git quorum sync; git quorum verify",
+        );
     }
     if let Some(audit) = found.refs.iter().find(|it| it.set_back_from.is_some()) {
         // No decision starts at a value from before a ratified move.
         let progress = session.loaded.tally.ref_progress(&audit.name, audit.value);
         return match progress.and_then(|it| furthest(&it.moves, audit.value)) {
-            Some(_) => NextStep::Land(None),
-            None => NextStep::FindWhoMovedIt,
+            Some(_) => hints::land(None),
+            None => hints::find_who_moved_it(),
         };
     }
     let convicted = crate::evidence::fault_view::convicted(&found.faults);
     if !convicted.is_empty() {
-        return NextStep::Convicted(convicted.into_iter().collect());
+        return Hint::both(
+            format!("convicted by their own votes: {}", with_commas(&convicted)),
+            "git quorum faults",
+        );
     }
     let Some(Violation::NotBacked {
         name,
@@ -348,7 +358,7 @@ fn next_after(session: &Session, found: &Verification) -> NextStep {
         ..
     }) = found.violations.first()
     else {
-        return NextStep::FindWhoMovedIt;
+        return hints::find_who_moved_it();
     };
     let elsewhere = found
         .refs
@@ -356,33 +366,57 @@ fn next_after(session: &Session, found: &Verification) -> NextStep {
         .find(|audit| audit.name == *name && audit.place != Location::Here);
     let is_here = *place == Location::Here;
     match (backing, elsewhere) {
-        (Backing::NothingDecided, _) => NextStep::Sync,
-        (Backing::NothingLanded, _) => NextStep::Land(None),
+        (Backing::NothingDecided, _) => hints::sync(),
+        (Backing::NothingLanded, _) => hints::land(None),
         // No gate guards a branch of a clone, so the commits on it are work of this clone.
-        (Backing::NotBacked, Some(_)) if is_here => NextStep::ProposeOwnWork(name.clone()),
+        (Backing::NotBacked, Some(_)) if is_here => propose_own_work(&name),
         // Members give the ref of the remote its decided value again, unless a deletion was decided.
         (Backing::NotBacked, _) if !is_here => match last_decided(session, name) {
-            Some(to) => NextStep::ProposeDecidedValue {
-                name: name.clone(),
-                to,
-            },
-            None => NextStep::FindWhoMovedIt,
+            Some(to) => propose_decided_value(&name, to),
+            None => hints::find_who_moved_it(),
         },
-        _ => NextStep::FindWhoMovedIt,
+        _ => hints::find_who_moved_it(),
     }
 }
 
 /// How a branch of this clone gets the value that the remote shows.
-fn follow(session: &Session, name: &RefName, value: Option<Oid>) -> Result<NextStep> {
+fn follow(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Hint> {
     let is_checked_out = session.repo.head()?.as_deref() == Some(name.as_str());
     Ok(match value {
         Some(to) if !is_checked_out => match session.repo.checked_out()?.remove(name.as_str()) {
-            Some(worktree) => NextStep::FastForwardIn(worktree, Some(to)),
-            None => NextStep::MoveBranch {
-                branch: name.clone(),
-                to,
-            },
+            Some(worktree) => hints::fast_forward_in(&worktree, Some(to)),
+            None => move_branch(&name, to),
         },
-        to => NextStep::FastForward(to),
+        to => hints::fast_forward(to),
     })
+}
+
+fn move_branch(branch: &RefName, to: Oid) -> Hint {
+    let refspec = format!("{to}:{}", shell_word(branch.as_str()));
+    if branch.as_str().starts_with("refs/tags/") {
+        let words = "your local tag is not the approved one; replace it";
+        return Hint::both(words, format!("git fetch . +{refspec}"));
+    }
+    // Git takes only whole ids here. It refuses a value that is no descendant.
+    Hint::command(format!("git fetch . {refspec}"))
+}
+
+fn propose_decided_value(name: &RefName, to: Oid) -> Hint {
+    Hint::destructive(
+        "find out who moved the ref past the gate; to give it the decided value again",
+        "DROPS the other commits",
+        format!(
+            "git quorum propose {} --onto {} --rewrite -m TITLE",
+            to.short(),
+            shell_word(name.as_str())
+        ),
+    )
+}
+
+fn propose_own_work(branch: &RefName) -> Hint {
+    let branch = shell_word(branch.as_str());
+    Hint::both(
+        "this clone's branch holds commits that are not decided yet; propose them",
+        format!("git quorum propose {branch} --onto {branch} -m TITLE"),
+    )
 }

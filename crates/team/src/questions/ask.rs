@@ -4,9 +4,11 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{Slot, State, Subject};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{AnswerProposal, Ask, Statement};
+use git_quorum_repository::hint::Hint;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::Code;
 use crate::answer::Answer;
 use crate::changes::proposing::draft::approve;
 use crate::changes::proposing::propose::Proposed;
@@ -15,10 +17,10 @@ use crate::changes::reviewing::response::ProposalAnswer;
 use crate::changes::state::status::{is_pending, open_changes};
 use crate::design::is_topic;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::Session;
 use crate::session::writer::Writer;
 use crate::withdrawn_question::WITHDRAWN;
-use crate::{Code, NextStep};
 
 /// A question that was asked.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -133,16 +135,16 @@ pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
         questions.any(|(other, asked)| other != id && asked.slug == view.slug && !is_topic(asked));
     // One answer settles all questions with one name, so the asker should read the others first.
     let next = if has_twin {
-        NextStep::ListQuestions
+        hints::list_questions()
     } else if is_for_owner(writer)? {
-        NextStep::words(format!(
+        Hint::words(format!(
             "this question waits for the owner. To settle it yourself, run `git quorum withdraw {}`, \
              and then: git quorum decide {} CHOICE",
             id.short(),
             view.slug
         ))
     } else {
-        NextStep::Answer(id)
+        hints::answer(id)
     };
     Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
 }
@@ -183,7 +185,7 @@ pub fn withdraw_question(
         && asker != writer.member()
     {
         let message = format!("Question {short} is by {asker}, so only {asker} can withdraw it.");
-        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::ListQuestions));
+        return Err(Error::new(Code::WouldNotCount, message).hint(hints::list_questions()));
     }
     if session
         .loaded
@@ -194,14 +196,14 @@ pub fn withdraw_question(
         let message = "This is a topic. Only a design decision that is pending or in force can \
                        be withdrawn.";
         let next = match session.answer_under_way(question) {
-            Some(pending) => NextStep::Withdraw(pending),
-            None => NextStep::words("see what holds: git quorum decide"),
+            Some(pending) => hints::withdraw(pending),
+            None => Hint::words("see what holds: git quorum decide"),
         };
-        return Err(Error::new(Code::WouldNotCount, message).next(next));
+        return Err(Error::new(Code::WouldNotCount, message).hint(next));
     }
     if session.has_answer(question) {
         let message = format!("Question {short} has a decided answer.");
-        return Err(Error::new(Code::AlreadyDecided, message).next(NextStep::ListQuestions));
+        return Err(Error::new(Code::AlreadyDecided, message).hint(hints::list_questions()));
     }
     let id = match session.question_withdrawal(question) {
         Some(id) => id,
@@ -240,15 +242,15 @@ pub fn propose_answer(writer: &mut Writer, request: &ProposeAnswer) -> Result<An
 }
 
 /// Returns who approves an answer that a panel's programs do not judge. `None` in a team.
-fn step_in_panel(writer: &Writer, id: EntryId) -> Result<Option<NextStep>> {
+fn step_in_panel(writer: &Writer, id: EntryId) -> Result<Option<Hint>> {
     if is_for_owner(writer)? {
-        return Ok(Some(NextStep::AskOwner(id)));
+        return Ok(Some(hints::ask_owner(id)));
     }
     let session = writer.session();
     if !session.is_author_of_panel() || session.loaded.tally.state(id) != Some(State::Open) {
         return Ok(None);
     }
-    Ok(Some(NextStep::words(format!(
+    Ok(Some(Hint::words(format!(
         "reviewer programs judge no answer, so approve it yourself: git quorum approve {} --as {} \
          --override -m WHY",
         id.short(),
@@ -266,7 +268,7 @@ fn next_answer(session: &Session, request: &ProposeAnswer) -> Result<(Slot, Answ
     };
     if !chain.rivals.is_empty() {
         let message = "The question has two decided answers, so nothing can follow.";
-        return Err(Error::new(Code::AgreementBroken, message).next(NextStep::Verify));
+        return Err(Error::new(Code::AgreementBroken, message).hint(hints::verify()));
     }
     let proposal = AnswerProposal {
         base: chain.next.base,

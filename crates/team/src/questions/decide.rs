@@ -18,7 +18,8 @@ use crate::changes::proposing::parallel_work::ParallelWork;
 use crate::design::{
     Design, DesignDecision, DesignState, DesignText, REPEAL, is_topic, reserving_question, topic,
 };
-use crate::{Answer, Bounded, Code, Error, NextStep, Result, Session, Writer};
+use crate::hints;
+use crate::{Answer, Bounded, Code, Error, Result, Session, Writer};
 
 /// How many design decisions of one member may be pending.
 const MOST_PENDING: usize = 10;
@@ -259,7 +260,7 @@ fn check_may_replace(
             "{author} has a pending design decision on {name}, so nothing was recorded. You can \
              replace it once it is in force."
         );
-        return Err(Error::new(Code::NotDecided, message).next(NextStep::Show(old.id())));
+        return Err(Error::new(Code::NotDecided, message).hint(hints::show(old.id())));
     }
     if request.details.trim().is_empty() {
         let message = format!(
@@ -395,7 +396,7 @@ fn not_recorded(
     } else {
         "follow what is decided; if your choice is still needed and fits, run the same command again"
     };
-    let answer = Answer::no(Code::RefMoved, view).next(NextStep::words(next));
+    let answer = Answer::no(Code::RefMoved, view).next(Hint::words(next));
     Ok(answer.notes(session.daily_notes(None)))
 }
 
@@ -416,9 +417,9 @@ fn recorded(
     let next = if session.is_author_of_panel() {
         let words =
             "build on it now, and propose shared code first; a later command reports a rejection";
-        (decision.state == DesignState::Pending).then(|| NextStep::words(words))
+        (decision.state == DesignState::Pending).then(|| Hint::words(words))
     } else {
-        session.next_step(&session.view(id)?, Some(writer.member()))
+        session.next_hint(&session.view(id)?, Some(writer.member()))
     };
     let view = DesignRecorded {
         decision: Some(session.design_view(&decision)),

@@ -9,17 +9,18 @@ use serde::Serialize;
 
 use crate::answer::Answer;
 pub use crate::changes::reviewing::cited_answers::CitedAnswer;
+use crate::hints;
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::time::rfc3339;
 use git_quorum_repository::wording::with_commas;
 
+use crate::Code;
 use crate::changes::state::status::is_pending;
 use crate::design::is_topic;
 use crate::error::{Error, Result};
 use crate::list::Bounded;
 use crate::session::{Session, find_id};
-use crate::{Code, NextStep};
 
 /// Questions of the ledger.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -105,8 +106,8 @@ pub fn questions(
     let shown: Vec<_> = views.collect::<Result<_>>()?;
     let next = match (typed, shown.as_slice()) {
         (Some(_), [one]) if session.is_open_question(one.id) => Some(match one.proposed.first() {
-            Some(proposal) => NextStep::Review(*proposal),
-            None => NextStep::Answer(one.id),
+            Some(proposal) => hints::show(*proposal),
+            None => hints::answer(one.id),
         }),
         _ => None,
     };
@@ -134,7 +135,7 @@ impl Session {
                     let message = format!("No question here is called {typed:?}.");
                     match error.code {
                         Code::Ambiguous => error,
-                        _ => Error::new(Code::NotFound, message).next(NextStep::ListQuestions),
+                        _ => Error::new(Code::NotFound, message).hint(hints::list_questions()),
                     }
                 })
             }

@@ -11,7 +11,7 @@ use crate::changes::reviewing::response::ProposalAnswer;
 use crate::changes::reviewing::review::withdraw;
 use crate::changes::state::former_members::{give_up_once, is_inherited};
 use crate::design::{Design, DesignState, REPEAL, is_repeal};
-use crate::{Answer, Code, Error, NextStep, Result, Session, Writer};
+use crate::{Answer, Code, Error, Result, Session, Writer};
 
 /// Withdraws a proposal. With a reason, a design decision in force gets a repeal instead, because
 /// a withdrawal would come too late.
@@ -95,7 +95,7 @@ fn repeal(writer: &mut Writer, topic: MemberName, reason: &str) -> Result<Answer
     ProposalAnswer::with_step(writer, id, |repeal| {
         let session = writer.session();
         if !session.is_author_of_panel() || repeal.is_done() {
-            return session.next_step(repeal, Some(writer.member()));
+            return session.next_hint(repeal, Some(writer.member()));
         }
         let next = if is_owner {
             format!(
@@ -106,7 +106,7 @@ fn repeal(writer: &mut Writer, topic: MemberName, reason: &str) -> Result<Answer
         } else {
             "go on without waiting; the design decision ends when reviewers approve this".to_owned()
         };
-        Some(NextStep::words(next))
+        Some(Hint::words(next))
     })
 }
 

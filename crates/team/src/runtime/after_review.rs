@@ -2,20 +2,22 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::ledger::EntryIndex;
+use git_quorum_repository::hint::Hint;
 
 use super::inbox::identify;
 use super::inbox_memory::InboxMemory;
 use crate::approver::only_proposes;
 use crate::changes::state::next::{Task, TaskKind};
+use crate::hints;
 use crate::session::Session;
 use crate::session::watch_mark::{Mark, is_watching};
-use crate::{NextStep, Result, SeenTasks};
+use crate::{Result, SeenTasks};
 
 /// What a reviewer does next.
 pub enum AfterReview {
     Task(Box<Task>),
     /// Nothing is due, so she waits for new tasks.
-    Wait(NextStep),
+    Wait(Hint),
 }
 
 /// Returns the first task that the member has to work on, or else the command that waits for one.
@@ -57,7 +59,9 @@ pub fn after_review(session: &Session, member: &MemberName) -> Result<Option<Aft
         }
     }
     let token = (seen != SeenTasks::default()).then(|| seen.to_string());
-    Ok(Some(AfterReview::Wait(NextStep::AwaitTasks(token))))
+    Ok(Some(AfterReview::Wait(hints::await_tasks(
+        token.as_deref(),
+    ))))
 }
 
 /// Returns whether a member has commented in place of a review, and the author has not replied.

@@ -19,6 +19,7 @@ use git_quorum_repository::repo::Repo;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::waiting::following_new_key;
 use crate::answer::Answer;
+use crate::change_step::ChangeStep;
 use crate::changes::forge::request::Requests;
 use crate::changes::reviewing::feedback::Feedback;
 use crate::changes::state::next::{Agenda, Task, TaskKind};
@@ -27,8 +28,9 @@ use crate::changes::state::pending::{Knowledge, Waits};
 use crate::changes::state::proposal::{ProposalState, ProposalView};
 use crate::changes::state::stacks::waits_for_lower;
 use crate::error::Result;
+use crate::hints;
 use crate::session::Session;
-use crate::{Bounded, Context, Identity, NextStep, SeenTasks, WriteOptions};
+use crate::{Bounded, Context, Identity, SeenTasks, WriteOptions};
 
 /// The longest pause between two polls of the remote.
 const INTERVAL: Duration = Duration::from_secs(4);
@@ -277,7 +279,7 @@ fn new_tasks(
         outage: step.outage.clone(),
         not_landed: step.not_landed.clone(),
     };
-    let next = NextStep::AwaitTasks(Some(state.seen.clone()));
+    let next = hints::await_tasks(Some(&state.seen));
     let agenda = Agenda { tasks, ..all };
     Ok(Answer::yes(Inbox { agenda, state })
         .next(next)
@@ -289,6 +291,7 @@ fn new_tasks(
 /// renewals. Returns `None` for a task that needs no judgement.
 ///
 /// The member's own last word is part of it. So a task that was done and is due again is new.
+/// It covers only ids and kinds, so that new wording does not make an old task new.
 pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> Option<Digest> {
     let tally = &session.loaded.tally;
     let matter = match task.kind {
@@ -299,10 +302,8 @@ pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> O
         },
         TaskKind::Check if task.comment.is_some() => format!("check again for {}", task.comment?),
         TaskKind::Check => {
-            let name = match &task.step {
-                NextStep::Check { name, .. } | NextStep::RunCheck { name, .. } => name,
-                NextStep::Do(command) => return Some(Digest::of(command.as_bytes())),
-                _ => return None,
+            let ChangeStep::Check { name, .. } = &task.step else {
+                return None;
             };
             let reports = tally
                 .versions(task.proposal)
@@ -314,11 +315,11 @@ pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> O
             let slot = tally.next_slot(&Subject::Question(task.proposal))?;
             format!("answer after {}", tally.rival_count(&slot))
         }
-        TaskKind::Revise => format!("revise for {}", task.reason),
+        TaskKind::Revise => format!("revise for {}", task.grounds.join(", ")),
         TaskKind::ProposeAgain
             if tally.proposal(task.proposal).is_none() || waits_for_lower(tally, task.proposal) =>
         {
-            format!("stacked, and {}", task.reason)
+            format!("stacked, and {}", task.grounds.join(", "))
         }
         TaskKind::ProposeAgain => "propose again".to_owned(),
         TaskKind::SpotCheck => "spot check".to_owned(),

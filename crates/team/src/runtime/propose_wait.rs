@@ -13,6 +13,7 @@ use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions, Outage, SHORTEST_DEADLINE};
 use super::wait::INTERVAL;
 use super::waiting::following_new_key;
+use crate::change_step::ChangeStep;
 use crate::changes::checks::retry::ask_for_retry;
 use crate::changes::checks::test_result::KnownEntries;
 use crate::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
@@ -26,7 +27,7 @@ use crate::changes::state::progress::{Progress, Stage};
 use crate::changes::state::status::{Blocker, open_changes};
 use crate::session::author::{Author, with_proposer};
 use crate::session::{Session, backend};
-use crate::{Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN, WriteOptions};
+use crate::{Answer, Bounded, Code, Context, Error, Note, Result, SHOWN, WriteOptions};
 
 /// How long the command waits by default. With its last sync it returns within 100 seconds, which
 /// is before the shell of an agent gives up on it.
@@ -124,7 +125,7 @@ pub fn propose_and_wait(
                 continue;
             }
             Err(error) if !is_checked_out => {
-                return Err(error.map_next(|step| away_from_head(step, head.as_ref())));
+                return Err(error.map_step(|step| away_from_head(step, head.as_ref())));
             }
             proposed => proposed?,
         };
@@ -177,7 +178,7 @@ pub fn propose_and_wait(
         notes.extend(tags_left(&session, view.id, head.as_ref())?);
     }
     let on_branch = match view.newer_commits {
-        Some(_) if has_landed => Some(NextStep::ProposeAndWait),
+        Some(_) if has_landed => Some(ChangeStep::ProposeAndWait),
         _ => step,
     };
     let next = match on_branch {
@@ -188,14 +189,16 @@ pub fn propose_and_wait(
         Some(code) => Answer::no(code, view),
         None => Answer::yes(view),
     };
-    Ok(answer.next(next).notes(notes))
+    Ok(answer.next(next.map(|it| it.hint())).notes(notes))
 }
 
 /// Replaces a step that would act on `HEAD`, after something else was proposed.
-fn away_from_head(step: NextStep, proposed: Option<&Head>) -> NextStep {
+fn away_from_head(step: ChangeStep, proposed: Option<&Head>) -> ChangeStep {
     match (step, proposed) {
-        (NextStep::ProposeAndWait, _) => NextStep::words("run the same command again"),
-        (NextStep::FixAndPropose | NextStep::CatchUp { .. }, Some(head)) => head.switch_step(),
+        (ChangeStep::ProposeAndWait, _) => ChangeStep::words("run the same command again"),
+        (ChangeStep::FixAndPropose | ChangeStep::CatchUp { .. }, Some(head)) => {
+            ChangeStep::Other(head.switch_step())
+        }
         (step, _) => step,
     }
 }
@@ -260,7 +263,7 @@ fn propose(
 fn advise(session: &Session, head: &Head, request: &Propose, mut error: Error) -> Error {
     // That command would lack the change that she has named.
     if request.replaces.is_none() {
-        error = error.map_next(NextStep::on_own_branch);
+        error = error.map_step(ChangeStep::on_own_branch);
     }
     if error.code != Code::NothingToPropose {
         return error;
@@ -293,7 +296,7 @@ struct Followed {
     view: Awaited,
     notes: Vec<Note>,
     /// What the change needs next, whatever has happened to its branch meanwhile.
-    step: Option<NextStep>,
+    step: Option<ChangeStep>,
 }
 
 /// Ticks until a change is no longer pending, or until the time is over.

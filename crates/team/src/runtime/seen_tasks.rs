@@ -6,8 +6,9 @@ use std::str::FromStr;
 
 use git_quorum_core::id::Digest;
 
+use crate::Code;
 use crate::error::Error;
-use crate::{Code, NextStep};
+use crate::hints;
 
 /// How many hexadecimal digits stand for one task.
 const DIGITS: usize = 6;
@@ -54,7 +55,7 @@ impl FromStr for SeenTasks {
         let digits: Vec<_> = text.to_ascii_lowercase().chars().collect();
         if !digits.len().is_multiple_of(DIGITS) || !digits.iter().all(char::is_ascii_hexdigit) {
             let message = format!("{text:?} is not the token that an earlier output ended with.");
-            return Err(Error::new(Code::BadInput, message).next(NextStep::AwaitTasks(None)));
+            return Err(Error::new(Code::BadInput, message).hint(hints::await_tasks(None)));
         }
         Ok(Self(digits.chunks(DIGITS).map(String::from_iter).collect()))
     }

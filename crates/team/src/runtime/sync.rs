@@ -8,7 +8,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::old_logs::drop_old_logs;
+use crate::Code;
 use crate::answer::Answer;
+use crate::change_step::ChangeStep;
 use crate::changes::landing::renew::vote_and_renew;
 use crate::changes::proposing::stacking::propose_stacked;
 use crate::changes::state::dormant::Dormant;
@@ -19,7 +21,6 @@ use crate::changes::state::proposal::{ProposalState, ProposalView};
 use crate::error::Result;
 use crate::list::{Bounded, SHOWN};
 use crate::session::participant::Participant;
-use crate::{Code, NextStep};
 
 /// What a vote waits for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -124,7 +125,7 @@ pub fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced>> {
     let answer = if session.is_exchange_incomplete() {
         Answer::no(Code::ExchangeIncomplete, view).next(session.after_incomplete_exchange())
     } else {
-        Answer::yes(view).next(next)
+        Answer::yes(view).next(next.map(|it| it.hint()))
     };
     Ok(answer.notes(session.notes_after_sync(participant.member())))
 }
@@ -134,13 +135,13 @@ fn step_after_sync(
     participant: &Participant,
     view: &Synced,
     task: Option<&Task>,
-) -> Option<NextStep> {
+) -> Option<ChangeStep> {
     let open = &view.proposals.shown;
     let Some(first) = open.first() else {
         return task.map(|task| task.step.clone());
     };
     // This sync has done what it can, so another one helps only after some time.
-    let wait = NextStep::OthersSync(first.change_id);
+    let wait = ChangeStep::OthersSync(first.change_id);
     // A vote waits for others, but a proposal without enough reviews waits for those first.
     let is_under_vote = open.iter().any(|it| it.state == ProposalState::Approved);
     if is_under_vote && !view.waiting.is_empty() {
@@ -152,5 +153,5 @@ fn step_after_sync(
             .session()
             .next_step(first, participant.member())?,
     };
-    Some(if step == NextStep::Sync { wait } else { step })
+    Some(if step == ChangeStep::Sync { wait } else { step })
 }

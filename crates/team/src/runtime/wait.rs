@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,14 +14,16 @@ use super::member_loop::{CloneNode, LoopOptions, Outage};
 use super::sync::WaitingView;
 use super::waiting::following_new_key;
 use crate::answer::Answer;
+use crate::change_step::ChangeStep;
 use crate::changes::proposing::parallel_work::ParallelWork;
 use crate::changes::state::lost::LostProposal;
 use crate::changes::state::origins::Origins;
 use crate::changes::state::pending::{Knowledge, Waits};
 use crate::changes::state::proposal::ProposalView;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::Session;
-use crate::{Code, Context, NextStep, WriteOptions};
+use crate::{Code, Context, WriteOptions};
 
 /// The longest pause between two polls of the remote.
 pub(super) const INTERVAL: Duration = Duration::from_secs(2);
@@ -118,7 +121,7 @@ fn until_settled(
             }
             let (code, next) = match stop {
                 Some(next) => (Code::NotDecided, next),
-                None => (Code::Timeout, NextStep::OthersSync(view.id)),
+                None => (Code::Timeout, ChangeStep::OthersSync(view.id).hint()),
             };
             let answer = Answer::no(code, view).next(next);
             return Ok(ControlFlow::Break(
@@ -164,7 +167,7 @@ fn until_settled(
         let next = if proposal.is_elsewhere() && proposal.status.needs_person.is_none() {
             step_for_other_agent(session, proposal, goes_on)?
         } else {
-            stop.or_else(|| session.next_step(proposal, member))
+            stop.or_else(|| session.next_hint(proposal, member))
         };
         let notes = session.notes_on_setback(proposal)?;
         let answer = if proposal.is_done() {
@@ -174,7 +177,7 @@ fn until_settled(
                 .next(next)
                 .notes(waits.notes(session))
         } else {
-            let next = next.unwrap_or(NextStep::Show(proposal.change_id));
+            let next = next.unwrap_or(hints::show(proposal.change_id));
             if member == Some(&proposal.proposer) && proposal.status.waits_for_author() {
                 view.lost = Some(session.lost_proposal(proposal, true));
             }
@@ -191,7 +194,7 @@ fn step_for_other_agent(
     session: &Session,
     change: &ProposalView,
     goes_on: bool,
-) -> Result<Option<NextStep>> {
+) -> Result<Option<Hint>> {
     let words = if change.is_done() {
         let Some(landed) = ParallelWork::latest(session)?.landed else {
             return Ok(None);
@@ -205,7 +208,7 @@ fn step_for_other_agent(
             change.author()
         )
     };
-    Ok(Some(NextStep::words(words)))
+    Ok(Some(Hint::words(words)))
 }
 
 /// Returns what to do if a stacked change, or one below it, goes no further without its author.
@@ -213,7 +216,7 @@ fn step_of_stopped_stack(
     session: &Session,
     stacked: &ProposalView,
     member: Option<&MemberName>,
-) -> Result<Option<NextStep>> {
+) -> Result<Option<Hint>> {
     for id in session.changes_below(stacked.id)? {
         let is_stuck = match session.stacked(&id.to_string())? {
             Some(view) => view.status.stack.is_none_or(|it| it.obstacle.is_some()),
@@ -228,8 +231,8 @@ fn step_of_stopped_stack(
             let own = session.next_step(stacked, member);
             let is_due = stacked.status.has_turn_of_author();
             return Ok(Some(match own {
-                Some(step) if is_due => step,
-                _ => NextStep::Status(id),
+                Some(step) if is_due => step.hint(),
+                _ => hints::status(id),
             }));
         }
     }

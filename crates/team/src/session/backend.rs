@@ -15,7 +15,8 @@ use super::project::{no_ledger, no_ledger_to_audit};
 use super::published::{Refresh, fetch_for_auditor, fetch_from_panel};
 use super::service::{AUTHORS, follow_landing};
 use super::{Session, TEAM_KEYS, pinned_ledger, usual_remote};
-use crate::{Code, Error, NextStep, Note, Result};
+use crate::hints;
+use crate::{Code, Error, Note, Result};
 
 /// The side of a clone's keeper that the client sees. The provided methods are those of a team.
 pub trait Backend {
@@ -28,9 +29,9 @@ pub trait Backend {
     }
 
     /// Returns how a clone gets a member. After `stop --remove`, the author's key is still there.
-    fn step_to_a_member(&self, repo: &Repo) -> NextStep {
+    fn step_to_a_member(&self, repo: &Repo) -> Hint {
         if repo.git_dir().join(AUTHORS).exists() {
-            return NextStep::words("to protect this clone: git quorum start");
+            return Hint::words("to protect this clone: git quorum start");
         }
         if let Some(step) = step_after_request(repo) {
             return step;
@@ -38,9 +39,9 @@ pub trait Backend {
         if matches!(repo.config(TEAM_KEYS), Ok(Some(_))) {
             let advice = "this clone only observes its team, so run the command in the directory \
                           that `team new` made for a member";
-            return NextStep::words(advice);
+            return Hint::words(advice);
         }
-        NextStep::Join
+        hints::join()
     }
 
     /// Fails if something else does the work of `team watch`.
@@ -172,15 +173,15 @@ impl Backend for Panel {
     fn no_ledger(&self, _: &Repo, _: Trust) -> Error {
         let message =
             "Nothing is protected here, because `git quorum start` has not succeeded yet.";
-        Error::new(Code::NoLedger, message).next(NextStep::OwnerStarts)
+        Error::new(Code::NoLedger, message).hint(hints::owner_starts())
     }
 
-    fn step_to_a_member(&self, repo: &Repo) -> NextStep {
+    fn step_to_a_member(&self, repo: &Repo) -> Hint {
         if self.remote.is_none() {
             return Team.step_to_a_member(repo);
         }
         let advice = "this clone only runs a panel, so work in another one, or open a pull request";
-        NextStep::words(advice)
+        Hint::words(advice)
     }
 
     fn check_may_leave(&self) -> Result<()> {
@@ -247,10 +248,10 @@ impl Backend for Panel {
                  Another program may have its port."
             }
             // The code stays, because the proxy of a sandbox answers in this way too.
-            Code::AccessDenied => return error.next(NextStep::StartService),
+            Code::AccessDenied => return error.hint(hints::start_service()),
             _ => return error,
         };
-        Error::new(Code::ServiceDown, message).next(NextStep::StartService)
+        Error::new(Code::ServiceDown, message).hint(hints::start_service())
     }
 
     fn fetch_for_audit(&self, repo: &Repo, asked: Option<&str>) -> Result<Refresh> {

@@ -5,9 +5,10 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::obstacle_behind;
 use git_quorum_repository::store::{BindingError, BoundField, check_binding};
 
+use crate::Code;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::Session;
-use crate::{Code, NextStep};
 
 impl Session {
     /// Compares a proposal and its first version with their objects.
@@ -51,7 +52,7 @@ fn binding_failed(proposal: EntryId, error: BindingError) -> Error {
         BindingError::Objects(error) if error.is_about_content() => {
             let message = format!("No member can check the proposed commits: {error}");
             let field = BoundField::Change;
-            Error::new(Code::FalseProposal, message).next(NextStep::RejectFalse { proposal, field })
+            Error::new(Code::FalseProposal, message).hint(hints::reject_false(proposal, field))
         }
         BindingError::Objects(error) => {
             let message = format!(
@@ -60,14 +61,14 @@ fn binding_failed(proposal: EntryId, error: BindingError) -> Error {
             );
             Error::new(Code::Incomplete, message)
                 .with_obstacle(obstacle_behind(&error))
-                .next(NextStep::SyncAndFetch)
+                .hint(hints::sync_and_fetch())
         }
         BindingError::Differs(field) => {
             let message = format!(
                 "The proposal's {field} is not what its commits say. Its proposer lies, or its \
                  program has a bug."
             );
-            Error::new(Code::FalseProposal, message).next(NextStep::RejectFalse { proposal, field })
+            Error::new(Code::FalseProposal, message).hint(hints::reject_false(proposal, field))
         }
     }
 }

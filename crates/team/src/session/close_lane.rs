@@ -7,8 +7,9 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::EntryIndex;
 use git_quorum_repository::store::{HomeLane, Upgrade, charter_in_force};
 
+use crate::Code;
 use crate::error::Error;
-use crate::{Code, NextStep};
+use crate::hints;
 
 /// The next step that closes a member's lane in one format version.
 pub(crate) enum Closing {
@@ -57,5 +58,5 @@ pub(crate) fn closing(
 pub(crate) fn not_closed() -> Error {
     let message = "The ledger was upgraded, and the member's first entry after that must reach its \
                    home remote. This command does not reach it, so nothing was signed.";
-    Error::new(Code::ExchangeIncomplete, message).next(NextStep::Sync)
+    Error::new(Code::ExchangeIncomplete, message).hint(hints::sync())
 }

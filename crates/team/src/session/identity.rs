@@ -8,6 +8,7 @@ use git_quorum_core::charter::{Charter, MemberName, PublicKey};
 use git_quorum_core::consensus::Tally;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
+use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::signer::{Signer, SignerError, read_public};
 use git_quorum_repository::store::charter_in_force;
@@ -16,9 +17,10 @@ use super::backend;
 use crate::approver::{is_approver, needs_no_watcher};
 use crate::context::{Context, WriteOptions};
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::input::parse_name;
 use crate::session::{MEMBER_KEY, Session, configured_member};
-use crate::{Code, NextStep, Note};
+use crate::{Code, Note};
 
 /// The setting that names a clone's own directory for the sign state.
 pub const SIGN_STATE_KEY: &str = "quorum.signState";
@@ -60,7 +62,7 @@ impl Identity {
         let Some(name) = configured else {
             let message = "This clone does not say which member writes here.";
             let next = backend::of(repo)?.step_to_a_member(repo);
-            return Err(Error::new(Code::NoMember, message).next(next));
+            return Err(Error::new(Code::NoMember, message).hint(next));
         };
         let member = parse_name(&name)?;
         if configured_owner(repo)?.as_ref() == Some(&member) {
@@ -204,14 +206,14 @@ impl Identity {
                     "The setting quorum.key of this clone names {}, which does not exist.",
                     path.display()
                 );
-                let next = NextStep::FindKey(self.member.clone());
-                Err(Error::new(Code::NoKey, message).next(next))
+                let next = find_key(&self.member);
+                Err(Error::new(Code::NoKey, message).hint(next))
             }
             Some(NamedKey::Configured(path)) => from_file(path),
             None => {
                 let message = format!("No key is configured for {}.", self.member);
-                let next = NextStep::JoinAs(self.member.clone());
-                Err(Error::new(Code::NoKey, message).next(next))
+                let next = join_as(&self.member);
+                Err(Error::new(Code::NoKey, message).hint(next))
             }
         }
     }
@@ -386,11 +388,17 @@ pub(crate) fn not_a_member(tally: &Tally, member: &MemberName, file: Option<Path
         if let Some(new) = replacement(tally, member) {
             return Error::new(Code::MemberRemoved, message).hint(how_to_go_on(tally, member, new));
         }
-        let next = file.map_or(NextStep::Observe, NextStep::ObserveHere);
-        return Error::new(Code::MemberRemoved, message).next(next);
+        let command = match file {
+            // Without a value here, the member of the main working tree would count.
+            Some(file) => format!("git config --file {} quorum.member ''", shell_path(&file)),
+            None => "git config --unset quorum.member".to_owned(),
+        };
+        let words = "a new charter can add you under another name, with another key; to follow the \
+                     ledger without signing";
+        return Error::new(Code::MemberRemoved, message).hint(Hint::after(words, command));
     }
     let message = format!("The charter in force does not list a member {member}.");
-    Error::new(Code::NotAMember, message).next(NextStep::ShowCharter)
+    Error::new(Code::NotAMember, message).hint(hints::show_charter())
 }
 
 /// Returns the present member that took the place of a removed one, perhaps in several steps. Only
@@ -429,5 +437,25 @@ pub(crate) fn how_to_go_on(tally: &Tally, old: &MemberName, new: &MemberName) ->
     Hint::after(
         &format!("{new} has replaced {old}; if the new key is yours, go on with"),
         command,
+    )
+}
+
+fn join_as(member: &MemberName) -> Hint {
+    Hint::both(
+        format!(
+            "git quorum join --as {member} --key FILE, or --agent\nif the key is lost, ask for a \
+                 new one: git quorum join --as {member} --request --new-key"
+        ),
+        format!("git quorum join --as {member} --key FILE"),
+    )
+}
+
+fn find_key(member: &MemberName) -> Hint {
+    Hint::both(
+        format!(
+            "if the file is elsewhere: git quorum join --as {member} --key FILE\nif the key is \
+                 lost, ask for a new one: git quorum join --as {member} --request --new-key"
+        ),
+        format!("git quorum join --as {member} --key FILE"),
     )
 }

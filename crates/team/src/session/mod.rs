@@ -45,18 +45,21 @@ use git_quorum_core::consensus::landing::furthest;
 use git_quorum_core::id::{EntryId, IdError, Oid};
 use git_quorum_core::ledger::LaneRef;
 use git_quorum_core::ledger::{Succession, parse_again};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
+use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::repo::{ObjectKind, Repo};
 use git_quorum_repository::store::{
     KeptRemotes, LoadError, Loaded, Trust, charter_in_force, find_ledgers, load, resettle,
 };
 use git_quorum_repository::wording::with_commas;
 
+use crate::Code;
 use crate::context::Context;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::input::parse_name;
 use crate::note::Note;
-use crate::{Code, NextStep};
 
 pub(crate) use remote_choice::is_address;
 pub use remote_choice::{choose_remote, usual_remote};
@@ -97,7 +100,7 @@ pub fn pinned_ledger(repo: &Repo) -> Result<Option<EntryId>> {
     };
     let parsed = text.parse().map_err(|_: IdError| {
         let message = format!("quorum.ledger is {text:?}, which is not a ledger id.");
-        Error::new(Code::BadConfig, message).next(NextStep::Unpin)
+        Error::new(Code::BadConfig, message).hint(hints::unpin())
     });
     parsed.map(Some)
 }
@@ -125,15 +128,15 @@ pub fn check_whole(repo: &Repo) -> Result<()> {
         return Err(Error::new(Code::IncompleteClone, message).hint(next));
     }
     let (kind, more, next) = if repo.is_partial()? {
-        ("partial", "", NextStep::CloneAgain)
+        ("partial", "", hints::clone_again())
     } else if repo.is_shallow() {
         let more = " If you fetched another repository with --depth, fetch the rest from there.";
-        ("shallow", more, NextStep::Unshallow)
+        ("shallow", more, hints::unshallow())
     } else {
         return Ok(());
     };
     let message = format!("This clone is {kind}, so git-quorum cannot check everything it needs.");
-    Err(Error::new(Code::IncompleteClone, message + more).next(next))
+    Err(Error::new(Code::IncompleteClone, message + more).hint(next))
 }
 
 /// Returns the one id among `ids` that begins with the digits in `typed`. `what` names the kind
@@ -146,7 +149,7 @@ pub fn find_id<T: Copy + PartialEq + std::fmt::Display>(
     let is_hex = typed.bytes().all(|b| b.is_ascii_hexdigit());
     if !is_hex || !(4..=64).contains(&typed.len()) {
         let message = format!("{typed:?} is not an id. An id needs at least 4 hexadecimal digits.");
-        return Err(Error::new(Code::BadId, message).next(NextStep::Overview));
+        return Err(Error::new(Code::BadId, message).hint(hints::overview()));
     }
     let typed = typed.to_ascii_lowercase();
     let mut found: Vec<_> = ids
@@ -157,7 +160,7 @@ pub fn find_id<T: Copy + PartialEq + std::fmt::Display>(
         [one] => Ok(*one),
         [] => {
             let message = format!("No {what} here begins with {typed}.");
-            Err(Error::new(Code::NotFound, message).next(NextStep::Sync))
+            Err(Error::new(Code::NotFound, message).hint(hints::sync()))
         }
         several => {
             let first = several.iter().take(CANDIDATES_SHOWN);
@@ -169,7 +172,7 @@ pub fn find_id<T: Copy + PartialEq + std::fmt::Display>(
             };
             let count = several.len();
             let message = format!("{count} ids begin with {typed}: {starts}{more}.");
-            Err(Error::new(Code::Ambiguous, message).next(NextStep::MoreDigits))
+            Err(Error::new(Code::Ambiguous, message).hint(hints::more_digits()))
         }
     }
 }
@@ -355,7 +358,7 @@ impl Session {
             "{} leads to object {}, which is missing. Nothing can be certified without it.",
             problem.name, problem.culprit
         );
-        Err(Error::new(Code::IncompleteClone, message).next(NextStep::Fsck))
+        Err(Error::new(Code::IncompleteClone, message).hint(hints::fsck()))
     }
 
     /// The values of all protected refs, as [`Session::ref_value`] returns them.
@@ -415,7 +418,7 @@ impl Session {
                 );
                 Error::new(Code::Incomplete, message)
                     .with_obstacle(self.notes.iter().find_map(Note::file_obstacle))
-                    .next(self.after_incomplete_exchange())
+                    .hint(self.after_incomplete_exchange())
             }
             _ => error,
         }
@@ -503,10 +506,8 @@ impl Session {
                  see what it writes.",
                 former.name
             );
-            let next = NextStep::RestoreRemote {
-                address: former.address.clone(),
-            };
-            return Err(Error::new(Code::NoRemote, message).next(next));
+            let next = restore_remote(former.address.as_deref());
+            return Err(Error::new(Code::NoRemote, message).hint(next));
         }
         // `team new` has said once what it means to have no server.
         if self.repo.config(TEAM_KEYS)?.is_none() {
@@ -529,8 +530,7 @@ impl Session {
         let ledger = self.ledger();
         let message = format!("Nothing says that ledger {ledger} is the right one.");
         let next = own_key::step_after_request(&self.repo);
-        Err(Error::new(Code::Unpinned, message)
-            .next(next.unwrap_or(NextStep::JoinGenesis(Some(ledger)))))
+        Err(Error::new(Code::Unpinned, message).hint(next.unwrap_or(hints::join_genesis(ledger))))
     }
 
     /// The value that was decided last before a slot with this base, if somebody has moved the ref
@@ -583,14 +583,14 @@ impl Session {
 
     /// Returns what helps after a sync that left something out. Another sync fails too
     /// while a stray file is among the refs, or nothing can be written here.
-    pub(crate) fn after_incomplete_exchange(&self) -> NextStep {
+    pub(crate) fn after_incomplete_exchange(&self) -> Hint {
         if let Some(file) = self.repo.stray_ref_files().into_iter().next() {
-            return NextStep::RemoveStrayFile(file);
+            return hints::remove_stray_file(&file);
         }
         let mut failures = self.notes.iter().filter(|it| it.is_not_fetched());
         match failures.find_map(|it| it.file_obstacle()?.remedy()) {
-            Some(remedy) => NextStep::words(remedy),
-            None => NextStep::Sync,
+            Some(remedy) => Hint::words(remedy),
+            None => hints::sync(),
         }
     }
 
@@ -619,7 +619,7 @@ pub(crate) fn succession_of(loaded: &Loaded) -> Result<Option<Succession>> {
 /// The pinned ledger has not been fetched, or its refs are gone.
 fn not_here(pin: EntryId) -> Error {
     let message = format!("This clone is pinned to ledger {pin}, which is not here.");
-    Error::new(Code::NoLedger, message).next(NextStep::JoinGenesis(Some(pin)))
+    Error::new(Code::NoLedger, message).hint(hints::join_genesis(pin))
 }
 
 /// The only ledger of the repository, or the one that was asked for.
@@ -664,6 +664,15 @@ fn hooks_note(repo: &Repo) -> Option<Note> {
     let why = git_quorum_gate::install::why_not_run(repo)
         .unwrap_or_else(|error| Some(error.to_string()))?;
     Some(Note::HooksGone { why })
+}
+
+fn restore_remote(address: Option<&str>) -> Hint {
+    let address = address.map_or("URL".to_owned(), shell_word);
+    let command = format!("git remote add origin {address}");
+    Hint::both(
+        format!("{command}; or work in this repository alone: --local"),
+        command,
+    )
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ const BRANCHES: &str = "refs/heads/";
 
 impl Session {
     /// Whether the charter protects more than one branch, or a pattern of branches.
-    pub(crate) fn protects_several_branches(&self) -> Result<bool> {
+    pub fn protects_several_branches(&self) -> Result<bool> {
         let (_, charter) = self.charter()?;
         let mut count = 0;
         for pattern in charter.protected() {

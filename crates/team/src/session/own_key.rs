@@ -8,7 +8,7 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
 
 use crate::error::{Result, path_setting};
-use crate::{Context, NextStep, public_key};
+use crate::{Context, public_key};
 
 /// The setting that names the key with which a working tree has asked to join.
 const SETTING: &str = "quorum.requestedKey";
@@ -93,7 +93,7 @@ pub(crate) fn record_request(repo: &Repo, file: &Path) -> Result<()> {
 }
 
 /// Returns how a working tree goes on that has asked to join. `None` if it has not.
-pub(crate) fn step_after_request(repo: &Repo) -> Option<NextStep> {
+pub(crate) fn step_after_request(repo: &Repo) -> Option<Hint> {
     // A hint that cannot be read must not hide the error that it belongs to.
     repo.config(SETTING).ok()??;
     let is_pinned = matches!(repo.config("quorum.ledger"), Ok(Some(_)));
@@ -102,7 +102,7 @@ pub(crate) fn step_after_request(repo: &Repo) -> Option<NextStep> {
     } else {
         &join_with_id().text
     };
-    Some(NextStep::words(advice))
+    Some(Hint::words(advice))
 }
 
 /// What a new member does last.

@@ -115,7 +115,7 @@ pub(crate) fn no_ledger(repo: &Repo) -> Error {
     }
     let error = Error::from(LoadError::NoLedger);
     if let Some(step) = step_after_request(repo) {
-        return error.next(step);
+        return error.hint(step);
     }
     if repo.is_bare() {
         let next = format!(

@@ -8,7 +8,8 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Ancestry;
 
 use super::{CANDIDATES_SHOWN, Session};
-use crate::{Code, Error, NextStep, Result, SHOWN};
+use crate::hints;
+use crate::{Code, Error, Result, SHOWN};
 
 /// The fewest digits that are taken for a commit. Git prints no fewer.
 pub(crate) const COMMIT_DIGITS: usize = 7;
@@ -47,7 +48,7 @@ impl Session {
                 && commits.iter().any(|it| it.to_string().starts_with(&digits))
             {
                 let message = format!("Commit {typed} is only a part of proposal {}.", id.short());
-                return Some(Error::new(Code::NotFound, message).next(NextStep::Show(id)));
+                return Some(Error::new(Code::NotFound, message).hint(hints::show(id)));
             }
         }
         None

@@ -13,7 +13,8 @@ use git_quorum_repository::repo::{ObjectKind, RefEdit, Repo};
 use git_quorum_repository::store::{Loaded, Trust, exchange, find_ledgers, is_genesis_name, load};
 
 use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
-use crate::{Code, Context, Error, NextStep, Note, Result};
+use crate::hints;
+use crate::{Code, Context, Error, Note, Result};
 
 /// Where a successor's genesis waits until somebody accepts it. The gate takes such a ref like any
 /// other, and no tool follows it.
@@ -176,12 +177,13 @@ pub struct Refresh {
 impl Refresh {
     /// Puts a sync before the advice on a forge branch that does not pass, unless the ledger was
     /// just fetched. `git pull` fetches a merge without its receipt, which looks like a gap.
-    pub fn sync_first(&self, repo: &Repo, next: Option<&NextStep>) -> Result<Option<Hint>> {
+    pub fn sync_first(&self, repo: &Repo, next: Option<&Hint>) -> Result<Option<Hint>> {
         match next {
-            Some(NextStep::Do(advice)) if !self.has_fetched && repo.has_remotes()? => {
+            Some(next) if next.command.is_none() && !self.has_fetched && repo.has_remotes()? => {
                 Ok(Some(Hint::words(format!(
                     "first run `git quorum sync`, because this clone may lack the newest entries; \
-                     after that, {advice}"
+                     after that, {}",
+                    next.text
                 ))))
             }
             _ => Ok(None),
@@ -308,7 +310,7 @@ pub fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Error {
     }
     let others = quote::first_few(geneses.ids().map(|id| id.short()), LEDGERS_NAMED);
     let message = format!("Neither {remote} nor this clone has ledger {asked}, only {others}.");
-    Error::new(Code::OtherLedger, message).next(NextStep::AskFounder)
+    Error::new(Code::OtherLedger, message).hint(hints::ask_founder())
 }
 
 impl Session {

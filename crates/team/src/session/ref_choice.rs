@@ -4,9 +4,10 @@ use git_quorum_core::charter::limits::REF_BYTES;
 use git_quorum_core::charter::{RefName, RefPattern};
 use git_quorum_repository::quote;
 
+use crate::Code;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::Session;
-use crate::{Code, NextStep};
 
 /// The protected ref that was named, in full or as a branch, or the only protected one.
 pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {
@@ -23,7 +24,7 @@ pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {
                 let message = "The charter protects several refs, or only patterns of refs.";
                 let first = charter.protected().first().map(RefPattern::as_str);
                 let example = first.unwrap_or_default().replace('*', "NAME");
-                Err(Error::new(Code::WhichRef, message).next(NextStep::NameRef(example)))
+                Err(Error::new(Code::WhichRef, message).hint(hints::name_ref(&example)))
             }
         };
     };
@@ -43,7 +44,7 @@ pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {
         "The charter does not protect {}. It needs no decision: push it as usual.",
         quote::line(asked)
     );
-    Err(Error::new(Code::NotProtected, message).next(NextStep::ShowCharter))
+    Err(Error::new(Code::NotProtected, message).hint(hints::show_charter()))
 }
 
 /// The same for a question about the past, which may name a ref whose protection has ended.

@@ -6,6 +6,7 @@ use git_quorum_core::charter::{MemberName, Version};
 use git_quorum_core::id::Oid;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
+use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::{
     Detour, GateProbe, Loaded, MemberPush, PushOutcome, RefUpdate, RefusedProposal, probe_gate,
@@ -14,10 +15,11 @@ use git_quorum_repository::store::{
 use git_quorum_repository::wording::with_commas;
 
 use super::workspace::{MemberClone, Workspace};
+use crate::Code;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::note::{Note, describe_refused_proposal, replace_refused};
 use crate::session::Session;
-use crate::{Code, NextStep};
 
 /// How often a push is tried again because something moved on the remote.
 pub(crate) const PUSH_TRIES: usize = 8;
@@ -255,7 +257,7 @@ pub(crate) fn pushed_elsewhere(remote: &str, detour: &Detour) -> Error {
         "Git pushes to {pushed_to} for {remote}, but fetches from {fetched_from}, which does not \
          show what was pushed."
     );
-    Error::new(Code::PushedElsewhere, message).next(NextStep::PushWhereFetched(remote.to_owned()))
+    Error::new(Code::PushedElsewhere, message).hint(push_where_fetched(&remote))
 }
 
 /// The remote refuses the commit of a proposal.
@@ -266,15 +268,15 @@ pub(super) fn proposal_refused(
 ) -> Error {
     let message = describe_refused_proposal(remote, refused, is_withdrawn);
     let next = if is_withdrawn {
-        NextStep::words(replace_refused(refused.id))
+        Hint::words(replace_refused(refused.id))
     } else {
-        NextStep::Withdraw(refused.id)
+        hints::withdraw(refused.id)
     };
     let details = serde_json::json!({
         "refs": {}, "remote": refused.lines, "proposal": refused.id, "withdrawn": is_withdrawn,
     });
     Error::new(Code::Refused, message)
-        .next(next)
+        .hint(next)
         .details(details)
 }
 
@@ -331,7 +333,7 @@ impl PushReply {
     /// The remote could not take a push now, although it was tried several times.
     pub fn busy(self, remote: &str) -> Error {
         self.error(Code::Busy, &format!("{remote} could not take the push now"))
-            .next(NextStep::Sync)
+            .hint(hints::sync())
     }
 
     /// The remote refuses the push for good.
@@ -383,4 +385,15 @@ impl PushReply {
         let is_short = reason.starts_with("gate: ") || reason == "pre-receive hook declined";
         is_short && !self.lines.is_empty()
     }
+}
+
+fn push_where_fetched(remote: &str) -> Hint {
+    let key = shell_word(&format!("remote.{remote}.pushurl"));
+    // Git applies no `pushInsteadOf` to this setting.
+    let url = format!("\"$(git remote get-url {})\"", shell_word(remote));
+    Hint::after(
+        "if the second is a copy of the first, run `git quorum sync` later; else push where \
+                 you fetch",
+        format!("git config --replace-all {key} {url}"),
+    )
 }

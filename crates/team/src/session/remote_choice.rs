@@ -1,8 +1,10 @@
 //! Which remote a clone syncs with.
 
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::repo::{REMOTE_KEY, Repo};
 
-use crate::{Code, Error, NextStep, Result};
+use crate::{Code, Error, Result};
 
 /// The name that `start` gives to the remote of its panel.
 pub const PANEL_REMOTE: &str = "quorum";
@@ -22,8 +24,8 @@ pub fn choose_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>>
         return Ok(Some(name));
     }
     let choose = match names.first() {
-        Some(first) => NextStep::ChooseRemote(first.clone()),
-        None => NextStep::NameRemote,
+        Some(first) => choose_default(&first),
+        None => Hint::words("git remote add, or git config quorum.remote NAME"),
     };
     let message = match setting {
         Some(name) => {
@@ -35,7 +37,7 @@ pub fn choose_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>>
             format!("This clone has several remotes ({listed}), and none is chosen.")
         }
     };
-    Err(Error::new(Code::NoRemote, message).next(choose))
+    Err(Error::new(Code::NoRemote, message).hint(choose))
 }
 
 /// The remote that this clone syncs with, as far as its settings say. `None` if they
@@ -61,4 +63,12 @@ pub(crate) fn is_address(text: &str) -> bool {
         .iter()
         .any(|start| text.starts_with(start));
     is_path || text.contains(':')
+}
+
+fn choose_default(name: &str) -> Hint {
+    let command = format!("git config quorum.remote {}", shell_word(name));
+    Hint::both(
+        format!("choose a default: {command}; or for this command: --remote NAME"),
+        command,
+    )
 }

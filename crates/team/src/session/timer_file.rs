@@ -11,11 +11,12 @@ use git_quorum_core::consensus::{Slot, Timer, TimerEvent};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Round;
 use git_quorum_repository::failpoint;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{FileKind, Repo, Sharing};
 use serde::{Deserialize, Serialize};
 
+use crate::Code;
 use crate::error::{Error, Result};
-use crate::{Code, NextStep};
 
 /// A started timer, as the file holds it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -160,7 +161,10 @@ fn parse_unit(text: &str) -> Result<u64> {
     };
     parsed.ok_or_else(|| {
         let message = format!("quorum.patience is {text:?}, which is not a number of seconds.");
-        Error::new(Code::BadConfig, message).next(NextStep::SetPatience)
+        Error::new(Code::BadConfig, message).hint(Hint::both(
+            "git config quorum.patience 10     (seconds, or 500ms)",
+            "git config quorum.patience 10",
+        ))
     })
 }
 

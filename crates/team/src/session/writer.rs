@@ -27,13 +27,14 @@ use super::identity::{Identity, not_a_member};
 use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused};
 use super::test_queue::TestQueue;
 use super::workspace::{MemberClone, Workspace};
+use crate::Code;
 use crate::clock::Clock;
 use crate::context::{Context, WriteOptions};
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::masking::{MemberTexts, mask};
 use crate::note::Note;
 use crate::session::{Session, required_charter};
-use crate::{Code, NextStep};
 
 /// For how many round timeouts a renewal or batch that waits for checks holds its slot.
 const HOLD_TIMEOUTS: usize = 10;
@@ -839,7 +840,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
 fn votes_withheld() -> Error {
     let message = "The key has signed votes that this clone does not know. Only a command that \
                    reaches the home remote can find out what became of them, so nothing was signed.";
-    Error::new(Code::SignStateAhead, message).next(NextStep::Sync)
+    Error::new(Code::SignStateAhead, message).hint(hints::sync())
 }
 
 fn would_not_count(why: &Discount) -> Error {
@@ -848,7 +849,7 @@ fn would_not_count(why: &Discount) -> Error {
             "Requirement {name} asks that this change cites a decided answer, and it cites none. \
              Propose it with --because QUESTION."
         );
-        return Error::new(Code::WouldNotCount, message).next(NextStep::ListQuestions);
+        return Error::new(Code::WouldNotCount, message).hint(hints::list_questions());
     }
     let mut detail = discount_detail(why);
     if !detail.is_empty() {

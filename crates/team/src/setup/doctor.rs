@@ -4,13 +4,14 @@ use git_quorum_gate::doctor::{
     Diagnosis, examine_bare_clone, examine_clone, examine_landing_account, examine_member_clone,
     examine_server,
 };
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
 
+use crate::Code;
 use crate::answer::Answer;
 use crate::error::Result;
 use crate::session::watch_mark::has_been_landing_account;
 use crate::session::{configured_member, usual_remote};
-use crate::{Code, NextStep};
 
 /// Examines a server or a clone. The result is negative if a protection that is needed is missing,
 /// or could not be tested.
@@ -43,6 +44,6 @@ pub fn conclude(diagnosis: Diagnosis) -> Answer<Diagnosis> {
         return Answer::yes(diagnosis);
     }
     let first = diagnosis.unproven().find(|it| !it.mend.is_empty());
-    let next = first.map(|finding| NextStep::words(&finding.mend));
+    let next = first.map(|finding| Hint::words(&finding.mend));
     Answer::no(Code::NotSound, diagnosis).next(next)
 }

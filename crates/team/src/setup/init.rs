@@ -7,6 +7,7 @@ use git_quorum_core::id::{EntryId, LedgerNonce, Oid};
 use git_quorum_core::ledger::{
     GenesisPayload, LedgerRefs, Reject, Succession, encode_genesis, parse,
 };
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{RefEdit, Repo};
 use git_quorum_repository::signer::Signer;
 use git_quorum_repository::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
@@ -20,13 +21,14 @@ use crate::charter::flow::refuse_dead_steps;
 use crate::charter::merged_lines::lacks_only_later_exceptions;
 use crate::charter::warnings::all_charter_warnings;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::agreed_ledger;
 use crate::session::identity::{agent_signer, check_key_file, file_or_agent_signer, file_signer};
 use crate::session::missing_refs::missing_refs;
 use crate::session::project::refuse_newer_ledger;
 use crate::session::remote::{PushReply, refuse_old_gate};
 use crate::session::{Session, choose_remote};
-use crate::{CharterWarning, Code, Context, NextStep, Note};
+use crate::{CharterWarning, Code, Context, Note};
 
 /// A request to create a ledger.
 #[derive(Debug, Clone)]
@@ -143,7 +145,7 @@ pub fn create_ledger(
                 "This repository has another ledger already: {ledger}. If it was a mistake, \
                  docs/guides/leave.md says how to correct it, or to delete it with all its evidence."
             );
-            return Err(Error::new(Code::LedgerExists, message).next(NextStep::Join));
+            return Err(Error::new(Code::LedgerExists, message).hint(hints::join()));
         }
     };
     remember(repo, ledger, membership)?;
@@ -165,9 +167,7 @@ pub fn create_ledger(
     let mut notes: Vec<_> = view.warnings.iter().cloned().map(Note::Charter).collect();
     notes.extend(missing_refs(repo, &view.protect)?);
     notes.push(Note::NeedsGate);
-    Ok(Answer::yes(view)
-        .next(NextStep::TellMembers(ledger))
-        .notes(notes))
+    Ok(Answer::yes(view).next(tell_members(ledger)).notes(notes))
 }
 
 /// Builds the view of a ledger. `key` is that of its creator.
@@ -204,7 +204,9 @@ impl Creator {
         let Some(member) = request.charter.member(name) else {
             let message =
                 format!("{name} creates the ledger, but its charter does not list {name}.");
-            return Err(Error::new(Code::NotAMember, message).next(NextStep::AddMember));
+            return Err(
+                Error::new(Code::NotAMember, message).hint(Hint::words("add it with --member"))
+            );
         };
         let signer = if request.agent {
             check_key_file(&request.key, member.key, name)?;
@@ -291,7 +293,7 @@ pub fn refuse_second_ledger(repo: &Repo, remote: &str) -> Result<()> {
         return Ok(());
     };
     match refs.keys().find(|name| is_genesis_name(name)) {
-        Some(other) => Err(ledger_exists_error(remote, other).next(NextStep::Join)),
+        Some(other) => Err(ledger_exists_error(remote, other).hint(hints::join())),
         None => Ok(()),
     }
 }
@@ -311,12 +313,29 @@ fn publish(repo: &Repo, ledger: EntryId, remote: &str) -> Result<()> {
     let genesis = LedgerRefs::of(ledger).genesis();
     for name in remote_refs.keys() {
         if is_genesis_name(name) && *name != genesis {
-            return Err(
-                ledger_exists_error(remote, name).next(NextStep::GiveUpOwnLedger { genesis })
-            );
+            return Err(ledger_exists_error(remote, name).hint(give_up_own_ledger(&genesis)));
         }
     }
     let outcome = push_own(repo, &mut loaded, remote, &mut remote_refs, None, &[])?;
     refuse_old_gate(repo, &loaded, remote, &outcome)?;
     PushReply::require_done(outcome, remote)
+}
+
+fn give_up_own_ledger(genesis: &str) -> Hint {
+    let commands =
+        format!("git update-ref -d {genesis}; git config --unset quorum.ledger; git quorum join");
+    Hint::destructive(
+        "to join that one",
+        "DELETES the ledger of this clone",
+        commands,
+    )
+}
+
+fn tell_members(ledger: EntryId) -> Hint {
+    Hint::both(
+        format!(
+            "give the ledger id to the other members; each runs\n  git quorum join --as NAME --key FILE --genesis {ledger}"
+        ),
+        format!("git quorum join --as NAME --key FILE --genesis {ledger}"),
+    )
 }

@@ -1,5 +1,6 @@
 //! Installing hooks in a repository, and removing them.
 
+use std::path::Path;
 use std::path::PathBuf;
 
 use git_quorum_core::id::EntryId;
@@ -8,6 +9,7 @@ use git_quorum_gate::install::{
     self, CloneOptions, ForeignHooks, GateForm, InstallError, InstalledClone, InstalledServer,
     ServerOptions, Uninstalled,
 };
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
@@ -15,9 +17,13 @@ use serde::Serialize;
 
 use crate::answer::Answer;
 use crate::error::{Error, Result, path_setting};
+use crate::hints;
 use crate::session::project::{CREATE_IN_A_CLONE, no_ledger, refuse_newer_ledger};
 use crate::session::{check_whole, usual_remote};
-use crate::{Code, NextStep, Note};
+use crate::{Code, Note};
+
+const TO_UNINSTALL: &str = "to remove the gate of a server: git quorum uninstall --server --yes; \
+                            the hooks of a clone are removed in its working tree";
 
 /// What to install.
 #[derive(Debug, Clone)]
@@ -138,7 +144,7 @@ pub fn install_gate(
     };
     Ok(Answer::yes(Installed::Server(installed))
         .notes(notes)
-        .next(NextStep::words(next)))
+        .next(Hint::words(next)))
 }
 
 /// Explains a partial clone as other commands do, but with the code that `install` has for it.
@@ -202,17 +208,13 @@ pub fn uninstall(repo: &Repo, request: Uninstall) -> Result<Answer<Uninstalled>>
         Uninstall::Clone if repo.is_bare() => {
             let message =
                 format!("{directory} has no working tree, so it is a server or a mirror.");
-            return Err(
-                Error::new(Code::NoWorkTree, message).next(NextStep::ConfirmUninstallServer)
-            );
+            return Err(Error::new(Code::NoWorkTree, message).hint(TO_UNINSTALL));
         }
         Uninstall::Clone => install::uninstall_clone(repo)?,
         Uninstall::Server { confirmed: false } => {
             let message =
                 format!("Without the gate of {directory}, any push can move protected refs.");
-            return Err(
-                Error::new(Code::NotConfirmed, message).next(NextStep::ConfirmUninstallServer)
-            );
+            return Err(Error::new(Code::NotConfirmed, message).hint(TO_UNINSTALL));
         }
         Uninstall::Server { confirmed: true } => install::uninstall_server(repo)?,
     };
@@ -226,7 +228,7 @@ pub fn configured_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<Stri
         Some(name) if repo.remote_exists(name)? => Ok(Some(name.to_owned())),
         Some(name) => {
             let message = format!("No remote {name:?} is configured here.");
-            Err(Error::new(Code::NoRemote, message).next(NextStep::ListRemotes))
+            Err(Error::new(Code::NoRemote, message).hint(hints::list_remotes()))
         }
         None => match usual_remote(repo)? {
             Some(name) if repo.remote_exists(&name)? => Ok(Some(name)),
@@ -243,9 +245,11 @@ impl From<InstallError> for Error {
         let of = |code| Error::new(code, error.to_string());
         let described = match &error {
             InstallError::NotBare(_) => of(Code::NotBare),
-            InstallError::Bare(_) => of(Code::NoWorkTree).next(NextStep::InstallServer),
-            InstallError::Shallow => of(Code::Incomplete).next(NextStep::Unshallow),
-            InstallError::Partial => of(Code::Incomplete).next(NextStep::CloneAgain),
+            InstallError::Bare(_) => of(Code::NoWorkTree).hint(Hint::words(
+            "in a repository that people push to: git --git-dir=. quorum install --server; otherwise run it in a working tree",
+        )),
+            InstallError::Shallow => of(Code::Incomplete).hint(hints::unshallow()),
+            InstallError::Partial => of(Code::Incomplete).hint(hints::clone_again()),
             InstallError::HooksPath(..) => of(Code::HooksPath),
             InstallError::LinkedHooks(_) => of(Code::LinkedHooks),
             InstallError::ForeignHook(hook) if hook.ends_with("proc-receive") => {
@@ -258,7 +262,7 @@ impl From<InstallError> for Error {
             ),
             InstallError::TwoHooks { hook, original } => {
                 let (hook, original) = (hook.clone(), original.clone());
-                of(Code::TwoHooks).next(NextStep::KeepOneHook { hook, original })
+                of(Code::TwoHooks).hint(keep_one_hook(&hook, &original))
             }
             InstallError::InOurFolder { to, .. } if to.symlink_metadata().is_ok() => {
                 let advice = "a hook is there already: merge it into that one, and run it again";
@@ -266,15 +270,21 @@ impl From<InstallError> for Error {
             }
             InstallError::InOurFolder { from, to } => {
                 let (from, to) = (from.clone(), to.clone());
-                of(Code::ForeignHook).next(NextStep::MoveHook { from, to })
+                of(Code::ForeignHook).hint(Hint::after(
+            "move it where it belongs, and run it again",
+            format!("mv {} {}", shell_path(&from), shell_path(&to)),
+        ))
             }
             InstallError::NotRun(_) => of(Code::HooksNotRun),
-            InstallError::NoLedger => of(Code::NoLedger).next(NextStep::ChooseLedger),
+            InstallError::NoLedger => of(Code::NoLedger).hint(Hint::words(format!(
+            "{CREATE_IN_A_CLONE}\n\
+             if a ledger exists elsewhere, name it: git quorum install --server --genesis ID"
+        ))),
             InstallError::Several(_) => of(Code::SeveralLedgers).hint(
                 "choose one in a clone: git quorum join --genesis ID\n\
                  or on a server: git --git-dir=. quorum install --server --genesis ID",
             ),
-            InstallError::OtherLedger { .. } => of(Code::OtherLedger).next(NextStep::Unpin),
+            InstallError::OtherLedger { .. } => of(Code::OtherLedger).hint(hints::unpin()),
             InstallError::Ledger(_) => of(Code::BadLedger),
             InstallError::Path(_) => of(Code::BadPath),
             InstallError::Write { .. } => of(Code::WriteFailed),
@@ -286,7 +296,7 @@ impl From<InstallError> for Error {
                 of(Code::HooksNotRun).hint("install the gate where members push")
             }
             InstallError::OtherGate => {
-                of(Code::NotConfirmed).next(NextStep::ConfirmUninstallServer)
+                of(Code::NotConfirmed).hint(TO_UNINSTALL)
             }
             InstallError::PlaceTaken(_) => {
                 of(Code::ForeignHook).hint("move that file away, and install again")
@@ -296,4 +306,12 @@ impl From<InstallError> for Error {
         };
         described.caused_by(error)
     }
+}
+
+fn keep_one_hook(hook: &Path, original: &Path) -> Hint {
+    let hook = shell_path(hook);
+    let original = shell_path(original);
+    Hint::words(format!(
+        "remove the one that is not needed, and run it again: rm {original} or mv {original} {hook}"
+    ))
 }

@@ -14,13 +14,15 @@ use serde::Serialize;
 use super::settings::{Membership, remember, remember_remote};
 use crate::answer::Answer;
 use crate::error::{Error, Result, path_setting};
+use crate::hints;
 use crate::session::agreed_ledger::{Agreement, record_unlock};
 use crate::session::identity::{Identity, OWNER_KEY_SETTING, OWNER_SETTING};
 use crate::session::own_key::{OwnKey, needs_agent};
+use crate::session::project::WAYS_TO_BEGIN;
 use crate::session::project::{named_ledger, refuse_newer_ledger};
 use crate::session::published::Geneses;
 use crate::session::{Session, choose_remote, find_id, pinned_ledger};
-use crate::{Code, Context, NextStep, Note, WriteOptions, public_key};
+use crate::{Code, Context, Note, WriteOptions, public_key};
 
 /// What to join, and as whom.
 #[derive(Debug, Clone, Default)]
@@ -160,7 +162,7 @@ fn choose_among(
     }
     let ledger = find_id(&typed, "ledger", here.into_iter()).map_err(|error| {
         if matches!(error.code, Code::NotFound | Code::BadId) {
-            error.next(NextStep::AskFounder)
+            error.hint(hints::ask_founder())
         } else {
             error
         }
@@ -169,7 +171,7 @@ fn choose_among(
         && pin != ledger
     {
         let message = format!("This clone is pinned to ledger {pin}.");
-        return Err(Error::new(Code::OtherLedger, message).next(NextStep::Unpin));
+        return Err(Error::new(Code::OtherLedger, message).hint(hints::unpin()));
     }
     let pinned = match asked {
         None => Pinned::Already,
@@ -185,7 +187,14 @@ fn no_ledger(remote: Option<&str>) -> Error {
         Some(remote) => format!("Neither {remote} nor this repository has a ledger."),
         None => "This repository has no ledger, and no remote was asked for one.".to_owned(),
     };
-    Error::new(Code::NoLedger, message).next(NextStep::Found)
+    Error::new(Code::NoLedger, message).hint(Hint::both(
+        format!(
+            "{WAYS_TO_BEGIN}\n\
+                 if somebody else creates the team: git quorum join --as NAME --request\n\
+                 if another remote has the ledger: git quorum join --remote NAME"
+        ),
+        "git quorum team new NAME...",
+    ))
 }
 
 fn not_published(named: EntryId) -> Error {

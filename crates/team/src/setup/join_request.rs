@@ -17,9 +17,7 @@ use crate::session::identity::replacement;
 use crate::session::own_key::{
     OwnKey, needs_agent, new_directory, record_request, step_after_request,
 };
-use crate::{
-    Answer, Code, Context, Error, NextStep, Note, Result, Session, WriteOptions, choose_remote,
-};
+use crate::{Answer, Code, Context, Error, Note, Result, Session, WriteOptions, choose_remote};
 
 /// How somebody becomes a member.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -173,7 +171,7 @@ pub fn request_to_join(
     }
     let next = if wishes.duty.is_some() || charter.is_some_and(|it| needs_no_watcher(it, name)) {
         let words = "when the team has your key, and a member has sent you the ledger id";
-        Some(NextStep::words(format!(
+        Some(Hint::words(format!(
             "{words}: git quorum join --genesis ID"
         )))
     } else {

@@ -3,6 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 use git_quorum_core::charter::MemberName;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::signer::{self, PassphraseSource, Secret, Signer, SignerError};
@@ -11,7 +12,7 @@ use serde::Serialize;
 
 use crate::answer::Answer;
 use crate::error::{Error, Result};
-use crate::{Code, Context, NextStep};
+use crate::{Code, Context};
 
 /// A new key pair.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -96,7 +97,9 @@ pub(crate) fn keygen_with(
     let pair =
         signer::keygen(directory, name.as_str(), passphrase).map_err(|error| match error {
             SignerError::Exists(_) => {
-                Error::new(Code::KeyExists, error.to_string()).next(NextStep::UseExistingKey)
+                Error::new(Code::KeyExists, error.to_string()).hint(Hint::words(
+            "`--key FILE` uses the key that exists; `ssh-keygen -y -f FILE > FILE.pub` makes a public key that is missing",
+        ))
             }
             error => error.into(),
         })?;

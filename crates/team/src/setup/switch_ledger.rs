@@ -7,6 +7,7 @@ use git_quorum_core::charter::{Charter, MemberName, RefName};
 use git_quorum_core::consensus::NotASuccessor;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{Dag, GenesisPayload, LedgerRefs, Succession, parse};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{ObjectKind, RefEdit, Repo};
 use git_quorum_repository::store::{RefUpdate, push_own};
 use git_quorum_repository::wording::{charter_changes, with_commas};
@@ -20,11 +21,12 @@ use crate::answer::Answer;
 use crate::changes::state::second_person::notes_before_handover;
 use crate::error::{Error, Result};
 use crate::evidence::consent::Consent;
+use crate::hints;
 use crate::session::agreed_ledger::Agreement;
 use crate::session::published::{Geneses, Genesis, PROPOSED};
 use crate::session::remote::PushReply;
 use crate::session::{Session, choose_remote, find_id};
-use crate::{Code, Context, NextStep, Note};
+use crate::{Code, Context, Note};
 
 /// Which ledger to go on with.
 #[derive(Debug, Clone)]
@@ -137,10 +139,7 @@ pub fn found_successor(
     }
     let existed = existing.is_some();
     let view = founded(&request.charter, founder.key, ledger, existed, remote);
-    let next = NextStep::Succeed {
-        ledger,
-        accept: false,
-    };
+    let next = Hint::command(format!("git quorum switch-ledger {}", ledger.short()));
     Ok(Answer::yes(view).next(next).notes(session.notes))
 }
 
@@ -155,7 +154,7 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
     let before = session.ledger();
     if ledger == before {
         let message = format!("This repository follows ledger {} already.", ledger.short());
-        return Err(Error::new(Code::LedgerExists, message).next(NextStep::Overview));
+        return Err(Error::new(Code::LedgerExists, message).hint(hints::overview()));
     }
     let found = geneses.get(&ledger);
     let Genesis {
@@ -222,11 +221,11 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
             .collect(),
     };
     let next = match (request.accept, &remote) {
-        (false, _) => Some(NextStep::Succeed {
-            ledger,
-            accept: true,
-        }),
-        (true, Some(_)) => Some(NextStep::Sync),
+        (false, _) => Some(Hint::after(
+            "only if the other members agree",
+            format!("git quorum switch-ledger {} --accept", ledger.short()),
+        )),
+        (true, Some(_)) => Some(hints::sync()),
         (true, None) => None,
     };
     Ok(Answer::yes(view).next(next).notes(session.notes))
@@ -264,7 +263,7 @@ fn open(repo: &Repo, context: &Context, remote: Option<&str>) -> Result<Session>
         session.fetch(remote)?;
         if session.is_fetch_incomplete() {
             let message = format!("{remote} shows entries that could not be fetched.");
-            return Err(Error::new(Code::ExchangeIncomplete, message).next(NextStep::Sync));
+            return Err(Error::new(Code::ExchangeIncomplete, message).hint(hints::sync()));
         }
     }
     Ok(session)
@@ -281,12 +280,12 @@ fn check_succession(session: &Session, succession: &Succession, charter: &Charte
         }
         NotASuccessor::UnknownDecision(id) => {
             let why = format!("names decision {}, which is not known here", id.short());
-            refusal(why).next(NextStep::Sync)
+            refusal(why).hint(hints::sync())
         }
         NotASuccessor::OtherDecision(name) if session.loaded.tally.period(&name).is_some() => {
             let why =
                 format!("does not take {name} over in pull-request mode, with the same start");
-            refusal(why).next(NextStep::ShowCharter)
+            refusal(why).hint(hints::show_charter())
         }
         NotASuccessor::OtherDecision(name) => {
             refusal(format!("does not start {name} where it was decided last"))
@@ -297,7 +296,7 @@ fn check_succession(session: &Session, succession: &Succession, charter: &Charte
                  charter.",
                 with_commas(members)
             );
-            Error::new(Code::QuorumRemains, message).next(NextStep::ShowCharter)
+            Error::new(Code::QuorumRemains, message).hint(hints::show_charter())
         }
     })
 }
@@ -325,7 +324,7 @@ fn check_unused(session: &Session) -> Result<()> {
         session.ledger().short(),
         decided.id.short()
     );
-    Err(Error::new(Code::AlreadyDecided, message).next(NextStep::Show(decided.id)))
+    Err(Error::new(Code::AlreadyDecided, message).hint(hints::show(decided.id)))
 }
 
 /// Pins the ledger. The genesis comes first: a repository that pins a ledger without it is closed.

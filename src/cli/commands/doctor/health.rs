@@ -4,7 +4,6 @@ use git_quorum_gate::doctor::{Finding, Status, Weight};
 use git_quorum_team::changes::forge::roster::MachineRoster;
 
 use super::text::PANEL_HEALTH;
-use crate::cli::hints;
 use crate::cli::panel::Panel;
 use crate::cli::texts::machines::NO_QUORUM;
 
@@ -24,7 +23,7 @@ pub(super) fn finding(
         ));
     };
     let fix = match panel.obstacle() {
-        Some((_, step)) => Some(hints::step(&step).text),
+        Some((_, step)) => Some(step.text),
         None if !panel.is_failing() => None,
         None if roster.is_some_and(|it| !it.has_quorum) => {
             Some("run `git quorum doctor` on the machines that are down".to_owned())

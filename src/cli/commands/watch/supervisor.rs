@@ -25,9 +25,10 @@ use super::journal::is_journal;
 use super::options::WatchOptions;
 use super::shared_events::{SharedEvents, is_seen_by_all};
 use super::subject::Subject;
+use crate::cli::error_hints;
 use crate::cli::output::{note_if_possible, print_one};
 use crate::cli::texts::event::goes_on;
-use crate::cli::{Failure, Reply, hints, notes, shell};
+use crate::cli::{Failure, Reply, notes, shell};
 
 /// The first pause before a member's watcher starts again.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
@@ -324,7 +325,7 @@ impl Team {
             note_if_possible(format!(
                 "{what} {}\n{}",
                 error.message,
-                hints::after(&error).text
+                error_hints::after(&error).text
             ));
         }
         self.failure = Some(error);

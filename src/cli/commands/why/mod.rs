@@ -5,17 +5,18 @@ mod text;
 use std::mem::ManuallyDrop;
 
 use git_quorum_audit::account::CommitStatus;
-use git_quorum_repository::hint::Hint;
+use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_team::evidence::explanation::model::{Explanation, Source, Why};
 use git_quorum_team::evidence::freshness::Freshness;
 use git_quorum_team::evidence::json::why::{WhyView, why};
+use git_quorum_team::hints;
 use git_quorum_team::session::backend::fetch_published;
-use git_quorum_team::{Code, Error, NextStep, SHOWN, Session};
+use git_quorum_team::{Code, Error, SHOWN, Session};
 
 use crate::cli::reply::{reply, with_hint};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, hints, shell, texts};
+use crate::cli::{CommandResult, shell, texts};
 use text::Story;
 
 /// Show who approved a line, a file, a commit, a tag or a change.
@@ -95,11 +96,15 @@ pub fn run(args: WhyArgs) -> CommandResult {
     }
     let found = &answer.view.explanation;
     let is_only_old = is_only_old(found);
-    let step = match answer.next {
-        _ if is_only_old => Some(NextStep::Verify),
-        Some(NextStep::WhyOnRef { .. }) => None,
-        _ if may_be_new(found) => Some(NextStep::Sync),
-        _ => None,
+    let is_outside = found.sources.iter().any(|it| it.row.is_none());
+    // The answer's own hint then names the other branch.
+    let may_be_on_other_branch = is_outside && session.protects_several_branches()?;
+    let hint = if is_only_old {
+        Some(hints::verify())
+    } else if may_be_new(found) && !may_be_on_other_branch {
+        Some(hints::sync())
+    } else {
+        None
     };
     let refusal = refusal(found);
     let mut lines = vec![
@@ -135,14 +140,14 @@ pub fn run(args: WhyArgs) -> CommandResult {
             failure
         }
     });
-    with_hint(result, step.as_ref().map(hints::step))
+    with_hint(result, hint)
 }
 
 /// Adds that what was not found may be newer than this copy, unless the error has better advice.
 fn or_not_synced(session: &Session, mut error: Error) -> Result<Error, Error> {
     let age = Freshness::of_gaps(session, None, &[])?.age();
     if let Some(age) = age
-        && error.next.is_none()
+        && error.offered_hint().is_none_or(|it| it.rank < Rank::Action)
     {
         error.message = format!("{} {age}", error.message);
         let words = "check the spelling; if it is newer than that";

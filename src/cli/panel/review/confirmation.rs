@@ -19,13 +19,14 @@ use git_quorum_team::{Code, Error, Result, Session, Writer, check_may_judge};
 
 use super::reviewer::Reviewer;
 use crate::cli::commands::review::text_of;
+use crate::cli::error_hints;
 use crate::cli::notes::{add_new, describe};
 use crate::cli::output::{note_if_possible, print_line};
 use crate::cli::remark_args::place_lines;
 use crate::cli::style::{Role, Text};
 use crate::cli::text_input::plain_text;
 use crate::cli::web::{Choice, Desk, Draft, Handover, Outcome};
-use crate::cli::{Failure, hints, terminal};
+use crate::cli::{Failure, terminal};
 
 /// A draft that can be signed.
 struct Finished {
@@ -74,7 +75,11 @@ pub fn confirm_and_sign(
         );
         outcome = if terminal::confirm(&question)? {
             sign(session, reviewer, desk, &all).unwrap_or_else(|error| {
-                unsigned(format!("{}\n{}", error.message, hints::after(&error).text))
+                unsigned(format!(
+                    "{}\n{}",
+                    error.message,
+                    error_hints::after(&error).text
+                ))
             })
         } else {
             unsigned("Nothing was signed. Your drafts are kept.".to_owned())

@@ -18,7 +18,8 @@ use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::changes::reviewing::unchanged_levels::levels_of_stack;
 use git_quorum_team::changes::state::versions::successor;
-use git_quorum_team::{Code, Error, NextStep, Session};
+use git_quorum_team::hints;
+use git_quorum_team::{Code, Error, Session};
 
 use self::confirmation::confirm_and_sign;
 use self::reviewer::Reviewer;
@@ -48,8 +49,8 @@ pub fn review_in_page(request: PageReview) -> CommandResult {
             let view = session.view(session.change(typed)?)?;
             if view.subject.ref_name().is_none() {
                 let message = "This proposal changes no files, so you judge it in the terminal.";
-                let step = NextStep::Show(view.change_id);
-                return Err(Error::new(Code::BadInput, message).next(step).into());
+                let step = hints::show(view.change_id);
+                return Err(Error::new(Code::BadInput, message).hint(step).into());
             }
             asked = Some(view.change_id);
             path = Links::new(&token.path(), &source.key()).change(view.change_id);

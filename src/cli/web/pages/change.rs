@@ -6,8 +6,9 @@ use git_quorum_panel::service::dashboard::change::{Change, Comparison};
 use git_quorum_panel::service::dashboard::progress::StepKind;
 use git_quorum_panel::service::dashboard::transcript::Kind;
 use git_quorum_repository::wording::duration;
+use git_quorum_team::Result;
 use git_quorum_team::evidence::facts::DecisionFact;
-use git_quorum_team::{NextStep, Result};
+use git_quorum_team::hints;
 use maud::{Markup, html};
 
 use super::controls::{bypasses, change_bar, live_state};
@@ -17,10 +18,10 @@ use super::needs::Card;
 use super::patch::content;
 use super::remarks::remarks;
 use super::status::{label, step_words};
+use crate::cli::panel;
 use crate::cli::texts::{self, decision_record};
 use crate::cli::web::frame::{Document, Place};
 use crate::cli::web::parts::{ago, author, branch, hint, line, notice, request, seconds};
-use crate::cli::{hints, panel};
 
 pub fn change(
     reader: &Reader,
@@ -126,7 +127,7 @@ fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Markup {
                     p.fact { "Commit " code { (commit) } }
                 }
                 @for fact in facts { p.fact { (line(&fact)) } }
-                (hint(&hints::step(&NextStep::Why(change.progress.view.change_id))))
+                (hint(&hints::why(change.progress.view.change_id)))
             }
         }
     }

@@ -1,11 +1,11 @@
 //! What a reviewer's pages have beyond those of the dashboard. `review.js` brings it to life.
 
 use git_quorum_panel::service::dashboard::waiting::Waiting;
+use git_quorum_team::Bypass;
 use git_quorum_team::changes::state::proposal::ProposalView;
 use maud::{Markup, html};
 use serde_json::json;
 
-use crate::cli::texts::bypass;
 use crate::cli::web::desk::Desk;
 use crate::cli::web::frame::Place;
 use crate::cli::web::parts::notice;
@@ -83,7 +83,7 @@ pub fn live_state(
     let revision = shown.and_then(|it| it.status.replaced_by);
     let state = json!({
         "waiting": changes,
-        "bypasses": Vec::from_iter(waiting.bypasses.iter().map(bypass::sentence)),
+        "bypasses": Vec::from_iter(waiting.bypasses.iter().map(Bypass::sentence)),
         "finished": desk.finished_drafts(),
         "revision": revision.map(|id| place.links.change(id)),
     });
@@ -93,7 +93,7 @@ pub fn live_state(
 pub fn bypasses(waiting: &Waiting) -> Markup {
     html! {
         @for it in &waiting.bypasses {
-            (notice(&format!("{}\n{}", bypass::sentence(it), bypass::ways_out(it))))
+            (notice(&format!("{}\n{}", it.sentence(), it.ways_out())))
         }
     }
 }

@@ -3,7 +3,7 @@
 use git_quorum_team::Error;
 use maud::html;
 
-use crate::cli::hints;
+use crate::cli::error_hints;
 use crate::cli::web::frame::Document;
 use crate::cli::web::parts::{hint, prose};
 
@@ -16,7 +16,7 @@ pub fn failure(error: &Error) -> Document {
     let title = "This page cannot be shown";
     let main = html! {
         h1 { (title) }
-        div.card.padded { (prose(&error.message)) (hint(&hints::after(error))) }
+        div.card.padded { (prose(&error.message)) (hint(&error_hints::after(error))) }
     };
     Document::new(title, main)
 }

@@ -8,7 +8,6 @@ use git_quorum_team::changes::attention::{Need, NeedKind};
 use maud::{Markup, html};
 
 use super::status::{STEPS, steps};
-use crate::cli::hints;
 use crate::cli::web::frame::Place;
 use crate::cli::web::parts::{Tone, ago, hint, line, output, prose, request, sentence};
 
@@ -86,7 +85,7 @@ impl<'a> Card<'a> {
             change: need.change_id,
             progress: None,
             body,
-            hints: hints::choices(need),
+            hints: need.hints.clone(),
         }
     }
 
@@ -98,7 +97,7 @@ impl<'a> Card<'a> {
             change: Some(turn.change_id),
             progress: None,
             body: html! {},
-            hints: vec![hints::step(&turn.step)],
+            hints: vec![turn.step.clone()],
         }
     }
 

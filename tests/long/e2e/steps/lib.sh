@@ -1,5 +1,5 @@
-# What the cases share. A case runs with `set -eu` in an empty directory, and KIND names its step.
-# PYTHON is the path of an interpreter.
+# What the cases share. A case runs with `set -eu` in an empty directory, and KIND is its name. Its
+# hint contains WORDS. PYTHON is the path of an interpreter.
 
 W=$PWD
 
@@ -22,14 +22,28 @@ print("" if value is None else value)' "$W/response" "$1"
 ask() {
     subcommand=$1
     shift
-    GIT_QUORUM_LOG=cli::hints=debug git quorum "$subcommand" --json "$@" >"$W/response" 2>"$W/log" || :
+    git quorum "$subcommand" --json "$@" >"$W/response" 2>"$W/log" || :
 }
 
-# reach ARGUMENT...: like ask, and the response must name a step of this kind. NEXT is its command.
+# has_words TEXT: the text has the words of this case's hint.
+has_words() {
+    case $1 in
+    *"$WORDS"*) ;;
+    *) fail "not reached: $(cat "$W/response" "$W/log")" ;;
+    esac
+}
+
+# reach ARGUMENT...: like ask, and the response must have the hint of this case. NEXT is its command,
+# which needs a warning if it deletes or drops something.
 reach() {
     ask "$@"
-    grep -qw "kind=$KIND" "$W/log" || fail "not reached: $(cat "$W/response" "$W/log")"
     NEXT=$(field next)
+    has_words "$NEXT $(field hint) $(field notes)"
+    case $NEXT in
+    *--rewrite* | *--delete* | *--force* | *"update-ref -d"*)
+        grep -q "DROPS\|DELETES" "$W/response" || fail "no warning: $NEXT"
+        ;;
+    esac
 }
 
 # fill WORD VALUE: replaces a word in capitals, as the user would.

@@ -32,8 +32,8 @@ needs() {
 choice() {
     eventually "needs $1"
     needs "$1"
-    grep -qw "kind=$KIND" "$W/log" || fail "not reached: $(cat "$W/response" "$W/log")"
     NEXT=$(field "data.for_owner.shown.$PLACE.commands.$2")
+    has_words "$NEXT"
     shift 2
     NEXT="$NEXT $*"
 }

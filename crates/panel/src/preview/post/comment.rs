@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::wording::with_and;
+use git_quorum_team::Error;
 use git_quorum_team::changes::reviewing::findings::Finding;
 use git_quorum_team::reviewer_answer::is_cut;
-use git_quorum_team::{Error, NextStep};
 
 use crate::preview::view::{Fate, Opinion, PreviewedChange, PreviewedReview};
 use crate::service::forge::requests::layout::{self, LIST_BYTES, PROBLEM_BYTES, Reported};
@@ -97,12 +97,8 @@ fn missing(review: &PreviewedReview) -> String {
 }
 
 fn explained(error: &Error) -> String {
-    let next = match error.next.as_deref() {
-        Some(NextStep::Do(next)) => Some(next),
-        _ => error.remedy.as_ref(),
-    };
-    match next {
-        Some(next) => format!("{}\n\nNext: {}", prose(&error.message), prose(next)),
+    match error.offered_hint() {
+        Some(next) => format!("{}\n\nNext: {}", prose(&error.message), prose(&next.text)),
         None => prose(&error.message),
     }
 }

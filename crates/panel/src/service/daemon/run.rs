@@ -8,7 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use git_quorum_team::background::lock::acquire;
 use git_quorum_team::file::create_private_directory;
-use git_quorum_team::{Code, Context, Error, NextStep, Result};
+use git_quorum_team::hints;
+use git_quorum_team::{Code, Context, Error, Result};
 use rustix::process::{Resource, getrlimit, setrlimit};
 
 use super::git_server;
@@ -125,7 +126,7 @@ fn lock(home: &Home) -> Result<File> {
     if let Some(file) = acquire(&home.lock_file())? {
         return Ok(file);
     }
-    Err(Error::new(Code::Locked, "The service runs already.").next(NextStep::StopService))
+    Err(Error::new(Code::Locked, "The service runs already.").hint(hints::stop_service()))
 }
 
 /// Listens on the port of the last run if that is free, and records the address.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
 use git_quorum_team::changes::attention::Need;
 use git_quorum_team::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::changes::forge::roster::MachineRoster;
@@ -14,7 +15,7 @@ use git_quorum_team::changes::state::proposal::ProposalView;
 use git_quorum_team::changes::state::status::Duty;
 use git_quorum_team::design::is_design_decision;
 use git_quorum_team::evidence::fault_view::{FaultView, first_faults};
-use git_quorum_team::{Bounded, NextStep, Note, Result};
+use git_quorum_team::{Bounded, Note, Result};
 
 use super::Reader;
 use super::progress::Progress;
@@ -60,7 +61,7 @@ pub struct OwnTurn {
     pub change_id: EntryId,
     pub title: String,
     pub duty: Duty,
-    pub step: NextStep,
+    pub step: Hint,
 }
 
 impl Reader {
@@ -132,7 +133,7 @@ impl Reader {
         for view in views {
             if let Some(duty) = view.status.duties_of(&member).next()
                 && !matches!(duty, Duty::Vote | Duty::Renew)
-                && let Some(step) = self.session.next_step(view, Some(&member))
+                && let Some(step) = self.session.next_hint(view, Some(&member))
             {
                 turns.push(OwnTurn {
                     change_id: view.change_id,

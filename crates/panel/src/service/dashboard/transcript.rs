@@ -9,8 +9,9 @@ use git_quorum_core::id::EntryId;
 use git_quorum_team::changes::checks::test_result::test_results;
 use git_quorum_team::changes::state::proposal::ProposalView;
 use git_quorum_team::evidence::facts::proposal_facts;
+use git_quorum_team::hints;
 use git_quorum_team::runtime::jobs::Logs;
-use git_quorum_team::{Code, Error, NextStep, Result};
+use git_quorum_team::{Code, Error, Result};
 
 use super::Reader;
 use crate::reviewer::prompt::review_key;
@@ -133,5 +134,5 @@ impl Reader {
 
 fn missing(kind: Kind) -> Error {
     let message = format!("This machine has no such {}.", kind.as_str());
-    Error::new(Code::NotFound, message).next(NextStep::Overview)
+    Error::new(Code::NotFound, message).hint(hints::overview())
 }

@@ -6,12 +6,13 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::Period;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::RefProposal;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::store::{ForgeDraft, request_proposal};
 use git_quorum_team::logs::{MaskedLog, store_log};
 use git_quorum_team::runtime::events::{Event, EventKind};
 use git_quorum_team::session::Session;
 use git_quorum_team::session::ref_choice::choose_ref;
-use git_quorum_team::{Context, NextStep, Result, WriteOptions};
+use git_quorum_team::{Context, Result, WriteOptions};
 
 use super::condition::MirrorCondition;
 use super::connection::Commits;
@@ -48,7 +49,7 @@ pub(super) struct OpenClone<'s, 'a> {
     pub state: &'s mut CloneState<'a>,
     pub session: &'s Session,
     /// Gets each new condition of the mirror, with the owner's next step.
-    pub announce: &'s mut dyn FnMut(Event, Option<NextStep>),
+    pub announce: &'s mut dyn FnMut(Event, Option<Hint>),
 }
 
 impl<'a> CloneState<'a> {

@@ -9,10 +9,11 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
 use git_quorum_team::runtime::events::Event;
 use git_quorum_team::runtime::jobs::Alarm;
 use git_quorum_team::session::Session;
-use git_quorum_team::{Error, NextStep, Result, choose_remote};
+use git_quorum_team::{Error, Result, choose_remote};
 
 use super::clone::{CloneState, OpenClone};
 use super::driver::{Driver, Step};
@@ -87,7 +88,7 @@ impl<'a> RunningDriver<'a> {
         session: &Session,
         reading: BTreeSet<EntryId>,
         errors: &mut Vec<Error>,
-        mut announce: impl FnMut(Event, Option<NextStep>),
+        mut announce: impl FnMut(Event, Option<Hint>),
     ) -> SigningPlan {
         let step = Step {
             tally: &session.loaded.tally,

@@ -11,13 +11,12 @@ use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::reviewing::review::review;
 use git_quorum_team::changes::reviewing::withdrawn::check_not_withdrawn;
 use git_quorum_team::changes::state::stopped::kind_for_person;
+use git_quorum_team::hints;
 use git_quorum_team::host::Host;
 use git_quorum_team::host::network::NETWORK;
 use git_quorum_team::host::toolchains::manager_roots;
 use git_quorum_team::session::Session;
-use git_quorum_team::{
-    Answer, Code, Context, Error, NextStep, Result, WriteOptions, Writer, parse_name,
-};
+use git_quorum_team::{Answer, Code, Context, Error, Result, WriteOptions, Writer, parse_name};
 
 use super::planner::History;
 use super::repetition::fingerprint;
@@ -101,7 +100,7 @@ impl ByHand {
     fn assignment(&self, session: &Session, context: &Context, id: EntryId) -> Result<Assignment> {
         if let Some(kind) = kind_for_person(session, &session.view(id)?) {
             let message = format!("This proposal is {kind}, and programs never judge that.");
-            return Err(Error::new(Code::NoResult, message).next(NextStep::Show(id)));
+            return Err(Error::new(Code::NoResult, message).hint(hints::show(id)));
         }
         let memory = Memory::open(&self.directory)?;
         let rejections = Vec::from_iter(memory.rejections());

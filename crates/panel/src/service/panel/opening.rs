@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use git_quorum_repository::repo::{Environment, Repo};
+use git_quorum_team::hints;
 use git_quorum_team::host::Host;
 use git_quorum_team::session::Session;
-use git_quorum_team::{
-    Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions,
-};
+use git_quorum_team::{Code, Context, Error, Identity, Participant, Result, Retry, WriteOptions};
 
 use super::jobs::Programs;
 use super::queue::Waker;
@@ -57,7 +56,7 @@ pub(super) fn check_members(
     let (_, charter) = session.charter()?;
     if !charter.version().has_comments {
         let message = "A panel needs a ledger of format version 2 or later.";
-        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::ProposeUpgrade));
+        return Err(Error::new(Code::WouldNotCount, message).hint(hints::propose_upgrade()));
     }
     for name in settings.keys.keys() {
         let identity = Identity::resolve(&session.repo, &settings.options_of(name))?;

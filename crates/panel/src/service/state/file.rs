@@ -12,7 +12,8 @@ use std::path::{Path, PathBuf};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::{failpoint, quote};
 use git_quorum_team::file::{directory_of, json_line, remove_if_present};
-use git_quorum_team::{Code, Error, NextStep, Result};
+use git_quorum_team::hints;
+use git_quorum_team::{Code, Error, Result};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -199,13 +200,13 @@ impl StateFile {
                 tracing::debug!("{found} It is written again.");
                 return None;
             }
-            Damage::NeedsStart(effect) => (format!("{found} So {effect}."), NextStep::StartService),
+            Damage::NeedsStart(effect) => (format!("{found} So {effect}."), hints::start_service()),
             Damage::NeedsOwner(effect) => (
                 format!("{found} The owner can restore it, or remove it: then {effect}."),
-                NextStep::words("the owner restores or removes the file"),
+                Hint::words("the owner restores or removes the file"),
             ),
         };
-        Some(Error::new(Code::StateDamaged, message).next(next))
+        Some(Error::new(Code::StateDamaged, message).hint(next))
     }
 
     fn replace(self, path: &Path, text: &str) -> io::Result<()> {

@@ -5,7 +5,8 @@ use std::path::Path;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::{Code, Error, NextStep, Result};
+use git_quorum_repository::hint::Hint;
+use git_quorum_team::{Code, Error, Result};
 use serde::{Deserialize, Serialize};
 
 use super::StateFile;
@@ -49,8 +50,8 @@ impl Rival {
         )
     }
 
-    pub fn next_step() -> NextStep {
-        NextStep::words(WAYS_ON)
+    pub fn next_step() -> Hint {
+        Hint::words(WAYS_ON)
     }
 
     /// The message itself says how to go on, because the service passes on only the message.
@@ -60,6 +61,6 @@ impl Rival {
              --again`.",
             self.reason()
         );
-        Error::new(Code::SignStateAhead, message).next(Self::next_step())
+        Error::new(Code::SignStateAhead, message).hint(Self::next_step())
     }
 }

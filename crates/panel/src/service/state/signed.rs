@@ -13,9 +13,10 @@ use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::Signer;
 use git_quorum_team::file::{digest_and_size, directory_of, json_line};
+use git_quorum_team::hints;
 use git_quorum_team::session::Session;
 use git_quorum_team::session::service::FORGE_MEMBER;
-use git_quorum_team::{Code, Error, NextStep, Result};
+use git_quorum_team::{Code, Error, Result};
 use serde::{Deserialize, Serialize};
 
 use super::{StateFile, portable};
@@ -190,5 +191,5 @@ pub(crate) fn unsigned(why: &str) -> Error {
         Code::BadConfig,
         format!("{why}, so the panel does not run."),
     )
-    .next(NextStep::OwnerStarts)
+    .hint(hints::owner_starts())
 }

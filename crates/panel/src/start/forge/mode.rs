@@ -8,8 +8,9 @@ use git_quorum_core::id::Oid;
 use git_quorum_forge::{self as api, CheckState, Forge, Status};
 use git_quorum_repository::hint::Hint;
 use git_quorum_team::charter::forge::ForgeEdit;
+use git_quorum_team::hints;
 use git_quorum_team::session::Session;
-use git_quorum_team::{Code, Error, NextStep, Note, Result};
+use git_quorum_team::{Code, Error, Note, Result};
 
 use super::access::forge_error;
 use super::connection::Connection;
@@ -184,7 +185,7 @@ pub(super) fn check_passes(session: &Session, period: &Period, tip: Oid) -> Resu
             "{branch} has an open gap or was rewritten, and this change would hide that. The \
              owner must acknowledge it first."
         );
-        return Err(Error::new(Code::VerificationFailed, message).next(NextStep::Verify));
+        return Err(Error::new(Code::VerificationFailed, message).hint(hints::verify()));
     }
     Ok(())
 }

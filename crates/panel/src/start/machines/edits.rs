@@ -6,9 +6,10 @@ use git_quorum_core::charter::{AccountId, Charter, Member, MemberKind, MemberNam
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::forge::ForgeEdit;
+use git_quorum_team::hints;
 use git_quorum_team::session::machines::{MACHINE_ROLE, witnesses};
 use git_quorum_team::session::service::{CI_CHECK, FORGE_MEMBER};
-use git_quorum_team::{Code, Error, NextStep, Result, parse_name};
+use git_quorum_team::{Code, Error, Result, parse_name};
 use toml_edit::value;
 
 use super::amendment::Amendment;
@@ -146,7 +147,7 @@ impl<'a> MachineEdits<'a> {
                 "There is no machine {name}, only {}.",
                 with_and(&self.machines)
             );
-            return Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter));
+            return Err(Error::new(Code::NoSuchMember, message).hint(hints::show_charter()));
         }
         for member in self
             .charter

@@ -340,7 +340,7 @@ mod tests {
             for bytes in [&whole[..index], &changed[..]] {
                 fs::write(&export, bytes).unwrap();
                 let error = Export::open(&export).err().unwrap();
-                assert!(error.next.is_some(), "{index}: {error:?}");
+                assert!(error.offered_hint().is_some(), "{index}: {error:?}");
             }
         }
     }

@@ -3,9 +3,11 @@
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_core::consensus::{ConditionKind, Need as Lack, ProposalReport, State};
 use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 
 use super::need::{Need, NeedKind};
+use super::ruling::Ruling;
 use crate::changes::checks::no_result::could_not_check;
 use crate::changes::forge::clearance::objecting_owners;
 use crate::changes::messages::notices::is_disputed;
@@ -13,10 +15,11 @@ use crate::changes::reviewing::finding_state::{FindingState, findings_of, held_a
 use crate::changes::reviewing::show::charter_difference;
 use crate::changes::state::proposal::ProposalView;
 use crate::changes::state::status::Blocker;
+use crate::hints;
 use crate::session::Session;
 use crate::session::service::MAINTAINER_REQUIREMENT;
 use crate::session::witnesses::is_witness_name;
-use crate::{Bounded, NextStep, Result, Ruling, SHOWN};
+use crate::{Bounded, Result, SHOWN};
 
 /// Returns what one change needs from the owner. `None` if it needs nothing, or she has rejected it.
 pub fn need_of_change(
@@ -304,14 +307,10 @@ impl Change<'_> {
         ruling: Option<Ruling>,
     ) -> Need {
         let id = self.view.change_id;
-        let rule = |ruling| NextStep::Rule {
-            proposal: id,
-            owner: self.owner.clone(),
-            ruling,
-        };
-        let steps = match ruling {
-            Some(ruling) => vec![rule(ruling), NextStep::Show(id), rule(Ruling::Reject)],
-            None => vec![NextStep::Show(id)],
+        let rule = |ruling: Ruling| Hint::command(ruling.command(id, &self.owner));
+        let hints = match ruling {
+            Some(ruling) => vec![rule(ruling), hints::show(id), rule(Ruling::Reject)],
+            None => vec![hints::show(id)],
         };
         Need {
             kind,
@@ -320,8 +319,8 @@ impl Change<'_> {
             title: self.view.title.clone(),
             reason,
             details,
-            steps,
-            hint: None,
+            hints,
+            shows_words: false,
         }
     }
 }

@@ -5,6 +5,7 @@ mod lone_objector;
 mod lost_settings;
 mod need;
 mod replaced_design;
+mod ruling;
 pub mod takeover;
 
 pub use change::need_of_change;
@@ -20,7 +21,7 @@ use crate::changes::state::dormant::Dormant;
 use crate::changes::state::proposal::ProposalView;
 use crate::session::Session;
 use crate::session::service::OWNER_MEMBER;
-use crate::{NextStep, Result, configured_owner};
+use crate::{Result, configured_owner};
 
 /// Returns the owner of a ledger: a holder of `override`, preferably one without a vote. Among
 /// several, it is the member `owner`.
@@ -86,10 +87,9 @@ fn paused_reviewer(owner: &MemberName, name: &MemberName) -> Need {
     )
 }
 
-pub fn pause_step(owner: &MemberName, reviewer: &MemberName, resumes: bool) -> NextStep {
-    NextStep::Pause {
-        reviewer: reviewer.clone(),
-        owner: owner.clone(),
-        resumes,
-    }
+pub fn pause_step(owner: &MemberName, reviewer: &MemberName, resumes: bool) -> Hint {
+    Hint::command(format!(
+        "git quorum pause {reviewer} --as {owner}{}",
+        if resumes { " --resume" } else { "" }
+    ))
 }

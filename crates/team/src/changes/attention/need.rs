@@ -5,7 +5,6 @@ use git_quorum_repository::hint::Hint;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::NextStep;
 use crate::changes::forge::request::RequestView;
 
 /// Something that the owner has to do or to know.
@@ -25,12 +24,12 @@ pub struct Need {
     pub reason: String,
     /// Lines to read first: findings, the changes to a charter, or the end of a log.
     pub details: Vec<String>,
-    /// The step that settles it, and then the other choices.
+    /// What settles it, and then the other choices.
     #[serde(skip)]
-    pub steps: Vec<NextStep>,
-    /// What settles it, if no `NextStep` says that. It comes before the steps.
+    pub hints: Vec<Hint>,
+    /// Whether the commands would mislead without the words of their hints.
     #[serde(skip)]
-    pub hint: Option<Hint>,
+    pub shows_words: bool,
 }
 
 /// A kind of need. The most urgent one comes first.
@@ -94,7 +93,7 @@ impl Need {
     }
 
     /// Returns a need that is about no change. Further lines of `text` are its details.
-    pub fn of(kind: NeedKind, title: &str, text: &str, steps: Vec<NextStep>) -> Self {
+    pub fn of(kind: NeedKind, title: &str, text: &str, hints: Vec<Hint>) -> Self {
         let mut lines = text.lines().map(str::to_owned);
         Self {
             kind,
@@ -103,16 +102,16 @@ impl Need {
             title: title.to_owned(),
             reason: lines.next().unwrap_or_default(),
             details: lines.collect(),
-            steps,
-            hint: None,
+            hints,
+            shows_words: false,
         }
     }
 
-    /// The same as [`Self::of`], for a need that a hint settles.
+    /// Returns a need that one hint settles, whose words are shown too.
     pub fn with_hint(kind: NeedKind, title: &str, text: &str, hint: Hint) -> Self {
         Self {
-            hint: Some(hint),
-            ..Self::of(kind, title, text, Vec::new())
+            shows_words: true,
+            ..Self::of(kind, title, text, vec![hint])
         }
     }
 }

@@ -5,11 +5,11 @@ use std::cmp::Reverse;
 use git_quorum_core::consensus::Tally;
 
 use super::need::{Need, NeedKind};
-use crate::NextStep;
 use crate::design::{
     Design, DesignDecision, DesignText, is_approved_by_owner, is_design_decision, is_repeal,
 };
 use crate::excerpt::clipped;
+use crate::hints;
 
 /// How many bytes of the new design decision a notice has.
 const TEXT_BYTES: usize = 1_000;
@@ -47,7 +47,7 @@ fn notice(tally: &Tally, old: &DesignDecision<'_>) -> Option<Need> {
         old.answer.title,
         clipped(text.text.to_owned(), TEXT_BYTES)
     );
-    let steps = vec![NextStep::Show(id)];
+    let steps = vec![hints::show(id)];
     Some(Need {
         change_id: Some(id),
         ..Need::of(NeedKind::Replaced, old.topic().as_str(), &words, steps)

@@ -10,7 +10,7 @@ use git_quorum_repository::quote;
 use super::need::{Need, NeedKind};
 use crate::excerpt::start_of;
 use crate::session::published::LEDGERS_NAMED;
-use crate::{Context, NextStep, Result, Session, rfc3339};
+use crate::{Context, Result, Session, rfc3339};
 
 /// The first line in the genesis of a successor.
 const HEADLINE: &str = "`start --again` replaced the owner's key and all other keys";
@@ -57,7 +57,10 @@ fn notice_at(text: &str, created: u64, now: i64) -> Option<Need> {
         NeedKind::Takeover,
         "The ledger was replaced",
         &format!("at {}, {text}", rfc3339(created)),
-        vec![NextStep::TakeLedgerBack],
+        vec![Hint::after(
+            "if that was not you, take it back on your terminal",
+            "git quorum start --again",
+        )],
     ))
 }
 

@@ -15,7 +15,9 @@ use serde_json::json;
 
 use super::by_hand::is_waiver;
 use super::retry::SECOND_RUN;
+use crate::Code;
 use crate::answer::Answer;
+use crate::change_step::ChangeStep;
 use crate::changes::reviewing::checked_verdict::{check_not_superseded, check_objects};
 use crate::changes::reviewing::last_word::check_may_still_count;
 use crate::changes::reviewing::response::ProposalAnswer;
@@ -23,9 +25,9 @@ use crate::changes::reviewing::withdrawn::check_not_withdrawn;
 use crate::changes::state::proposal::ProposalView;
 use crate::changes::state::status::{Blocker, can_go_on};
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::Session;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep};
 
 /// How a command ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -111,16 +113,17 @@ fn follows_failure(tally: &Tally, report: &CheckReport) -> bool {
 }
 
 /// Whoever reports a failure must not read that a review is the next step.
-fn step_after_failure(writer: &Writer, proposal: &ProposalView) -> Option<NextStep> {
+fn step_after_failure(writer: &Writer, proposal: &ProposalView) -> Option<Hint> {
     let session = writer.session();
     let member = Some(writer.member());
-    Some(match session.next_step(proposal, member)? {
-        NextStep::Review(id) | NextStep::OthersReview(id) => match proposal.status.blocker {
+    let step = match session.next_step(proposal, member)? {
+        ChangeStep::Review(id) | ChangeStep::OthersReview(id) => match proposal.status.blocker {
             Some(Blocker::FailedCheck) => session.after_objection(proposal, member),
-            _ => NextStep::OthersCheck(id),
+            _ => ChangeStep::OthersCheck(id),
         },
         usual => usual,
-    })
+    };
+    Some(step.hint())
 }
 
 /// Repeats a waiver for the other versions of its change on which the check has failed.
@@ -174,14 +177,16 @@ pub fn check_is_tested(session: &Session, tested: EntryId, report: &CheckReport)
         proposal.short()
     );
     let next = if session.view(proposal)?.state.is_open() {
-        NextStep::Check {
+        ChangeStep::Check {
             proposal,
             name: report.name.clone(),
+            has_command: false,
         }
+        .hint()
     } else {
-        NextStep::Status(tested)
+        hints::status(tested)
     };
-    Err(Error::new(Code::Superseded, message).next(next))
+    Err(Error::new(Code::Superseded, message).hint(next))
 }
 
 /// Fails if [`check()`] would refuse a report by the member on this check. So nobody runs a long
@@ -210,7 +215,7 @@ pub fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
     let change = session.loaded.tally.ref_change(proposal);
     change.and_then(|change| change.to).ok_or_else(|| {
         let message = "The proposal has no files: it changes the charter, or deletes a ref.";
-        Error::new(Code::BadInput, message).next(NextStep::Show(proposal))
+        Error::new(Code::BadInput, message).hint(hints::show(proposal))
     })
 }
 

@@ -2,14 +2,16 @@
 
 use git_quorum_core::consensus::Period;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::store::{MergedOnto, merged_onto};
 
+use crate::change_step::ChangeStep;
 use crate::changes::hazards::guards::needs_merge_by_author;
 use crate::changes::proposing::branch::Branch;
 use crate::changes::proposing::draft::{Wanted, bind};
 use crate::changes::proposing::propose_request::Target;
 use crate::session::Session;
-use crate::{Code, Error, NextStep, Result};
+use crate::{Code, Error, Result};
 
 /// Refuses what only a branch in direct mode can do.
 pub(in crate::changes) fn check_options(
@@ -81,11 +83,12 @@ pub(in crate::changes) fn starting_commit(
              from {name} first.",
             period.start.short()
         );
-        let next = NextStep::MergeByHand {
-            commit: branch.tip,
+        let next = ChangeStep::MergeByHand {
+            place: Workplace::of(&session.repo, branch.tip),
             onto: value,
+            name: None,
         };
-        return Err(Error::new(Code::NotDescendant, message).next(next));
+        return Err(Error::new(Code::NotDescendant, message).with_step(next));
     }
     if base == value || !branch.landed.is_empty() || !was_value(session, period, base) {
         return Ok(value);

@@ -9,8 +9,9 @@ use super::clearance::forge_state;
 use super::request::{Requests, is_web_address};
 use crate::changes::state::next::Agenda;
 use crate::changes::state::status::ProposalState;
+use crate::hints;
 use crate::session::Session;
-use crate::{Code, Error, NextStep, Result};
+use crate::{Code, Error, Result};
 
 /// A request as somebody typed it.
 #[derive(Debug, PartialEq, Eq)]
@@ -99,7 +100,7 @@ impl Session {
                  after it is opened, unless it is a draft or comes from a fork.",
                 quote::line(typed)
             );
-            return Err(Error::new(Code::NotFound, message).next(NextStep::Sync));
+            return Err(Error::new(Code::NotFound, message).hint(hints::sync()));
         };
         Ok(Some(newest.id))
     }

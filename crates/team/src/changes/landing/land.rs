@@ -14,12 +14,13 @@ use git_quorum_repository::wording::{approval_count, override_clause};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::Code;
 use crate::answer::Answer;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::host_answers::{HostAnswer, HostAnswers};
 use crate::session::participant::Participant;
 use crate::session::remote::{PUSH_TRIES, PushReply};
-use crate::{Code, NextStep};
 
 /// Refs that were moved.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -131,9 +132,9 @@ pub(crate) fn land_with(
         view.stuck.clear();
         Answer::no(Code::ExchangeIncomplete, view).next(session.after_incomplete_exchange())
     } else if view.stuck.iter().any(|stuck| !stuck.rivals.is_empty()) {
-        Answer::no(Code::AgreementBroken, view).next(NextStep::ListFaults)
+        Answer::no(Code::AgreementBroken, view).next(hints::list_faults())
     } else if !view.stuck.is_empty() {
-        Answer::no(Code::CannotLand, view).next(NextStep::Verify)
+        Answer::no(Code::CannotLand, view).next(hints::verify())
     } else {
         Answer::yes(view)
     };
@@ -263,8 +264,8 @@ fn plan_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
     if tally.is_for_forge(id) {
         let message = "The change is for a branch in pull-request mode, so it does not land. The \
                        forge merges its pull request.";
-        let next = NextStep::Status(session.change_id(id));
-        return Err(Error::new(Code::NothingToLand, message).next(next));
+        let next = hints::status(session.change_id(id));
+        return Err(Error::new(Code::NothingToLand, message).hint(next));
     }
     if !tally.is_decided(id) {
         return Err(not_decided(participant, id)?);
@@ -281,7 +282,7 @@ fn plan_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
     })?;
     if progress.rivals.contains(&id) {
         let message = format!("{name} has two decisions for one slot, so neither can land.");
-        return Err(Error::new(Code::AgreementBroken, message).next(NextStep::ListFaults));
+        return Err(Error::new(Code::AgreementBroken, message).hint(hints::list_faults()));
     }
     let proposal = tally.proposal(id);
     if proposal.is_some_and(|proposal| progress.has_landed(proposal)) {
@@ -311,7 +312,7 @@ fn not_decided(participant: &Participant, id: EntryId) -> Result<Error> {
         override_clause(&view.status.overridden_by)
     );
     Ok(Error::new(Code::NotDecided, message)
-        .next(NextStep::Status(view.change_id))
+        .hint(hints::status(view.change_id))
         .details(view))
 }
 
@@ -320,10 +321,8 @@ fn cannot_land(participant: &Participant, name: &RefName, now: Option<Oid>) -> R
     let message = format!("{name} is {value}, which is not where the decision starts.");
     Ok(match participant.session().bypass_at(name, now)? {
         Some(bypass) => Error::new(Code::CannotLand, message + " Nobody decided that value.")
-            .next(NextStep::ResolveBypass(bypass)),
-        None => {
-            Error::new(Code::CannotLand, message).next(NextStep::ProposeAgain(name.to_string()))
-        }
+            .hint(bypass.hint()),
+        None => Error::new(Code::CannotLand, message).hint(hints::propose_again(name)),
     })
 }
 
@@ -390,8 +389,8 @@ fn cannot_check(decision: EntryId, error: BindingError) -> Error {
         BindingError::Objects(cause) if cause.is_about_storage() => cause.into(),
         BindingError::Objects(cause) => Error::new(Code::Incomplete, message)
             .with_obstacle(obstacle_behind(&cause))
-            .next(NextStep::SyncAndFetch),
-        BindingError::Differs(_) => Error::new(Code::FalseProposal, message).next(NextStep::Verify),
+            .hint(hints::sync_and_fetch()),
+        BindingError::Differs(_) => Error::new(Code::FalseProposal, message).hint(hints::verify()),
     }
 }
 
@@ -446,14 +445,11 @@ fn land_in_tree(repo: &Repo, update: &RefUpdate, worktree: &Path) -> Result<()> 
     let is_here = !repo.is_bare() && repo.head()?.as_ref() == Some(name);
     let (mut message, next) = if is_here {
         let message = format!("{name} is the checked-out branch of this clone.");
-        (message, NextStep::FastForward(*value))
+        (message, hints::fast_forward(*value))
     } else {
         let message = format!("{name} is checked out in {}.", worktree.display());
-        (
-            message,
-            NextStep::FastForwardIn(worktree.to_owned(), *value),
-        )
+        (message, hints::fast_forward_in(&worktree, *value))
     };
     message += &obstacle;
-    Err(Error::new(Code::CheckedOut, message).next(next))
+    Err(Error::new(Code::CheckedOut, message).hint(next))
 }

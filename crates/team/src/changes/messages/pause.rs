@@ -14,9 +14,10 @@ use serde::Serialize;
 
 use super::notice_format::{Notice, NoticeKind};
 use crate::changes::reviewing::overruling::check_may_override;
+use crate::hints;
 use crate::session::Session;
 use crate::session::writer::Writer;
-use crate::{Answer, Code, Error, NextStep, Result};
+use crate::{Answer, Code, Error, Result};
 
 /// The reviewers whose programs do not run.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -35,7 +36,7 @@ pub fn set_paused(
     let session = writer.session();
     if !session.charter()?.1.votes(reviewer) {
         let message = format!("The charter lists no reviewer {reviewer}, so nothing was signed.");
-        return Err(Error::new(Code::NotAMember, message).next(NextStep::ShowCharter));
+        return Err(Error::new(Code::NotAMember, message).hint(hints::show_charter()));
     }
     if session.paused_reviewers().contains(reviewer) != is_paused {
         let notice = if is_paused {

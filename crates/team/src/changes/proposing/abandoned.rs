@@ -5,15 +5,17 @@ use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::Proposal;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
+use git_quorum_repository::repo::Workplace;
 
 use super::branch::Branch;
 use super::copies::is_by_another;
 use super::rewrites::commits_before_rewrites;
 use super::stack_files::{Lower, StackFiles, Stage, stacked_id};
+use crate::change_step::ChangeStep;
 use crate::changes::state::origins::Origins;
 use crate::changes::state::proposal::ProposalView;
 use crate::changes::state::versions::replaced_changes;
-use crate::{Code, Error, NextStep, Result, Session};
+use crate::{Code, Error, Result, Session};
 
 impl Branch {
     /// Returns the same branch as one member proposes it: without others' copies of her commits, and
@@ -157,8 +159,9 @@ impl Candidate<'_> {
     }
 
     fn refusal(&self, message: String, after: Oid, onto: Oid) -> Error {
-        Error::new(Code::NotDescendant, message).next(NextStep::Rebase {
+        Error::new(Code::NotDescendant, message).with_step(ChangeStep::Rebase {
             commit: self.branch.tip,
+            place: Workplace::of(&self.session.repo, self.branch.tip),
             after,
             onto,
             replaces: None,

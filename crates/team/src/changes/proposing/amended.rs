@@ -115,7 +115,7 @@ fn refusal(merger: &Merger<'_>, landed: Oid, tip: Oid) -> Error {
         landed.short(),
         quote::line(merger.name.short())
     );
-    let switch = Workplace::of(Some(&merger.writer.session().repo), tip).switch();
+    let switch = Workplace::of(&merger.writer.session().repo, tip).switch();
     let advice = format!(
         "to propose your edits as a new commit on top of it: {switch} && git reset --soft {landed} \
          && git commit -m TITLE && git quorum propose\n\

@@ -6,10 +6,12 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::{Charter, Condition, Member};
 use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::wording::with_and;
 
 use super::draft::{Wanted, bind, is_required};
-use crate::{Code, Error, NextStep, Result, Writer};
+use crate::hints;
+use crate::{Code, Error, Result, Writer};
 
 /// Fails if too few members could approve a proposal, as with a backport of the only other
 /// approver's change.
@@ -56,7 +58,7 @@ pub(super) fn check_can_be_approved(writer: &Writer, wanted: &Wanted) -> Result<
          proposed before by {}, and no approval of an author counts. {way_on}",
         with_and(authors)
     );
-    Err(Error::new(Code::WouldNotCount, message).next(NextStep::Show(first.id)))
+    Err(Error::new(Code::WouldNotCount, message).hint(hints::show(first.id)))
 }
 
 /// Returns whether enough members are left to approve a change, without its author and the authors
@@ -114,8 +116,8 @@ pub(crate) fn check_not_earlier_author(writer: &Writer, id: EntryId) -> Result<(
         own.id.short()
     );
     let abstain = format!("git quorum review {id} --abstain -m 'These are my own edits.'");
-    let step = NextStep::run("to leave it to the others", &abstain);
-    Err(Error::new(Code::WouldNotCount, message).next(step))
+    let step = Hint::after("to leave it to the others", &abstain);
+    Err(Error::new(Code::WouldNotCount, message).hint(step))
 }
 
 /// Fails if a member's approval would let her own commit land without a second person, because another

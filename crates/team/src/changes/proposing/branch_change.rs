@@ -7,14 +7,16 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
 
 use super::propose_request::Target;
 use super::stack_files::{BranchRecord, StackFiles};
 use crate::changes::forge::clearance::merge_of;
 use crate::changes::state::proposal::{ProposalState, ProposalView};
+use crate::hints;
 use crate::session::Session;
-use crate::{Code, Error, NextStep, Result};
+use crate::{Code, Error, Result};
 
 pub(super) const BRANCHES: &str = "refs/heads/";
 
@@ -138,12 +140,12 @@ impl Head {
     }
 
     /// Returns the step that checks it out.
-    pub fn switch_step(&self) -> NextStep {
+    pub fn switch_step(&self) -> Hint {
         let branch = self.name.strip_prefix(BRANCHES);
-        NextStep::SwitchBack {
-            to: branch.map_or_else(|| self.tip.to_string(), str::to_owned),
-            detach: branch.is_none(),
-        }
+        hints::switch_back(
+            &branch.map_or_else(|| self.tip.to_string(), str::to_owned),
+            branch.is_none(),
+        )
     }
 
     /// Returns what was last proposed from here, also under an earlier name or before the branch was made.

@@ -10,9 +10,10 @@ use crate::approver::is_approver;
 use crate::changes::landing::renewable::next_move;
 use crate::changes::reviewing::others_work::withhold_approval;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::masking::MemberTexts;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep, Remote, Session, Workspace};
+use crate::{Code, Remote, Session, Workspace};
 
 /// A proposal without the fields that [`bind`] computes from its objects, and without those of a
 /// renewal or batch.
@@ -57,7 +58,7 @@ pub fn expected_value(writer: &Writer, name: &RefName) -> Result<(EntryId, Optio
     }
     if tally.ref_progress(name, now).is_some() {
         let message = format!("{name} has two decisions for one slot, so nothing can follow.");
-        return Err(Error::new(Code::AgreementBroken, message).next(NextStep::Verify));
+        return Err(Error::new(Code::AgreementBroken, message).hint(hints::verify()));
     }
     let message = format!("The charter does not protect {name}.");
     Err(Error::new(Code::NotProtected, message))

@@ -3,10 +3,11 @@
 use git_quorum_core::charter::RefName;
 
 use super::propose_request::{Propose, Target};
+use crate::Code;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::Session;
 use crate::session::ref_choice::choose_ref;
-use crate::{Code, NextStep};
 
 /// Returns whether a new change may be merged with its branch, although its author has not asked.
 pub(super) fn may_merge_unasked(session: &Session, request: &Propose) -> Result<bool> {
@@ -42,7 +43,7 @@ pub(super) fn implied_ref(session: &Session, target: &Target) -> Result<RefName>
     // What happens to be checked out does not choose the branch to delete.
     if *target == Target::Delete && choose_ref(session, None)?.as_str() != own {
         let message = "The charter protects several branches, so a deletion must name its own.";
-        return Err(Error::new(Code::WhichRef, message).next(NextStep::NameRef(own)));
+        return Err(Error::new(Code::WhichRef, message).hint(hints::name_ref(&own)));
     }
     choose_ref(session, Some(&own))
 }

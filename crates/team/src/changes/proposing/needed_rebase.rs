@@ -6,20 +6,22 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Carried;
+use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::store::lacks_edits;
 
 use super::branch::Branch;
 use super::stack_files::StackFiles;
+use crate::change_step::ChangeStep;
 use crate::changes::landing::renewable::next_move;
 use crate::changes::state::origins::Origins;
 use crate::changes::state::proposal::ProposalView;
 use crate::changes::state::status::Duty;
-use crate::{Code, Error, NextStep, Result, Session};
+use crate::{Code, Error, Result, Session};
 
 /// Why only a rebase takes a change further, and that rebase.
 pub struct NeededRebase {
     pub(crate) reason: String,
-    pub(crate) step: NextStep,
+    pub(crate) step: ChangeStep,
 }
 
 impl Session {
@@ -69,8 +71,9 @@ impl Session {
         } else {
             return Ok(None);
         };
-        let step = NextStep::Rebase {
+        let step = ChangeStep::Rebase {
             commit,
+            place: Workplace::of(&self.repo, commit),
             after: last_commit_below(self, name, start, commit)?,
             onto,
             replaces: Some(id),
@@ -97,13 +100,14 @@ pub(super) fn check_not_swallowed(
                 id.short(),
                 quote::line(name.short())
             );
-            let step = NextStep::Rebase {
+            let step = ChangeStep::Rebase {
                 commit: tip,
+                place: Workplace::of(&session.repo, tip),
                 after: last_commit_below(session, name, start, tip)?,
                 onto,
                 replaces: None,
             };
-            return Err(Error::new(Code::NotDescendant, message).next(step));
+            return Err(Error::new(Code::NotDescendant, message).with_step(step));
         }
     }
     Ok(())

@@ -3,13 +3,15 @@
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::repo::{Ident, MergeOutcome, ObjectKind};
 use git_quorum_repository::wording::with_commas;
 
+use crate::Code;
+use crate::change_step::ChangeStep;
 use crate::changes::hazards::guards::{lock_file_recipe, unmergeable_recipe};
 use crate::error::{Error, Result};
 use crate::session::writer::Writer;
-use crate::{Code, NextStep};
 
 /// Makes the merge for one proposal.
 pub(super) struct Merger<'a> {
@@ -80,11 +82,12 @@ impl Merger<'_> {
         let session = self.writer.session();
         let repo = &session.repo;
         let is_checked_out = repo.resolve("HEAD")? == Some(commit);
-        let next = if session.protects_several_branches()? {
-            let name = self.name.clone();
-            NextStep::MergeByHandFor { commit, onto, name }
-        } else {
-            NextStep::MergeByHand { commit, onto }
+        let next = ChangeStep::MergeByHand {
+            place: Workplace::of(repo, commit),
+            onto,
+            name: session
+                .protects_several_branches()?
+                .then(|| self.name.clone()),
         };
         let own = match repo.head()? {
             Some(head) if is_checked_out => format!("The branch {}", RefName::shorten(&head)),
@@ -104,7 +107,7 @@ impl Merger<'_> {
             message = format!("{message} {recipe}");
         }
         Ok(Error::new(Code::MergeConflict, message)
-            .next(next)
+            .with_step(next)
             .details(serde_json::json!({"paths": paths})))
     }
 

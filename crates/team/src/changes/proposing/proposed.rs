@@ -1,6 +1,7 @@
 //! What `propose` has done, and what its author should hear about that.
 
 use git_quorum_core::id::EntryId;
+use git_quorum_repository::hint::Hint;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -15,7 +16,7 @@ use crate::error::Result;
 use crate::session::Session;
 use crate::session::machines::Machine;
 use crate::session::writer::Writer;
-use crate::{Bounded, NextStep, Note};
+use crate::{Bounded, Note};
 
 /// What was proposed.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -43,7 +44,7 @@ impl Proposed {
         writer: &Writer,
         id: EntryId,
         existing: bool,
-        step: Option<NextStep>,
+        step: Option<Hint>,
     ) -> Result<Answer<Self>> {
         let proposal = writer.session().view(id)?;
         let files = paths(writer.session(), proposal.from, proposal.to);
@@ -55,11 +56,11 @@ impl Proposed {
         proposal: ProposalView,
         files: Bounded<String>,
         existing: bool,
-        step: Option<NextStep>,
+        step: Option<Hint>,
     ) -> Answer<Self> {
         let session = writer.session();
         let member = Some(writer.member());
-        let next = step.or_else(|| session.next_step(&proposal, member));
+        let next = step.or_else(|| session.next_hint(&proposal, member));
         let view = Self {
             id: proposal.id,
             existing,

@@ -4,6 +4,7 @@ use git_quorum_core::charter::{History, RefName};
 use git_quorum_core::consensus::{Slot, State, Subject};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::limits;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::store::{Fit, holds_first_versions};
@@ -27,6 +28,7 @@ use super::skipped_ci::refuse_skipped_ci;
 use super::squash::Squash;
 use super::stack::Below;
 use super::stack_files::{Intent, Lower, StackFiles, Stage, stacked_id};
+use crate::change_step::ChangeStep;
 use crate::changes::forge::clearance::forge_state;
 use crate::changes::forge::local_change::{cannot_stack, check_options, starting_commit};
 use crate::changes::landing::known_queue::ask_for_queue;
@@ -39,10 +41,11 @@ use crate::changes::state::status::ProposalState;
 use crate::changes::state::unreviewed::check_may_add_proposal;
 use crate::error::{Error, Result};
 use crate::excerpt::clipped;
+use crate::hints;
 use crate::masking::mask;
 use crate::session::Session;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep, Note};
+use crate::{Code, Note};
 
 /// A request whose names are looked up.
 pub(super) struct Order<'a> {
@@ -169,7 +172,7 @@ impl Order<'_> {
             check_options(&period, self.target, self.ratify, self.keep_commits)?;
             if from.is_none() {
                 let message = format!("{name} is absent here, and only the forge can create it.");
-                return Err(Error::new(Code::NotFetched, message).next(NextStep::SyncAndFetch));
+                return Err(Error::new(Code::NotFetched, message).hint(hints::sync_and_fetch()));
             }
         }
         let commit = self.commit(session, from);
@@ -264,7 +267,7 @@ impl Order<'_> {
             && !session.loaded.objects().contains(from)?
         {
             let message = format!("The value of {name}, {from}, is not in this repository.");
-            return Err(Error::new(Code::NotFetched, message).next(NextStep::SyncAndFetch));
+            return Err(Error::new(Code::NotFetched, message).hint(hints::sync_and_fetch()));
         }
         Ok(Some(commit))
     }
@@ -683,7 +686,7 @@ fn squash_conflict(
         return Ok(error);
     };
     if objects.is_ancestor(onto, commit)? {
-        let switch = Workplace::of(Some(&merger.writer.session().repo), commit).switch();
+        let switch = Workplace::of(&merger.writer.session().repo, commit).switch();
         return Ok(error.hint(format!(
             "your branch has commits that landed as {}; see what it changes beyond that: git diff \
              {onto} {commit}; then commit that alone, and propose it: {switch} && git reset \
@@ -694,8 +697,9 @@ fn squash_conflict(
     let Some(after) = branch.rebase_after(merger.writer.session())? else {
         return Ok(error);
     };
-    Ok(error.next(NextStep::Rebase {
+    Ok(error.with_step(ChangeStep::Rebase {
         commit,
+        place: Workplace::of(&merger.writer.session().repo, commit),
         after,
         onto,
         replaces: None,
@@ -753,7 +757,7 @@ fn not_descendant(session: &Session, name: &RefName, from: Oid, commit: Oid) -> 
         "--onto BRANCH names another protected branch; for this one, --merge builds the merge; or \
          rebase"
     } else {
-        return Ok(error.next(NextStep::MergeOrRebase));
+        return Ok(error.hint(Hint::words("--merge builds the merge; or rebase")));
     };
     Ok(error.hint(advice))
 }
@@ -868,8 +872,8 @@ fn check_forced_move(
                 describe_value(found),
                 decided.map_or("deletes it".to_owned(), |oid| format!("is for {oid}"))
             );
-            let next = NextStep::Ratify { decided, found };
-            Err(Error::new(Code::ForcedMove, message).next(next))
+            let next = ChangeStep::Other(ratify_hint(decided, found));
+            Err(Error::new(Code::ForcedMove, message).with_step(next))
         }
         None if ratify => {
             let message =
@@ -933,4 +937,14 @@ pub(super) fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId>
         }
     }
     None
+}
+
+fn ratify_hint(decided: Option<Oid>, found: Option<Oid>) -> Hint {
+    match (decided, found) {
+        (Some(decided), Some(found)) => Hint::both(
+            format!("look at it: git diff {decided} {found}; to accept it, add --ratify"),
+            format!("git diff {decided} {found}"),
+        ),
+        _ => Hint::words("to accept it, add --ratify"),
+    }
 }

@@ -4,13 +4,15 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::{Untrusted, shell_word};
+use git_quorum_repository::repo::Workplace;
 
 use super::branch_change::BRANCHES;
 use super::footing::edits_do_not_apply;
 use super::plan::{Stop, Top};
 use super::survey::{Findings, Survey};
 use super::way_to_change::Rebase;
-use crate::{Code, Error, NextStep, Result, Session};
+use crate::change_step::ChangeStep;
+use crate::{Code, Error, Result, Session};
 
 impl Survey<'_> {
     /// Fails if the branch is nothing but a change of another member or working tree.
@@ -72,8 +74,8 @@ impl Survey<'_> {
         let branch = self.head.name().strip_prefix(BRANCHES).unwrap_or("HEAD");
         let propose = format!("git quorum propose {}", shell_word(branch));
         let words = format!("if they are other work\nif they revise it: {propose} --replaces {id}");
-        let step = NextStep::run(&words, &format!("{propose} --new"));
-        Ok(Error::new(Code::NotDescendant, message).next(step))
+        let step = ChangeStep::after(&words, &format!("{propose} --new"));
+        Ok(Error::new(Code::NotDescendant, message).with_step(step))
     }
 
     /// `run` has the commits that come from the change, the oldest first.
@@ -108,8 +110,9 @@ impl Survey<'_> {
             onto = session.ref_value(self.ref_name()?.as_str())?.or(onto);
         }
         Ok(
-            Error::new(Code::NotDescendant, message).next(NextStep::Rebase {
+            Error::new(Code::NotDescendant, message).with_step(ChangeStep::Rebase {
                 commit: self.head.tip,
+                place: Workplace::of(&session.repo, self.head.tip),
                 after: last,
                 onto: onto.unwrap_or(first),
                 replaces: None,
@@ -128,8 +131,8 @@ pub(super) fn has_newer_version(old: EntryId, new: EntryId) -> Error {
     let words = format!(
         "to go on with the newer version\nto go back to this one: git quorum propose --replaces {new}"
     );
-    let step = NextStep::run(&words, &format!("git quorum checkout {new}"));
-    Error::new(Code::NotDescendant, message).next(step)
+    let step = ChangeStep::after(&words, &format!("git quorum checkout {new}"));
+    Error::new(Code::NotDescendant, message).with_step(step)
 }
 
 impl Session {
@@ -142,10 +145,12 @@ impl Session {
         name: &RefName,
         kept: Option<EntryId>,
     ) -> Result<Error> {
-        let rebase = match error.next.as_deref() {
+        let rebase = match error.step() {
             // A merge at the top would resolve nothing for the levels below it.
-            Some(_) if error.code == Code::MergeConflict => Rebase::onto_ref(self, name, tip)?,
-            Some(&NextStep::Rebase { after, onto, .. }) => Rebase { after, onto },
+            _ if error.code == Code::MergeConflict && error.offered_hint().is_some() => {
+                Rebase::onto_ref(self, name, tip)?
+            }
+            Some(&ChangeStep::Rebase { after, onto, .. }) => Rebase { after, onto },
             _ => return Ok(error),
         };
         if let Some(lower) = kept
@@ -155,7 +160,7 @@ impl Session {
             return Ok(edits_do_not_apply(lower));
         }
         let words = "rebase your stack, resolve any conflicts, and then propose it again";
-        Ok(error.next(NextStep::run(words, &rebase.command(self, tip)?)))
+        Ok(error.hint(Hint::after(words, &rebase.command(self, tip)?)))
     }
 
     /// Returns whether `tip` has all commits of the ref at `value` that a proposal has. A rebase then

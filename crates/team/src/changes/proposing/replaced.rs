@@ -15,9 +15,10 @@ use crate::changes::forge::clearance::{forge_state, is_final};
 use crate::changes::landing::renew::vote_and_renew;
 use crate::changes::state::former_members::is_inherited;
 use crate::changes::state::proposal::ProposalState;
+use crate::hints;
 use crate::masking::mask_suspected;
 use crate::session::ref_choice::choose_ref;
-use crate::{Code, Error, NextStep, Result, Session, Writer};
+use crate::{Code, Error, Result, Session, Writer};
 
 /// A proposal that is to be replaced.
 pub(super) struct Replaced {
@@ -98,17 +99,17 @@ pub(super) fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
         && !is_inherited(writer, id)
     {
         let message = format!("Proposal {short} is by {author}, so only {author} can replace it.");
-        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::Show(id)));
+        return Err(Error::new(Code::WouldNotCount, message).hint(hints::show(id)));
     }
     if is_final(tally, id) {
         let message = format!("Proposal {short} is decided, so nothing can replace it.");
         return Err(
-            Error::new(Code::AlreadyDecided, message).next(NextStep::Status(session.change_id(id)))
+            Error::new(Code::AlreadyDecided, message).hint(hints::status(session.change_id(id)))
         );
     }
     let change = tally.ref_change(id).cloned().ok_or_else(|| {
         let message = format!("Proposal {short} changes no ref, so no commit replaces it.");
-        Error::new(Code::BadInput, message).next(NextStep::Withdraw(id))
+        Error::new(Code::BadInput, message).hint(hints::withdraw(id))
     })?;
     Ok(Replaced {
         id,

@@ -9,16 +9,19 @@ use git_quorum_core::charter::{History, MemberName};
 use git_quorum_core::consensus::{Need, Subject};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::RepoError;
+use git_quorum_repository::repo::Workplace;
 
 use super::stack_files::{StackFiles, Stacked, Stage};
+use crate::change_step::ChangeStep;
 use crate::changes::landing::renewable::next_move;
 use crate::changes::state::former_members::has_lost_its_author;
 use crate::changes::state::open_steps::OpenSteps;
 use crate::changes::state::proposal::ProposalView;
 use crate::changes::state::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn};
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::{Session, find_id};
-use crate::{Bounded, Code, NextStep};
+use crate::{Bounded, Code};
 
 /// How many changes of a stack are followed. Only damaged records form a circle.
 const DEPTH: usize = 1024;
@@ -71,7 +74,7 @@ impl Session {
             _ => {
                 let id = record.id();
                 let message = format!("{} is stacked, and has not been proposed.", id.short());
-                Err(Error::new(Code::NotFound, message).next(NextStep::Status(id)))
+                Err(Error::new(Code::NotFound, message).hint(hints::status(id)))
             }
         }
     }
@@ -287,7 +290,7 @@ impl Session {
             {
                 if let Some(why) = self.status_on_lower(&lower)?.obstacle {
                     status.obstacle = Some(format!("{} below it must go first: {why}", id.short()));
-                    status.step = NextStep::Status(id);
+                    status.step = ChangeStep::Status(id);
                     status.is_stuck_below = true;
                 }
                 break;
@@ -303,14 +306,15 @@ impl Session {
             Stage::Failed(failure) => failure.rebase_after,
             _ => None,
         };
-        let rebase = |onto| NextStep::Rebase {
+        let rebase = |onto| ChangeStep::Rebase {
             commit: record.commit,
+            place: Workplace::of(&self.repo, record.commit),
             after: after.unwrap_or(record.lower.commit),
             onto,
             replaces: Some(own),
         };
         let (waits_for, obstacle, step) = match (self.below(record)?, &record.stage) {
-            (Below::Open(id), _) => (id, None, NextStep::OthersSync(own)),
+            (Below::Open(id), _) => (id, None, ChangeStep::OthersSync(own)),
             (Below::Decided(id), Stage::Failed(failure)) => {
                 let own = own.short();
                 let words = format!("to try again\nto give it up: git quorum withdraw {own}");
@@ -320,11 +324,11 @@ impl Session {
                 );
                 let step = failure
                     .conflicts_with
-                    .map_or_else(|| NextStep::run(&words, &command), rebase);
+                    .map_or_else(|| ChangeStep::after(&words, &command), rebase);
                 let why = failure.message.trim_end_matches('.').to_owned();
                 (id, Some(why), step)
             }
-            (Below::Decided(id), _) => (id, None, NextStep::Sync),
+            (Below::Decided(id), _) => (id, None, ChangeStep::Sync),
             (Below::Gone { id, state, with }, _) => {
                 let short = id.short();
                 let revision = with.map(|new| self.change_view(new)).transpose()?;
@@ -353,7 +357,7 @@ impl Session {
                         (format!("{short} is {state}, and needs a revision"), None)
                     }
                 };
-                (id, Some(why), onto.map_or(NextStep::Status(id), rebase))
+                (id, Some(why), onto.map_or(ChangeStep::Status(id), rebase))
             }
         };
         Ok(StackStatus {

@@ -12,12 +12,14 @@ use super::proposed_value::{Order, Prepared, approve_own, withdraw_once};
 use super::stack::Below;
 use super::stack_files::{Failure, Intent, Lower, StackFiles, Stacked, Stage};
 use crate::answer::Answer;
+use crate::change_step::ChangeStep;
 use crate::changes::reviewing::overruling::check_may_override;
 use crate::changes::reviewing::response::ProposalAnswer;
 use crate::changes::state::origins::Origins;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep, Note, Retry};
+use crate::{Code, Note, Retry};
 
 /// Records that a commit waits for the lower change. Returns its id, and whether it waited before.
 pub(super) fn stack(
@@ -95,7 +97,7 @@ pub(super) fn find_own(writer: &Writer, typed: &str) -> Result<Option<Stacked>> 
                 "{} is by {author}, so only {author} can replace or withdraw it.",
                 id.short()
             );
-            Err(Error::new(Code::WouldNotCount, message).next(NextStep::Status(id)))
+            Err(Error::new(Code::WouldNotCount, message).hint(hints::status(id)))
         }
         found => Ok(found),
     }
@@ -174,8 +176,8 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
                 return Err(error);
             }
             Err(error) => {
-                let (conflicts_with, rebase_after) = match (error.next.as_deref(), next) {
-                    (Some(&NextStep::Rebase { onto, after, .. }), _) => (Some(onto), Some(after)),
+                let (conflicts_with, rebase_after) = match (error.step(), next) {
+                    (Some(&ChangeStep::Rebase { onto, after, .. }), _) => (Some(onto), Some(after)),
                     (_, Some((_, from))) if error.code == Code::MergeConflict => (from, None),
                     _ => (None, None),
                 };

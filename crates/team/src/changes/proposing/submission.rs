@@ -25,15 +25,16 @@ use super::proposed_value::{
 use super::replaced::{check_differs, continuing_version, find_replaced};
 use super::stack_files::{Intent, Lower, Stage, stacked_id};
 use super::stacking::{check_words, close, find_own, propose_stacked, stack};
+use crate::change_step::ChangeStep;
+use crate::change_step::{Repeat, Replacement};
 use crate::changes::hazards::guards::refuse_hazard;
 use crate::changes::reviewing::overruling::check_may_override;
 use crate::changes::state::origins::Origins;
 use crate::changes::state::unreviewed::check_may_add_proposal;
 use crate::design::is_design_decision;
+use crate::hints;
 use crate::session::ref_choice::choose_ref;
-use crate::{
-    Code, Context, Error, NextStep, Note, Repeat, Replacement, Result, Retry, Session, Writer,
-};
+use crate::{Code, Context, Error, Note, Result, Retry, Session, Writer};
 
 /// The proposal of one level.
 #[derive(Clone)]
@@ -455,10 +456,13 @@ fn mention_signature(mut error: Error, writer: &Writer, id: EntryId) -> Error {
 /// An author resolves a conflict on the branch that she has checked out.
 fn fit_conflict(error: Error, repo: &Repo, request: &Propose) -> Error {
     if let Target::Commit(revision) | Target::Merge(revision) = &request.target
-        && !matches!(error.next.as_deref(), Some(NextStep::MergeByHandFor { .. }))
+        && !matches!(
+            error.step(),
+            Some(ChangeStep::MergeByHand { name: Some(_), .. })
+        )
         && repo.resolve(revision).ok() == repo.resolve("HEAD").ok()
     {
-        return error.map_next(NextStep::on_own_branch);
+        return error.map_step(ChangeStep::on_own_branch);
     }
     error
 }
@@ -497,24 +501,19 @@ fn intent_of(
 }
 
 /// Keeps `--replaces` in the hint after a conflict. Otherwise the old proposal would stay.
-fn keep_replacing(mut error: Error, replaced: Option<EntryId>) -> Error {
-    match (error.next.as_deref_mut(), replaced) {
-        (
-            Some(
-                &mut NextStep::MergeByHand { commit, onto }
-                | &mut NextStep::MergeByHandFor { commit, onto, .. },
-            ),
-            Some(proposal),
-        ) => error.next(NextStep::Repeat(Repeat {
-            proposal,
-            with: Replacement::MergedByHand { commit, onto },
-        })),
-        (Some(NextStep::Rebase { replaces, .. }), _) => {
+fn keep_replacing(error: Error, replaced: Option<EntryId>) -> Error {
+    error.map_step(|mut step| {
+        if let ChangeStep::Rebase { replaces, .. } = &mut step {
             *replaces = replaced;
-            error
         }
-        _ => error,
-    }
+        match (step, replaced) {
+            (ChangeStep::MergeByHand { place, onto, .. }, Some(proposal)) => {
+                let with = Replacement::MergedByHand { place, onto };
+                ChangeStep::Repeat(Repeat { proposal, with })
+            }
+            (step, _) => step,
+        }
+    })
 }
 
 /// The decided answers to these questions, sorted.
@@ -527,14 +526,14 @@ fn answers_to_cite(session: &Session, questions: &[String]) -> Result<Vec<EntryI
             let message = format!("Question {typed} has no decided answer yet.");
             let next = match session.answer_under_way(question) {
                 Some(answer) if is_design_decision(&session.loaded.tally, answer) => {
-                    NextStep::words(
+                    ChangeStep::words(
                         "leave out --because: reviewers get all design decisions in force",
                     )
                 }
-                Some(answer) => NextStep::Status(answer),
-                None => NextStep::Answer(question),
+                Some(answer) => ChangeStep::Status(answer),
+                None => ChangeStep::Other(hints::answer(question)),
             };
-            return Err(Error::new(Code::NotDecided, message).next(next));
+            return Err(Error::new(Code::NotDecided, message).with_step(next));
         };
         answers.insert(answer);
     }

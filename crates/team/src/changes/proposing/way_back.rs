@@ -3,12 +3,14 @@
 
 use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::repo::{Ancestry, Objects};
 
+use crate::change_step::ChangeStep;
 use crate::changes::landing::renewable::next_move;
 use crate::changes::state::origins::Origins;
 use crate::changes::state::proposal::ProposalView;
-use crate::{NextStep, Result, Session};
+use crate::{Result, Session};
 
 /// Among how many of an author's next proposals the change above hers is looked for.
 const PROPOSALS_SEARCHED: usize = 256;
@@ -16,7 +18,7 @@ const PROPOSALS_SEARCHED: usize = 256;
 impl Session {
     /// Returns the rebase that takes a stacked proposal off a change that will never land. `None` if
     /// there is no such change, or if another member or working tree must act first.
-    pub(crate) fn way_back(&self, view: &ProposalView) -> Result<Option<NextStep>> {
+    pub(crate) fn way_back(&self, view: &ProposalView) -> Result<Option<ChangeStep>> {
         let tally = &self.loaded.tally;
         let Some(gone) = view.status.stack.as_ref().and_then(|it| it.gone) else {
             return Ok(None);
@@ -71,7 +73,7 @@ impl Session {
         origins: &Origins,
         bottom: EntryId,
         onto: Oid,
-    ) -> Result<Option<NextStep>> {
+    ) -> Result<Option<ChangeStep>> {
         let tally = &self.loaded.tally;
         let (Some(first), Some(lower)) = (tally.proposal(bottom), tally.lower_change(bottom))
         else {
@@ -88,8 +90,9 @@ impl Session {
                 && let Some(after) = self.last_commit_in(lower, commit)?
                 && (Some(commit) == proposed || !has_merge(self.loaded.objects(), after, commit)?)
             {
-                return Ok(Some(NextStep::Rebase {
+                return Ok(Some(ChangeStep::Rebase {
                     commit,
+                    place: Workplace::of(&self.repo, commit),
                     after,
                     onto,
                     replaces: Some(top),

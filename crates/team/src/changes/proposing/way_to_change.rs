@@ -14,10 +14,13 @@ use super::propose_request::Propose;
 use super::stack_files::StackFiles;
 use super::survey::Survey;
 use super::way_back::has_merge;
+use crate::change_step::ChangeStep;
+use crate::change_step::Replacement;
 use crate::changes::landing::renewable::next_move;
 use crate::changes::state::origins::{Origins, TAKEN_OVER};
 use crate::changes::state::proposal::ProposalView;
-use crate::{Error, NextStep, Replacement, Result, Session};
+use crate::hints;
+use crate::{Error, Result, Session};
 
 /// How many branches are planned to find a change.
 const BRANCHES_PLANNED: usize = 4;
@@ -176,8 +179,8 @@ impl Session {
         &self,
         location: &Location,
         change: &ProposalView,
-        step: NextStep,
-    ) -> Result<NextStep> {
+        step: ChangeStep,
+    ) -> Result<ChangeStep> {
         let id = change.change_id.short();
         match location {
             Location::Branch(branch) => Way {
@@ -193,11 +196,11 @@ impl Session {
                     "your branch has gone on without it; to read it\n\
                      if you no longer want it: git quorum withdraw {id}"
                 );
-                Ok(NextStep::run(&words, &format!("git quorum show {id}")))
+                Ok(ChangeStep::after(&words, &format!("git quorum show {id}")))
             }
             Location::Nowhere if acts_on_head(&step) || self.is_author_of_panel() => {
                 let Some(&commit) = self.commits_of(change.change_id)?.first() else {
-                    return Ok(NextStep::Show(change.change_id));
+                    return Ok(ChangeStep::Other(hints::show(change.change_id)));
                 };
                 // Every worktree gets the same name, so only one of them can take the change.
                 let command = format!(
@@ -208,21 +211,21 @@ impl Session {
                     "no branch has it any more, so take it over, and go on there\n\
                      if you no longer want it: git quorum withdraw {id}"
                 );
-                Ok(NextStep::run(&words, &command))
+                Ok(ChangeStep::after(&words, &command))
             }
             Location::Nowhere => Ok(step),
         }
     }
 
-    fn step_to_worktree(&self, change: EntryId) -> Result<NextStep> {
+    fn step_to_worktree(&self, change: EntryId) -> Result<ChangeStep> {
         let origins = Origins::of(self)?;
         let name = format!("{BRANCHES}{}", origins.branch(change).unwrap_or_default());
         Ok(match self.repo.checked_out()?.get(&name) {
-            Some(worktree) => NextStep::run(
+            Some(worktree) => ChangeStep::after(
                 "its author goes on in another worktree",
                 &format!("git -C {} quorum next", shell_path(worktree)),
             ),
-            None => NextStep::run(
+            None => ChangeStep::after(
                 "it belongs to another worktree; to wait for it",
                 &format!("git quorum wait {}", change.short()),
             ),
@@ -247,21 +250,24 @@ impl Session {
 }
 
 /// Returns whether a step proposes whatever is checked out.
-pub(crate) fn acts_on_head(step: &NextStep) -> bool {
+pub(crate) fn acts_on_head(step: &ChangeStep) -> bool {
     match step {
-        NextStep::Repeat(repeat) => repeat.with == Replacement::Revised,
-        other => *other == NextStep::ProposeAndWait,
+        ChangeStep::Repeat(repeat) => repeat.with == Replacement::Revised,
+        other => *other == ChangeStep::ProposeAndWait,
     }
 }
 
 /// Returns whether a step has the author revise a change, or move it.
-pub(crate) fn needs_branch(step: &NextStep) -> bool {
+pub(crate) fn needs_branch(step: &ChangeStep) -> bool {
     match step {
-        NextStep::Repeat(repeat) => matches!(
+        ChangeStep::Repeat(repeat) => matches!(
             repeat.with,
             Replacement::Revised | Replacement::Merged(_) | Replacement::MergedByHand { .. }
         ),
-        other => matches!(other, NextStep::ProposeAndWait | NextStep::Rebase { .. }),
+        other => matches!(
+            other,
+            ChangeStep::ProposeAndWait | ChangeStep::Rebase { .. }
+        ),
     }
 }
 
@@ -273,7 +279,7 @@ struct Way<'a> {
 }
 
 impl Way<'_> {
-    fn step(&self, step: NextStep) -> Result<NextStep> {
+    fn step(&self, step: ChangeStep) -> Result<ChangeStep> {
         let OnBranch {
             tip,
             is_top,
@@ -282,9 +288,9 @@ impl Way<'_> {
         } = *self.branch;
         let session = self.session;
         let objects = session.loaded.objects();
-        let with = match step {
-            NextStep::Repeat(repeat) => repeat.with,
-            NextStep::Rebase {
+        let with = match step.clone() {
+            ChangeStep::Repeat(repeat) => repeat.with,
+            ChangeStep::Rebase {
                 commit,
                 after,
                 onto,
@@ -295,7 +301,7 @@ impl Way<'_> {
                 }
                 return self.propose("you have rewritten it already, so run");
             }
-            NextStep::ProposeAndWait if is_top => return self.propose(""),
+            ChangeStep::ProposeAndWait if is_top => return self.propose(""),
             other => return Ok(other),
         };
         match with {
@@ -351,7 +357,7 @@ impl Way<'_> {
         self.session.propose_command(revision.as_deref(), replaces)
     }
 
-    fn propose(&self, words: &str) -> Result<NextStep> {
+    fn propose(&self, words: &str) -> Result<ChangeStep> {
         // New commits on the top change are its revision.
         let left_out = if self.branch.is_top {
             0
@@ -367,11 +373,11 @@ impl Way<'_> {
                 self.propose_command(false, left_out)
             )
         };
-        Ok(NextStep::run(words, &command))
+        Ok(ChangeStep::after(words, &command))
     }
 
     /// A fix on top of the branch would belong to the highest change, so Git must move it down.
-    fn fix_below_top(&self) -> Result<NextStep> {
+    fn fix_below_top(&self) -> Result<ChangeStep> {
         let OnBranch { commit, tip, .. } = *self.branch;
         let mut range = format!("{commit}~");
         if has_merge(self.session.loaded.objects(), commit, tip)? {
@@ -395,11 +401,11 @@ impl Way<'_> {
              if the change above it has the fix, make both one: {propose} --replaces {}",
             self.change.change_id.short()
         );
-        Ok(NextStep::run(&words, &command))
+        Ok(ChangeStep::after(&words, &command))
     }
 
     /// Brings the value of the ref into the top change.
-    fn catch_up(&self, onto: Oid) -> Result<NextStep> {
+    fn catch_up(&self, onto: Oid) -> Result<ChangeStep> {
         let branch = Branch::read(
             self.session,
             self.ref_name()?,
@@ -416,7 +422,7 @@ impl Way<'_> {
             self.propose_command(false, 0)
         );
         let words = "if the merge stops, resolve the conflicts and commit before the last command";
-        Ok(NextStep::run(words, &command))
+        Ok(ChangeStep::after(words, &command))
     }
 
     fn ref_name(&self) -> Result<&RefName> {
@@ -429,7 +435,7 @@ impl Way<'_> {
     }
 
     /// `commit` is the one up to which the stack is to move.
-    fn rebase(&self, rebase: Rebase, commit: Oid) -> Result<NextStep> {
+    fn rebase(&self, rebase: Rebase, commit: Oid) -> Result<ChangeStep> {
         let session = self.session;
         let OnBranch { name, tip, .. } = self.branch;
         let is_apart =
@@ -441,8 +447,9 @@ impl Way<'_> {
                     return self.rebase(Rebase { after, ..rebase }, *tip);
                 }
             } else if commit != *tip {
-                return Ok(NextStep::Rebase {
+                return Ok(ChangeStep::Rebase {
                     commit,
+                    place: Workplace::of(&self.session.repo, commit),
                     after: rebase.after,
                     onto: rebase.onto,
                     replaces: Some(self.change.change_id),
@@ -457,7 +464,7 @@ impl Way<'_> {
         );
         let words =
             "if the rebase stops, resolve the conflicts and finish it before the last command";
-        Ok(NextStep::run(words, &command))
+        Ok(ChangeStep::after(words, &command))
     }
 }
 
@@ -496,7 +503,7 @@ impl Rebase {
     /// Returns the command for the branch that ends at `tip`.
     pub fn command(self, session: &Session, tip: Oid) -> Result<String> {
         let rebase = format!("git rebase {}", self.arguments(session, tip)?);
-        Ok(match Workplace::of(Some(&session.repo), tip) {
+        Ok(match Workplace::of(&session.repo, tip) {
             Workplace::Branch(name) => format!("{rebase} {name}"),
             other => format!("{} && {rebase}", other.switch()),
         })

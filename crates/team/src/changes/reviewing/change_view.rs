@@ -6,6 +6,7 @@ use git_quorum_audit::doubts::DoubtKind;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::objects::patch::{
     FileStat, HistoryLimits, HistoryOnly, Patch, Pathspecs, Span, TextOptions,
@@ -26,15 +27,16 @@ use super::show::{AboutProposal, Shown, show_to};
 use super::shown_commits::last_read;
 use super::shown_rejections::ShownRejections;
 use super::unchecked::Unchecked;
+use crate::Result;
 use crate::answer::Answer;
 use crate::changes::checks::earlier_failures::earlier_failures;
 use crate::changes::state::proposal::ProposalView;
 use crate::changes::state::status::{Blocker, Duty};
 use crate::changes::state::versions::{commented_before, judged_before, replaced_changes};
+use crate::hints;
 use crate::list::{Bounded, SHOWN};
 use crate::logs::{LogName, fetch_logs};
 use crate::session::Session;
-use crate::{NextStep, Result};
 
 /// How much of a patch is shown unless the reader asks for all, in bytes.
 pub const PATCH_BYTES: usize = 24_000;
@@ -280,11 +282,15 @@ pub fn change_view(
                     .unwrap_or(None)
                     .or(found.next),
                 Err(error) => {
+                    let reads_patch =
+                        found.next == Some(hints::read_patch(about.proposal.change_id));
+                    let next = if reads_patch {
+                        error.offered_hint().cloned()
+                    } else {
+                        found.next
+                    };
                     material.unreadable = Some(error.message);
-                    match found.next {
-                        Some(NextStep::ReadPatch(_)) => error.next.map(|step| *step),
-                        other => other,
-                    }
+                    next
                 }
             }
         }
@@ -484,15 +490,12 @@ fn step_after(
     about: &AboutProposal,
     reader: Reader<'_>,
     material: &ReviewMaterial,
-) -> Result<Option<NextStep>> {
+) -> Result<Option<Hint>> {
     let proposal = &about.proposal;
     match &material.patch {
-        Some(patch) if patch.is_cut && proposal.is_under_way() => {
-            Ok(Some(NextStep::ReadWholePatch {
-                proposal: proposal.change_id,
-                since: patch.since,
-            }))
-        }
+        Some(patch) if patch.is_cut && proposal.is_under_way() => Ok(Some(
+            hints::read_whole_patch(proposal.change_id, patch.since),
+        )),
         _ if proposal.to.is_none() || about.is_false => Ok(None),
         _ => step_of_reader(session, proposal.id, reader.member),
     }

@@ -14,11 +14,12 @@ use super::review_request::ReviewRequest;
 use super::show::charter_difference;
 use super::shown_rejections::ShownRejections;
 use super::withdrawn::check_not_withdrawn;
+use crate::Code;
 use crate::changes::proposing::approvers::{check_not_earlier_author, check_not_own_commit};
 use crate::changes::state::stacks::{waits_for_lower, withdrawn_below};
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep};
 
 /// A verdict that may be signed.
 pub(super) struct CheckedVerdict {
@@ -163,13 +164,10 @@ fn check_seen(writer: &Writer, id: EntryId, seen: Option<&str>) -> Result<()> {
     let message = format!(
         "This proposal changes the charter:{lines}\nLook at these changes before you approve them."
     );
-    let next = NextStep::ApproveCharter {
-        proposal: id,
-        seen: node.digest,
-    };
+    let next = hints::approve_charter(id, node.digest);
     let details = serde_json::json!({"changes": changes, "seen": digest});
     Err(Error::new(Code::NotSeen, message)
-        .next(next)
+        .hint(next)
         .details(details))
 }
 
@@ -236,7 +234,7 @@ pub(crate) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
             "can no longer be renewed, so approving or checking it has no effect"
         };
         let message = format!("{} below it is decided. {change} {outcome}.", lower.short());
-        return Err(Error::new(Code::Superseded, message).next(NextStep::Status(id)));
+        return Err(Error::new(Code::Superseded, message).hint(hints::status(id)));
     }
     let winner = tally
         .decided_in(&proposal.slot)
@@ -256,7 +254,7 @@ pub(crate) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
         Some(winner) if !goes_on => winner,
         _ => tally.first_version(id),
     };
-    Err(Error::new(Code::Superseded, message).next(NextStep::Status(shown)))
+    Err(Error::new(Code::Superseded, message).hint(hints::status(shown)))
 }
 
 fn check_lower_not_withdrawn(tally: &Tally, id: EntryId) -> Result<()> {
@@ -269,7 +267,7 @@ fn check_lower_not_withdrawn(tally: &Tally, id: EntryId) -> Result<()> {
         id.short(),
         lower.short()
     );
-    Err(Error::new(Code::Superseded, message).next(NextStep::Status(id)))
+    Err(Error::new(Code::Superseded, message).hint(hints::status(id)))
 }
 
 /// Refuses a proposal whose objects are missing or differ from its claims. Also refuses a proposed

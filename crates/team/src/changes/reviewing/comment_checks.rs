@@ -2,9 +2,10 @@
 
 use git_quorum_core::ledger::Comment;
 
+use crate::Code;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep};
 
 /// Fails if the format version of the ledger has no comments.
 pub(super) fn check_has_comments(writer: &Writer) -> Result<()> {
@@ -17,7 +18,7 @@ pub(super) fn check_has_comments(writer: &Writer) -> Result<()> {
          an upgrade.",
         version.number
     );
-    Err(Error::new(Code::WouldNotCount, message).next(NextStep::ProposeUpgrade))
+    Err(Error::new(Code::WouldNotCount, message).hint(hints::propose_upgrade()))
 }
 
 /// Returns whether the member has made this comment, and nobody else has commented since.

@@ -2,6 +2,7 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::objects::patch::{
     FileStat, HistoryLimits, Patch, Pathspecs, Span, TextOptions,
 };
@@ -17,11 +18,13 @@ use super::show::charter_difference;
 use super::shown_commits::record_shown;
 use super::unchecked::Unchecked;
 use crate::answer::Answer;
+use crate::change_step::ChangeStep;
 use crate::changes::state::proposal::ProposalView;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::list::{Bounded, SHOWN};
 use crate::session::Session;
-use crate::{Code, NextStep, Note};
+use crate::{Code, Note};
 
 /// What a proposal changes.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -188,7 +191,7 @@ pub fn patch_of(
 pub fn checked_span(session: &Session, proposal: &ProposalView) -> Result<Span> {
     if proposal.subject.ref_name().is_none() {
         let message = format!("Proposal {} changes no files.", proposal.id.short());
-        return Err(Error::new(Code::BadInput, message).next(NextStep::Show(proposal.id)));
+        return Err(Error::new(Code::BadInput, message).hint(hints::show(proposal.id)));
     }
     let readable = session.readable_version(proposal.id);
     if readable != proposal.id {
@@ -208,9 +211,9 @@ pub fn checked_span(session: &Session, proposal: &ProposalView) -> Result<Span> 
 
 impl ProposalDiff {
     /// Returns the step after a patch of which the member has seen only a part.
-    pub fn read_whole(&self) -> NextStep {
+    pub fn read_whole(&self) -> Hint {
         let (proposal, since) = (self.change_id, self.since);
-        NextStep::ReadWholePatch { proposal, since }
+        hints::read_whole_patch(proposal, since)
     }
 }
 
@@ -232,7 +235,7 @@ pub(crate) fn check_not_dropped(session: &Session, id: EntryId, commit: Oid) -> 
     );
     Err(Error::new(Code::Incomplete, message)
         .lasting()
-        .next(NextStep::Show(id)))
+        .hint(hints::show(id)))
 }
 
 /// Fails if this clone lacks a commit.
@@ -241,11 +244,11 @@ pub(crate) fn check_fetched(session: &Session, commit: Oid) -> Result<()> {
         return Ok(());
     }
     let message = format!("Commit {commit} is not in this repository.");
-    Err(Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch))
+    Err(Error::new(Code::Incomplete, message).hint(hints::sync_and_fetch()))
 }
 
 /// What a member does next that has looked at a change. A due review gets no ready-made verdict.
-pub fn step_after_look(session: &Session, id: EntryId) -> Result<Option<NextStep>> {
+pub fn step_after_look(session: &Session, id: EntryId) -> Result<Option<Hint>> {
     step_of_reader(session, id, session.member()?.as_ref())
 }
 
@@ -254,25 +257,25 @@ pub(super) fn step_of_reader(
     session: &Session,
     id: EntryId,
     member: Option<&MemberName>,
-) -> Result<Option<NextStep>> {
+) -> Result<Option<Hint>> {
     let name = session.change_id(id).short();
     if let Some(member) = member
         && let drawn = session.due_spot_checks(member)?
         && drawn.iter().any(|due| due.proposal == id)
     {
         // A late approval would count among those who let the change in.
-        return Ok(Some(NextStep::words(format!(
+        return Ok(Some(Hint::words(format!(
             "if you find a fault: git quorum reject {name} -m WHY; \
              if not: git quorum review {name} --abstain -m WHAT_YOU_CHECKED"
         ))));
     }
     let usual = session.next_step(&session.view(id)?, member);
-    if matches!(usual, Some(NextStep::Review(_))) {
+    if matches!(usual, Some(ChangeStep::Review(_))) {
         let charter = session.loaded.tally.dag().charter(id);
         let seen = charter.map_or(String::new(), |it| format!(" --seen {}", it.digest.short()));
-        return Ok(Some(NextStep::words(format!(
+        return Ok(Some(Hint::words(format!(
             "judge it: git quorum approve {name}{seen} -m WHY, or git quorum reject {name} -m WHY"
         ))));
     }
-    Ok(usual)
+    Ok(usual.map(|it| it.hint()))
 }

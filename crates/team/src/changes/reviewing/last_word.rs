@@ -5,13 +5,14 @@ use git_quorum_core::consensus::ConditionKind;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 
+use crate::Code;
 use crate::changes::state::proposal::{ProposalState, ProposalView};
 use crate::design::is_design_decision;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::note::Note;
 use crate::session::Session;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep};
 
 /// Refuses an approval, or a report on `check`, that cannot count any more: the member has taken
 /// the earlier ones back for good, or has written the change with an earlier key.
@@ -41,7 +42,7 @@ pub fn check_may_still_count(
          get your support."
     );
     let next = session.after_objection(&session.view(id)?, Some(writer.member()));
-    Err(Error::new(Code::TakenBack, message).next(next))
+    Err(Error::new(Code::TakenBack, message).with_step(next))
 }
 
 fn check_not_author_with_new_key(writer: &Writer, id: EntryId) -> Result<()> {
@@ -55,7 +56,7 @@ fn check_not_author_with_new_key(writer: &Writer, id: EntryId) -> Result<()> {
          key does not make you another person. Nothing was signed.",
         session.change_id(id).short()
     );
-    Err(Error::new(Code::WouldNotCount, message).next(NextStep::Status(id)))
+    Err(Error::new(Code::WouldNotCount, message).hint(hints::status(id)))
 }
 
 /// Notes for a member that has just judged a proposal: its word is final, or comes too late.

@@ -8,10 +8,11 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::wording::with_commas;
 
 use super::review_request::ReviewRequest;
+use crate::Code;
 use crate::changes::state::objection::{ObjectionView, reasons_of};
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep};
 
 /// Returns the statements that follow an approval in its entry. Leaves out those that stand already.
 ///
@@ -73,7 +74,7 @@ pub(crate) fn check_may_override(writer: &Writer) -> Result<()> {
     }
     let message =
         format!("{member} does not hold `override` under the charter, so nothing was signed.");
-    Err(Error::new(Code::WouldNotCount, message).next(NextStep::ShowCharter))
+    Err(Error::new(Code::WouldNotCount, message).hint(hints::show_charter()))
 }
 
 /// Returns `false` if the member has overruled the objector already.
@@ -109,7 +110,7 @@ fn is_overruling_due(
         }
     };
     let message = format!("{why}, so nothing was signed.");
-    Err(Error::new(Code::WouldNotCount, message).next(NextStep::Status(change)))
+    Err(Error::new(Code::WouldNotCount, message).hint(hints::status(change)))
 }
 
 /// Returns the error that shows objections to a member that is about to approve.

@@ -2,16 +2,17 @@
 
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::hint::Hint;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::last_word::notes_on_last_word;
+use crate::Note;
 use crate::answer::Answer;
 use crate::changes::state::origins::Origins;
 use crate::changes::state::proposal::ProposalView;
 use crate::error::Result;
 use crate::session::writer::Writer;
-use crate::{NextStep, Note};
 
 /// What came of an action on one proposal.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -28,14 +29,14 @@ impl ProposalAnswer {
     /// Returns the answer with the member's usual next step.
     pub(crate) fn of(writer: &Writer, id: EntryId) -> Result<Answer<Self>> {
         let member = Some(writer.member());
-        Self::with_step(writer, id, |it| writer.session().next_step(it, member))
+        Self::with_step(writer, id, |it| writer.session().next_hint(it, member))
     }
 
     /// Returns the answer of an action that knows better what follows it.
     pub(crate) fn with_step(
         writer: &Writer,
         id: EntryId,
-        step: impl FnOnce(&ProposalView) -> Option<NextStep>,
+        step: impl FnOnce(&ProposalView) -> Option<Hint>,
     ) -> Result<Answer<Self>> {
         let session = writer.session();
         let view = Self {

@@ -8,6 +8,7 @@ use git_quorum_core::charter::{MemberName, ProposedCharter};
 use git_quorum_core::consensus::{Opinion, RoundReport, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{Round, Statement};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::store::BindingError;
 use git_quorum_repository::time::rfc3339;
 use git_quorum_repository::wording::charter_changes;
@@ -19,18 +20,20 @@ use super::cited_answers::CitedAnswer;
 use super::merged::shown_paths;
 use super::request_versions::{equal_proposals, rejections_of_version};
 use super::shown_commits::record_shown;
+use crate::SHOWN;
 use crate::answer::Answer;
+use crate::change_step::ChangeStep;
 use crate::changes::forge::repeated::Repeatable;
 use crate::changes::messages::notices::{is_bookkeeping, standing_comments};
 use crate::changes::state::origins::Origins;
 use crate::changes::state::proposal::ProposalView;
 use crate::entry::EntryView;
 use crate::error::Result;
+use crate::hints;
 use crate::list::Bounded;
 use crate::logs::{FailureLog, LogName, fetch_logs};
 use crate::note::Note;
 use crate::session::{Session, find_id};
-use crate::{NextStep, SHOWN};
 
 /// An entry, and what became of its proposal if it holds one.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -159,8 +162,8 @@ pub(super) fn show_to(
         None => None,
     };
     let mut next = match usual_step {
-        Some(NextStep::Review(proposal)) => Some(next_to_judge(tally, proposal)),
-        other => other,
+        Some(ChangeStep::Review(proposal)) => Some(next_to_judge(tally, proposal)),
+        other => other.map(|it| it.hint()),
     };
     let mut notes = session.daily_notes(None);
     if let Some(about) = &about {
@@ -190,7 +193,7 @@ pub(super) fn show_to(
         about.files = Bounded::default();
         notes.push(Note::FalseProposal(proposal));
         if member.is_some() && about.proposal.state.is_open() {
-            next = Some(NextStep::RejectFalse { proposal, field });
+            next = Some(hints::reject_false(proposal, field));
         }
     }
     let view = Shown {
@@ -201,17 +204,17 @@ pub(super) fn show_to(
 }
 
 /// What a member does next that was just shown a proposal, and whose word is missing.
-fn next_to_judge(tally: &Tally, proposal: EntryId) -> NextStep {
+fn next_to_judge(tally: &Tally, proposal: EntryId) -> Hint {
     if let Some(node) = tally.dag().charter(proposal) {
-        return NextStep::ApproveCharter {
-            proposal,
-            seen: node.digest,
-        };
+        return hints::approve_charter(proposal, node.digest);
     }
     match tally.ref_change(proposal) {
-        Some(change) if change.to.is_some() => NextStep::ReadPatch(proposal),
+        Some(change) if change.to.is_some() => hints::read_patch(proposal),
         // An answer or a deletion has no more than what was shown.
-        _ => NextStep::Approve(proposal),
+        _ => Hint::after(
+            "if you agree with it",
+            format!("git quorum approve {} -m TEXT", proposal.short()),
+        ),
     }
 }
 

@@ -5,10 +5,11 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 
 use crate::changes::state::versions::{commented_before, judged_before, replaced_changes};
+use crate::hints;
 use crate::session::Session;
 use crate::session::memo::Memo;
 use crate::session::proposed_commit::COMMIT_DIGITS;
-use crate::{Code, Error, NextStep, Result};
+use crate::{Code, Error, Result};
 
 /// Each line has a commit and a change.
 fn memo_of<'a>(member: &MemberName, session: &'a Session) -> Memo<'a> {
@@ -86,7 +87,7 @@ pub fn check_names_what_was_shown(
             shown.short(),
             named.short()
         );
-        return Err(Error::new(Code::Ambiguous, message).next(NextStep::Review(named)));
+        return Err(Error::new(Code::Ambiguous, message).hint(hints::show(named)));
     }
     Ok(())
 }

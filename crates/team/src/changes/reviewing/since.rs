@@ -8,9 +8,9 @@ use serde::Serialize;
 use super::background::Background;
 use super::change_view::PatchView;
 use super::diff::{patch_of, step_after_look};
-use crate::NextStep;
 use crate::answer::Answer;
 use crate::error::Result;
+use crate::hints;
 use crate::list::{Bounded, SHOWN};
 use crate::session::Session;
 
@@ -84,10 +84,7 @@ pub fn since(session: &Session, typed: &str, since: &str, limit: usize) -> Resul
     let shown = patch.text(TextOptions::up_to(limit))?;
     let deletes = proposal.to.is_none() || session.view(old)?.to.is_none();
     let next = if shown.is_cut || deletes {
-        Some(NextStep::ReadWholePatch {
-            proposal: proposal.change_id,
-            since: Some(old),
-        })
+        Some(hints::read_whole_patch(proposal.change_id, Some(old)))
     } else {
         step_after_look(session, session.latest_version(new))?
     };

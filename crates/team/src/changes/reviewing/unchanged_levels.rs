@@ -3,14 +3,15 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::objects::patch::Pathspecs;
 
 use super::diff::patch_of;
+use crate::Result;
 use crate::changes::state::proposal::ProposalView;
 use crate::changes::state::status::Duty;
 use crate::changes::state::versions::judged_before;
 use crate::session::Session;
-use crate::{NextStep, Result};
 
 /// Returns whether a change waits for a member's review, and shows her nothing beyond a version that
 /// she has approved.
@@ -33,7 +34,7 @@ pub(crate) fn step_to_unchanged_levels(
     session: &Session,
     id: EntryId,
     member: &MemberName,
-) -> Result<Option<NextStep>> {
+) -> Result<Option<Hint>> {
     if !is_unchanged(session, &session.view_without_rivals(id)?, member) {
         return Ok(None);
     }
@@ -44,7 +45,7 @@ pub(crate) fn step_to_unchanged_levels(
     }
     let ids = Vec::from_iter(levels.iter().map(|it| it.change_id.short()));
     let command = format!("git quorum show {}", ids.join(" "));
-    Ok(Some(NextStep::run("", &command)))
+    Ok(Some(Hint::after("", &command)))
 }
 
 /// Returns the open changes of the stack that a change belongs to, from the bottom up. Empty unless

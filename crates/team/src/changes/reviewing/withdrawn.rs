@@ -5,11 +5,12 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::wording::with_commas;
 use serde_json::json;
 
+use crate::Code;
 use crate::changes::state::status::open_changes;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::Session;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep};
 
 /// How many open proposals of the author a refusal names.
 const SHOWN: usize = 3;
@@ -49,11 +50,11 @@ fn refusal(session: &Session, asked: EntryId, withdrawn: &Proposal) -> Error {
                 "{author} has replaced proposal {short}, by {}.",
                 new.short()
             ),
-            NextStep::Show(new),
+            hints::show(new),
         ),
         (None, []) => (
             format!("{author} has withdrawn proposal {short}."),
-            NextStep::Overview,
+            hints::overview(),
         ),
         (None, [first, ..]) => {
             let names = with_commas(session.change_ids(&open).iter().map(EntryId::short));
@@ -61,12 +62,12 @@ fn refusal(session: &Session, asked: EntryId, withdrawn: &Proposal) -> Error {
             let message = format!(
                 "{author} has withdrawn proposal {short}. Still open by {author} for {subject}: {names}."
             );
-            (message, NextStep::Show(session.change_id(*first)))
+            (message, hints::show(session.change_id(*first)))
         }
     };
     let details = json!({"withdrawn": withdrawn.id, "replaced_by": successor, "open": open});
     Error::new(Code::Withdrawn, format!("{message} Nothing was signed."))
-        .next(next)
+        .hint(next)
         .details(details)
 }
 

@@ -9,17 +9,18 @@ use git_quorum_core::consensus::{Subject, own_tips};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::analysis::absences::describe_absences;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::store::LaneEvent;
 use git_quorum_repository::wording::with_or;
 
 use super::second_person::{note_on_missing_consent, notes_on_overrides};
 use super::status::is_pending;
 use crate::session::Session;
-use crate::{Answer, NextStep, Note};
+use crate::{Answer, Note};
 
 impl Session {
     /// Returns a positive result with its next step, and the daily notes for this clone's member.
-    pub(crate) fn daily_answer<V>(&self, view: V, next: Option<NextStep>) -> Answer<V> {
+    pub(crate) fn daily_answer<V>(&self, view: V, next: Option<Hint>) -> Answer<V> {
         Answer::yes(view).next(next).notes(self.daily_notes(None))
     }
 

@@ -6,7 +6,7 @@ use git_quorum_core::charter::MemberName;
 use super::proposal::ProposalView;
 use super::stacks::is_approved;
 use super::status::Duty;
-use crate::NextStep;
+use crate::change_step::ChangeStep;
 use crate::note::Note;
 use crate::session::Session;
 use crate::session::test_settings::{UNCONFINED_TESTS, has_approvals_of_quorum, watcher_refuses};
@@ -20,7 +20,7 @@ impl Session {
         view: &ProposalView,
         member: &MemberName,
         name: MemberName,
-    ) -> Option<NextStep> {
+    ) -> Option<ChangeStep> {
         let is_left_to_watcher = is_watching(&self.repo, member, Mark::Checks)
             && !self.blocks_reviews(view)
             && !given_up(&self.repo, member).contains(&(view.id, name.clone()));
@@ -29,7 +29,11 @@ impl Session {
         }
         // The command runs on the latest version.
         let proposal = view.change_id;
-        Some(NextStep::RunCheck { proposal, name })
+        Some(ChangeStep::Check {
+            proposal,
+            name,
+            has_command: true,
+        })
     }
 
     /// Returns whether the member's tools would refuse to start a check of a proposal.

@@ -7,6 +7,7 @@ use git_quorum_core::charter::{History, MemberName};
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::store::holds_first_versions;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -15,11 +16,12 @@ use super::dormant::Dormant;
 use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty, ProposalState};
+use crate::change_step::ChangeStep;
+use crate::change_step::{Repeat, Replacement};
 use crate::changes::forge::clearance::why_stale;
 use crate::changes::landing::renewable::next_move;
 use crate::error::Result;
 use crate::list::Bounded;
-use crate::next_step::{NextStep, Repeat, Replacement};
 use crate::note::Note;
 use crate::session::Session;
 
@@ -149,11 +151,11 @@ impl LostProposal {
     }
 
     /// What its author can do about it.
-    pub fn next(&self) -> NextStep {
+    pub(crate) fn next(&self) -> ChangeStep {
         match &self.repeat {
-            Some(repeat) => NextStep::Repeat(*repeat),
-            None if self.waits_for_turn() => NextStep::ProposeAndWait,
-            None => NextStep::Withdraw(self.change_id),
+            Some(repeat) => ChangeStep::Repeat(repeat.clone()),
+            None if self.waits_for_turn() => ChangeStep::ProposeAndWait,
+            None => ChangeStep::Withdraw(self.change_id),
         }
     }
 }
@@ -326,7 +328,8 @@ impl Session {
         };
         let conflicts = self.repo.merge_conflicts(onto, commit).unwrap_or_default();
         if !conflicts.is_empty() {
-            let with = Replacement::MergedByHand { commit, onto };
+            let place = Workplace::of(&self.repo, commit);
+            let with = Replacement::MergedByHand { place, onto };
             lost.repeat = Some(Repeat { proposal, with });
             lost.conflicts = conflicts;
         }

@@ -6,6 +6,7 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ConditionKind, ConditionReport, Subject, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::store::holds_first_versions;
 use git_quorum_repository::wording::with_and;
@@ -24,7 +25,9 @@ use super::second_person::{consents_due, missing_consent};
 use super::stacks::waits_for_lower;
 use super::status::{Blocker, Duty};
 use super::versions::{commented_before, judged_before, replaced_changes};
+use crate::Code;
 use crate::answer::Answer;
+use crate::change_step::ChangeStep;
 use crate::changes::checks::disputes::disputes;
 use crate::changes::reviewing::earlier_rejections::{Link, RejectionSearch};
 use crate::changes::reviewing::findings::SignedFinding;
@@ -33,12 +36,12 @@ use crate::changes::reviewing::unchanged_levels::step_to_unchanged_levels;
 use crate::error::{Error, Result};
 use crate::excerpt::REASON;
 pub use crate::excerpt::start_of;
+use crate::hints;
 use crate::input::known_author;
 use crate::list::{Bounded, SHOWN};
 use crate::note::Note;
 use crate::session::Session;
 use crate::session::identity::{how_to_go_on, replacement};
-use crate::{Code, NextStep};
 
 /// How many tasks a response lists, unless the caller asks for all.
 pub const TASKS_SHOWN: usize = 4;
@@ -76,7 +79,10 @@ pub struct Task {
     pub findings: Vec<SignedFinding>,
     /// The next step.
     #[serde(skip)]
-    pub step: NextStep,
+    pub(crate) step: ChangeStep,
+    /// What `reason` is about, as ids and kinds. Only a task about an own change has them.
+    #[serde(skip)]
+    pub(crate) grounds: Vec<String>,
     /// The entry with the comment, if the task is to read one, or to run a check because of one.
     #[serde(skip)]
     pub comment: Option<EntryId>,
@@ -123,7 +129,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     tasks.retain(|task| !session.is_left_to_watcher(&task.step, &member));
     agenda.tasks = Bounded::first(tasks, limit);
     session.describe_reviews(&member, &mut agenda.tasks.shown);
-    let next = agenda.tasks.shown.first().map(|task| task.step.clone());
+    let next = agenda.tasks.shown.first().map(Task::hint);
     let departure = match replacement(&session.loaded.tally, &member) {
         Some(new) => Some(how_to_go_on(&session.loaded.tally, &member, new).text),
         None if session.charter()?.1.member(&member).is_none() => {
@@ -148,7 +154,7 @@ pub(crate) fn own_name(session: &Session) -> Result<MemberName> {
     }
     let message = "This clone is not set up for a member, and none was named.";
     let next = session.backend()?.step_to_a_member(&session.repo);
-    Err(Error::new(Code::NoMember, message).next(next))
+    Err(Error::new(Code::NoMember, message).hint(next))
 }
 
 impl Session {
@@ -235,9 +241,13 @@ impl Session {
                 tasks.push(task);
             }
         }
-        tasks.extend(shared_task(TaskKind::Vote, NextStep::Sync, &to_vote));
+        tasks.extend(shared_task(TaskKind::Vote, ChangeStep::Sync, &to_vote));
         to_land.retain(|it| self.should_land(it));
-        tasks.extend(shared_task(TaskKind::Land, NextStep::Land(None), &to_land));
+        tasks.extend(shared_task(
+            TaskKind::Land,
+            ChangeStep::Land(None),
+            &to_land,
+        ));
         tasks.extend(
             open.iter()
                 .flat_map(|open| self.comment_tasks(open, member)),
@@ -246,7 +256,7 @@ impl Session {
         tasks.extend(self.consent_tasks(member));
         // One at a time, so that spot checks never crowd out changes that wait.
         if let Some(drawn) = self.due_spot_checks(member)?.first() {
-            let step = NextStep::ReadPatch(drawn.change_id);
+            let step = ChangeStep::Other(hints::read_patch(drawn.change_id));
             let (title, proposer) = (&drawn.title, &drawn.proposer);
             tasks.push(Task {
                 proposal: drawn.proposal,
@@ -331,7 +341,7 @@ impl Session {
             task.reason = reasons.join(", ");
             // If the other levels cannot be read, the step to this one still works.
             if let Ok(Some(step)) = step_to_unchanged_levels(self, task.proposal, member) {
-                task.step = step;
+                task.step = ChangeStep::Other(step);
             }
         }
     }
@@ -358,9 +368,10 @@ impl Session {
             }
             let words = start_of(dispute.text.trim_start(), REASON);
             let reason = format!("{}: {words}", proposal.proposer);
-            let step = NextStep::RunCheck {
+            let step = ChangeStep::Check {
                 proposal: proposal.change_id,
                 name: dispute.check,
+                has_command: true,
             };
             tasks.push(Task {
                 comment: Some(dispute.comment),
@@ -374,7 +385,9 @@ impl Session {
         let mut tasks = Vec::new();
         for comment in self.comments_for(proposal, member) {
             let reason = format!("{}: {}", comment.entry.member, comment.start);
-            let step = NextStep::Show(comment.earlier_version.unwrap_or(proposal.change_id));
+            let step = ChangeStep::Other(hints::show(
+                comment.earlier_version.unwrap_or(proposal.change_id),
+            ));
             tasks.push(Task {
                 comment: Some(comment.entry.id),
                 findings: self.findings_at_lines(comment.entry.id),
@@ -387,8 +400,10 @@ impl Session {
         {
             tasks.truncate(usize::from(proposal.rejections.is_empty()));
             for task in &mut tasks {
-                (task.reason, task.step) =
-                    (person_reason(why), NextStep::AskOwner(proposal.change_id));
+                (task.reason, task.step) = (
+                    person_reason(why),
+                    ChangeStep::Other(hints::ask_owner(proposal.change_id)),
+                );
             }
         }
         tasks
@@ -410,7 +425,10 @@ impl Session {
             .filter_map(|id| self.answer_task(id))
             .map(|task| Task {
                 kind: TaskKind::Question,
-                step: NextStep::ShowQuestion(task.proposal),
+                step: ChangeStep::Other(Hint::command(format!(
+                    "git quorum questions {}",
+                    task.proposal.short()
+                ))),
                 ..task
             })
             .collect()
@@ -423,10 +441,9 @@ impl Session {
         for missing in consents_due(tally, member) {
             if let Some(proposal) = tally.proposal(missing.charter) {
                 let title = tally.content(proposal).title();
-                let step = NextStep::Review(proposal.id);
                 tasks.push(Task {
                     reason: format!("in force, but {}", missing_consent(&missing)),
-                    ..Task::new(TaskKind::Review, proposal.id, title, &proposal.author, step)
+                    ..Task::to_review(proposal.id, title, &proposal.author)
                 });
             }
         }
@@ -475,12 +492,13 @@ impl Session {
         }
         let step = match known {
             Some(since) if proposal.to.is_some() && self.has_commit_of(since) => {
-                NextStep::ReviewSince {
-                    proposal: proposal.change_id,
-                    since,
-                }
+                ChangeStep::Other(Hint::command(format!(
+                    "git quorum show {} --since {}",
+                    proposal.change_id.short(),
+                    since.short()
+                )))
             }
-            _ => NextStep::Review(proposal.change_id),
+            _ => ChangeStep::Review(proposal.change_id),
         };
         Task::of(TaskKind::Review, proposal, reason, step)
     }
@@ -494,24 +512,36 @@ impl Session {
 
     fn answer_task(&self, id: EntryId) -> Option<Task> {
         let (title, asker) = (&self.loaded.tally.question(id)?.title, self.asker(id)?);
-        let step = NextStep::Answer(id);
+        let step = ChangeStep::Other(hints::answer(id));
         Some(Task::new(TaskKind::Answer, id, title, asker, step))
     }
 
-    fn revise_task(&self, proposal: &ProposalView, step: NextStep) -> Task {
+    fn revise_task(&self, proposal: &ProposalView, step: ChangeStep) -> Task {
         let (reason, step) = match &proposal.status.needs_person {
-            Some(why) => (person_reason(why), NextStep::AskOwner(proposal.change_id)),
+            Some(why) => (
+                person_reason(why),
+                ChangeStep::Other(hints::ask_owner(proposal.change_id)),
+            ),
             None => (self.objection(proposal.id), step),
         };
         let mut findings = self.findings(proposal.id);
+        let mut grounds = Vec::new();
+        if proposal.status.needs_person.is_some() {
+            grounds.push("needs the owner".to_owned());
+        }
+        for failure in &proposal.failures {
+            grounds.push(format!("{} failed", failure.check));
+        }
         for signed in standing_reviews(&self.loaded.tally, proposal.id) {
             if signed.review.verdict == Verdict::Reject {
+                grounds.push(signed.entry.id.to_string());
                 findings.extend(self.findings_at_lines(signed.entry.id));
             }
         }
         findings.truncate(SHOWN);
         Task {
             findings,
+            grounds,
             ..Task::of(TaskKind::Revise, proposal, reason, step)
         }
     }
@@ -540,7 +570,15 @@ impl Session {
         } else {
             Untrusted(&lost.reason).quoted()
         };
-        Some(Task::of(TaskKind::ProposeAgain, proposal, reason, step))
+        let ground = if lost.waits_for_turn() {
+            "queued"
+        } else {
+            "lost"
+        };
+        Some(Task {
+            grounds: vec![ground.to_owned()],
+            ..Task::of(TaskKind::ProposeAgain, proposal, reason, step)
+        })
     }
 
     /// The task of an author whose stacked change is due, or cannot go on.
@@ -549,19 +587,67 @@ impl Session {
         let (kind, reason) = match (&stack.obstacle, &stack.step) {
             _ if stack.is_stuck_below => return None,
             // Only the author of the lower change can act, so no command would end the task.
-            (_, NextStep::Status(_)) => return None,
+            (_, ChangeStep::Status(_)) => return None,
             (Some(why), _) => (TaskKind::ProposeAgain, why.clone()),
-            (None, NextStep::Sync) => (TaskKind::Propose, String::new()),
+            (None, ChangeStep::Sync) => (TaskKind::Propose, String::new()),
             (None, _) => return None,
         };
         let step = self.task_step(stack.step.clone(), change)?;
-        Some(Task::of(kind, change, reason, step))
+        Some(Task {
+            grounds: vec![stack.waits_for.to_string()],
+            ..Task::of(kind, change, reason, step)
+        })
     }
 }
 
+/// How a list shows what to do about a task.
+pub struct Instructions {
+    /// One line for a shell.
+    pub command: String,
+    /// The command in a sentence. `None` if it needs no words.
+    pub advice: Option<String>,
+    /// What the command deletes or drops.
+    pub warning: Option<String>,
+}
+
 impl Task {
+    /// Returns the task to review a first version.
+    pub fn to_review(id: EntryId, title: &str, by: &MemberName) -> Self {
+        Self::new(TaskKind::Review, id, title, by, ChangeStep::Review(id))
+    }
+
+    /// Returns what to do about the task.
+    pub fn hint(&self) -> Hint {
+        self.step.hint()
+    }
+
+    /// Returns the hint in the form for lists, where each task has a command.
+    pub fn instructions(&self) -> Instructions {
+        let hint = self.hint();
+        let show = hints::show(self.change_id).text;
+        let (command, words) = match (&self.step, hint.command) {
+            (_, None) => (show, hint.text),
+            // Only its author can say that she has given a proposal up.
+            (ChangeStep::Withdraw(_), Some(withdraw)) => {
+                let words =
+                    format!("repeat the command that made it, and close the old one: {withdraw}");
+                (show, words)
+            }
+            (ChangeStep::Repeat(repeat), Some(command)) => (command, repeat.advice()),
+            (ChangeStep::CatchUp { .. } | ChangeStep::Other(_), Some(command)) => {
+                (command, hint.text)
+            }
+            (_, Some(command)) => (command.clone(), command),
+        };
+        Instructions {
+            advice: Some(words).filter(|it| *it != command),
+            command,
+            warning: hint.warning,
+        }
+    }
+
     /// Returns a task about a first version or a question, without a reason.
-    fn new(kind: TaskKind, id: EntryId, title: &str, by: &MemberName, step: NextStep) -> Self {
+    fn new(kind: TaskKind, id: EntryId, title: &str, by: &MemberName, step: ChangeStep) -> Self {
         Self {
             kind,
             proposal: id,
@@ -571,11 +657,12 @@ impl Task {
             reason: String::new(),
             findings: Vec::new(),
             step,
+            grounds: Vec::new(),
             comment: None,
         }
     }
 
-    fn of(kind: TaskKind, view: &ProposalView, mut reason: String, step: NextStep) -> Self {
+    fn of(kind: TaskKind, view: &ProposalView, mut reason: String, step: ChangeStep) -> Self {
         // The title of a batch only counts its parts.
         if !view.parts.is_empty() {
             let parts = with_and(view.parts.iter().map(|part| part.short()));
@@ -616,7 +703,7 @@ fn person_reason(why: &str) -> String {
 
 /// One task for several proposals, because one command serves all of them. `None` if there are
 /// none.
-fn shared_task(kind: TaskKind, step: NextStep, proposals: &[&ProposalView]) -> Option<Task> {
+fn shared_task(kind: TaskKind, step: ChangeStep, proposals: &[&ProposalView]) -> Option<Task> {
     let (first, others) = proposals.split_first()?;
     let reason = match others.len() {
         0 => String::new(),

@@ -18,6 +18,7 @@ use super::outvotable::Outvotable;
 use super::proposal::{ProposalState, ProposalView};
 use super::status::{Blocker, Duty};
 use super::versions::replaced_unchanged;
+use crate::change_step::ChangeStep;
 use crate::changes::attention::{NeedKind, need_of_change, owner_of};
 use crate::changes::checks::retry::{due_retries, is_retried};
 use crate::changes::checks::test_result::{TestResult, test_results};
@@ -26,9 +27,10 @@ use crate::changes::messages::notices::is_disputed;
 use crate::changes::reviewing::cited_lines::CitedLine;
 use crate::changes::reviewing::finding_state::{TrackedFinding, findings_of, held_approvals};
 use crate::changes::reviewing::findings::Finding;
+use crate::hints;
 use crate::logs::{FailureLog, LogName};
 use crate::session::Session;
-use crate::{Code, NextStep, Result};
+use crate::{Code, Result};
 
 /// How far a change has come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -235,26 +237,31 @@ impl Progress {
     }
 
     /// Returns what the author does next. `None` after the landing.
-    pub fn next(&self, session: &Session) -> Option<NextStep> {
+    pub(crate) fn next(&self, session: &Session) -> Option<ChangeStep> {
         let view = &self.proposal;
         let lower = self.built_on.as_ref().map(|it| it.change_id);
         match (self.stage, lower) {
             (Stage::Landed, _) => None,
-            (Stage::Pending, _) => Some(NextStep::ProposeAndWait),
+            (Stage::Pending, _) => Some(ChangeStep::ProposeAndWait),
             (Stage::NeedsPerson, _) if self.awaits_own_review() => {
-                Some(NextStep::Review(lower.unwrap_or(view.change_id)))
+                Some(ChangeStep::Review(lower.unwrap_or(view.change_id)))
             }
-            (Stage::NeedsPerson, _) => Some(NextStep::AskOwner(lower.unwrap_or(view.change_id))),
-            (Stage::Objection | Stage::FailedCheck, None) => Some(NextStep::FixAndPropose),
-            _ if self.waits_for_other_agent() => Some(NextStep::ProposeAndWait),
+            (Stage::NeedsPerson, _) => Some(ChangeStep::Other(hints::ask_owner(
+                lower.unwrap_or(view.change_id),
+            ))),
+            (Stage::Objection | Stage::FailedCheck, None) => Some(ChangeStep::FixAndPropose),
+            _ if self.waits_for_other_agent() => Some(ChangeStep::ProposeAndWait),
             (_, Some(_)) => {
                 let lower = self.built_on.as_ref()?;
                 let step = session.next_step(lower, Some(&view.proposer));
-                Some(step.unwrap_or(NextStep::Show(lower.change_id)))
+                Some(step.unwrap_or(ChangeStep::Other(hints::show(lower.change_id))))
             }
             (Stage::Outdated | Stage::Ended, None) => {
                 let step = session.next_step(view, Some(&view.proposer));
-                Some(step.map_or(NextStep::Show(view.change_id), NextStep::on_own_branch))
+                Some(step.map_or(
+                    ChangeStep::Other(hints::show(view.change_id)),
+                    ChangeStep::on_own_branch,
+                ))
             }
         }
     }

@@ -3,32 +3,53 @@
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::Need;
 use git_quorum_core::id::Oid;
+use git_quorum_repository::hint::Hint;
 
 use super::former_members::present_name;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
+use crate::Result;
+use crate::change_step::ChangeStep;
+use crate::change_step::{Repeat, Replacement};
 use crate::changes::proposing::branch::Branch;
 use crate::changes::proposing::way_to_change::{Location, acts_on_head, needs_branch};
+use crate::hints;
 use crate::session::host_answers::HostAnswers;
 use crate::session::watch_mark::{Mark, is_watching};
 use crate::session::watch_report::is_failing;
 use crate::session::{Session, usual_remote};
-use crate::{NextStep, Repeat, Replacement, Result};
 
 /// The setting that says that a landing account moves protected refs.
 pub const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
 
 impl Session {
-    /// Returns the next step for a proposal. `member` is who asks, or `None` for an observer.
-    pub fn next_step(
+    /// Returns what to do next about a proposal. `member` is who asks, or `None` for an observer.
+    pub fn next_hint(&self, proposal: &ProposalView, member: Option<&MemberName>) -> Option<Hint> {
+        Some(self.next_step(proposal, member)?.hint())
+    }
+
+    /// Returns whether a member can only wait for others to take a proposal further.
+    pub fn waits_for_others(&self, proposal: &ProposalView, member: &MemberName) -> bool {
+        matches!(
+            self.next_step(proposal, Some(member)),
+            Some(
+                ChangeStep::OthersReview(_)
+                    | ChangeStep::OthersCheck(_)
+                    | ChangeStep::OthersSync(_)
+                    | ChangeStep::AuthorRevises { .. }
+            )
+        )
+    }
+
+    pub(crate) fn next_step(
         &self,
         proposal: &ProposalView,
         member: Option<&MemberName>,
-    ) -> Option<NextStep> {
+    ) -> Option<ChangeStep> {
         let step = self.usual_step(proposal, member)?;
         if member.is_some_and(|it| self.is_left_to_watcher(&step, it)) {
             let wait = format!("git quorum wait {}", proposal.change_id.short());
-            return Some(NextStep::run(
+            return Some(ChangeStep::after(
                 "your watcher does the rest; to wait for it",
                 &wait,
             ));
@@ -37,10 +58,10 @@ impl Session {
     }
 
     /// Returns whether a running watcher of the member takes this step for her.
-    pub(super) fn is_left_to_watcher(&self, step: &NextStep, member: &MemberName) -> bool {
+    pub(super) fn is_left_to_watcher(&self, step: &ChangeStep, member: &MemberName) -> bool {
         let mark = match step {
-            NextStep::Sync => Mark::Exchanges,
-            NextStep::Land(_) => Mark::Lands,
+            ChangeStep::Sync => Mark::Exchanges,
+            ChangeStep::Land(_) => Mark::Lands,
             _ => return false,
         };
         // If the watcher fails, the command shows why.
@@ -51,10 +72,10 @@ impl Session {
     /// out, an author without a vote stays with `propose --wait`, which is her loop.
     pub(crate) fn for_own_branch(
         &self,
-        step: NextStep,
+        step: ChangeStep,
         proposal: &ProposalView,
         member: Option<&MemberName>,
-    ) -> NextStep {
+    ) -> ChangeStep {
         if member != Some(&proposal.proposer) {
             return step;
         }
@@ -70,9 +91,9 @@ impl Session {
         {
             return match step.on_own_branch() {
                 // If the branch cannot be read, proposing it reports the cause.
-                NextStep::CatchUp { onto, after: None } => self
+                ChangeStep::CatchUp { onto, after: None } => self
                     .catch_up_step(proposal, head, onto)
-                    .unwrap_or(NextStep::ProposeAndWait),
+                    .unwrap_or(ChangeStep::ProposeAndWait),
                 own => own,
             };
         }
@@ -89,11 +110,11 @@ impl Session {
             Err(error) => Err(error),
         };
         // Advice must not fail its command, and this step harms nothing.
-        found.unwrap_or(NextStep::Show(proposal.change_id))
+        found.unwrap_or(ChangeStep::Other(hints::show(proposal.change_id)))
     }
 
-    fn moves_head(&self, step: &NextStep) -> bool {
-        let NextStep::Rebase { commit, .. } = *step else {
+    fn moves_head(&self, step: &ChangeStep) -> bool {
+        let ChangeStep::Rebase { commit, .. } = *step else {
             return false;
         };
         self.repo.resolve("HEAD").is_ok_and(|it| it == Some(commit))
@@ -101,7 +122,11 @@ impl Session {
 
     /// Returns the step of a task about an own change. Its command names the branch, because she may
     /// run it later. `None` if she has dropped the change, or if another working tree has it.
-    pub(super) fn task_step(&self, step: NextStep, proposal: &ProposalView) -> Option<NextStep> {
+    pub(super) fn task_step(
+        &self,
+        step: ChangeStep,
+        proposal: &ProposalView,
+    ) -> Option<ChangeStep> {
         let member = present_name(&self.loaded.tally, &proposal.proposer);
         let Some(member) = member.filter(|_| needs_branch(&step)) else {
             return Some(step);
@@ -114,30 +139,34 @@ impl Session {
             Ok(location) => self.step_at(&location, proposal, step),
             Err(error) => Err(error),
         };
-        Some(found.unwrap_or(NextStep::Show(proposal.change_id)))
+        Some(found.unwrap_or(ChangeStep::Other(hints::show(proposal.change_id))))
     }
 
     /// Chooses between a merge and a rebase of the branch at `tip`, as `propose` does.
-    fn catch_up_step(&self, proposal: &ProposalView, tip: Oid, onto: Oid) -> Result<NextStep> {
+    fn catch_up_step(&self, proposal: &ProposalView, tip: Oid, onto: Oid) -> Result<ChangeStep> {
         let after = match proposal.subject.ref_name() {
             Some(name) => Branch::read(self, name, (onto, tip), true)?.rebase_after(self)?,
             None => None,
         };
-        Ok(NextStep::CatchUp { onto, after })
+        Ok(ChangeStep::CatchUp { onto, after })
     }
 
-    fn usual_step(&self, proposal: &ProposalView, member: Option<&MemberName>) -> Option<NextStep> {
+    fn usual_step(
+        &self,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> Option<ChangeStep> {
         let (id, status) = (proposal.change_id, &proposal.status);
         if let Some(stack) = &status.stack
             && (!stack.is_public || stack.obstacle.is_some())
         {
             if stack.is_public && member != Some(&proposal.proposer) {
-                return Some(NextStep::Status(stack.waits_for));
+                return Some(ChangeStep::Status(stack.waits_for));
             }
             return Some(stack.step.clone());
         }
         if status.blocker == Some(Blocker::Person) && member == Some(&proposal.proposer) {
-            return Some(NextStep::AskOwner(id));
+            return Some(ChangeStep::Other(hints::ask_owner(id)));
         }
         let has_open_reviews = status.due_from(&Duty::Review).next().is_some();
         if let Some(member) = member {
@@ -153,31 +182,31 @@ impl Session {
             }
         }
         let Some(blocker) = status.blocker else {
-            return status.replaced_by.map(NextStep::Show);
+            return status.replaced_by.map(hints::show).map(ChangeStep::Other);
         };
         match blocker {
             _ if status.state.is_lost() => None,
             _ if status.waits_for_author() => Some(self.after_objection(proposal, member)),
             Blocker::FailedCheck => Some(self.after_objection(proposal, member)),
             Blocker::Landing if !self.should_land(proposal) => None,
-            Blocker::Landing if status.lands_directly => Some(NextStep::Land(Some(id))),
-            Blocker::Landing => Some(NextStep::Land(None)),
+            Blocker::Landing if status.lands_directly => Some(ChangeStep::Land(Some(id))),
+            Blocker::Landing => Some(ChangeStep::Land(None)),
             Blocker::CannotLand => self.step_when_stuck(proposal.subject.ref_name()?),
-            Blocker::Checks => Some(NextStep::OthersCheck(id)),
-            Blocker::Stack if status.lacks.0 == Need::Checks => Some(NextStep::OthersCheck(id)),
-            Blocker::Stack if !has_open_reviews => Some(NextStep::OthersSync(id)),
+            Blocker::Checks => Some(ChangeStep::OthersCheck(id)),
+            Blocker::Stack if status.lacks.0 == Need::Checks => Some(ChangeStep::OthersCheck(id)),
+            Blocker::Stack if !has_open_reviews => Some(ChangeStep::OthersSync(id)),
             // No member's sync helps a forge proposal, so the advice is only to wait.
             Blocker::Votes | Blocker::Request | Blocker::Merge if status.is_for_forge => {
-                Some(NextStep::OthersCheck(id))
+                Some(ChangeStep::OthersCheck(id))
             }
-            Blocker::Votes | Blocker::Queue | Blocker::Batch => Some(NextStep::OthersSync(id)),
-            _ => Some(NextStep::OthersReview(id)),
+            Blocker::Votes | Blocker::Queue | Blocker::Batch => Some(ChangeStep::OthersSync(id)),
+            _ => Some(ChangeStep::OthersReview(id)),
         }
     }
 
     /// Returns what helps a decision about this ref that cannot land. `None` if the ref is no longer
     /// protected.
-    pub(super) fn step_when_stuck(&self, name: &RefName) -> Option<NextStep> {
+    pub(super) fn step_when_stuck(&self, name: &RefName) -> Option<ChangeStep> {
         // Advice is optional, so it is left out if the ref cannot be read.
         let value = self.ref_value(name.as_str()).ok()?;
         if !self
@@ -187,11 +216,11 @@ impl Session {
             .rivals
             .is_empty()
         {
-            return Some(NextStep::ListFaults);
+            return Some(ChangeStep::Other(hints::list_faults()));
         }
         Some(match self.bypass_at(name, value).ok()? {
-            Some(bypass) => NextStep::ResolveBypass(bypass),
-            None => NextStep::ProposeAgain(name.to_string()),
+            Some(bypass) => ChangeStep::Other(bypass.hint()),
+            None => ChangeStep::Other(hints::propose_again(name)),
         })
     }
 
@@ -201,10 +230,12 @@ impl Session {
         proposal: &ProposalView,
         member: &MemberName,
         duty: &Duty,
-    ) -> Option<NextStep> {
+    ) -> Option<ChangeStep> {
         let id = proposal.change_id;
         let step = match duty.clone() {
-            Duty::Revise if proposal.status.needs_person.is_some() => NextStep::AskOwner(id),
+            Duty::Revise if proposal.status.needs_person.is_some() => {
+                ChangeStep::Other(hints::ask_owner(id))
+            }
             Duty::Revise if *member != proposal.proposer => {
                 self.after_objection(proposal, Some(member))
             }
@@ -218,16 +249,17 @@ impl Session {
                 }
             }
             Duty::Revise | Duty::ProposeAgain => self.after_objection(proposal, Some(member)),
-            Duty::Review => NextStep::Review(id),
+            Duty::Review => ChangeStep::Review(id),
             Duty::Check {
                 name,
                 has_command: false,
-            } => NextStep::Check {
+            } => ChangeStep::Check {
                 proposal: proposal.id,
                 name,
+                has_command: false,
             },
             Duty::Check { name, .. } => self.step_to_run(proposal, member, name)?,
-            Duty::Vote | Duty::Renew => NextStep::Sync,
+            Duty::Vote | Duty::Renew => ChangeStep::Sync,
         };
         Some(step)
     }
@@ -260,24 +292,24 @@ impl Session {
         &self,
         proposal: &ProposalView,
         member: Option<&MemberName>,
-    ) -> NextStep {
+    ) -> ChangeStep {
         let (id, author) = (proposal.change_id, proposal.proposer.clone());
         if !proposal.parts.is_empty() {
-            return NextStep::Sync;
+            return ChangeStep::Sync;
         }
         if let Some(request) = proposal.status.request.as_ref().filter(|it| !it.is_local) {
-            return NextStep::words(format!("push a fix to the {}", request.link()));
+            return ChangeStep::words(format!("push a fix to the {}", request.link()));
         }
         if member != Some(&author) {
-            return NextStep::AuthorRevises {
+            return ChangeStep::AuthorRevises {
                 proposal: id,
                 author,
             };
         }
         let with = match self.loaded.tally.ref_change(id) {
             Some(change) if change.to.is_some() => Replacement::revision_of(change),
-            _ => return NextStep::Withdraw(id),
+            _ => return ChangeStep::Withdraw(id),
         };
-        NextStep::Repeat(Repeat { proposal: id, with })
+        ChangeStep::Repeat(Repeat { proposal: id, with })
     }
 }

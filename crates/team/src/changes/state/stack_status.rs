@@ -8,9 +8,10 @@ use super::former_members::has_lost_its_author;
 use super::proposal::ProposalView;
 use super::stacks::{has_closed_review, is_stopped_below, waiting_in_stacks};
 use super::status::{Blocker, Duty, ProposalState, StackStatus, Status, missing_approvers};
+use crate::change_step::ChangeStep;
 use crate::changes::checks::no_result::could_not_check;
 use crate::changes::landing::ref_standing::RefStanding;
-use crate::{Bounded, NextStep, Result, Session};
+use crate::{Bounded, Result, Session};
 
 /// An undecided change that cannot land as it is, and so holds up the changes above it.
 pub(crate) struct Obstacle {
@@ -68,7 +69,7 @@ impl Session {
             waits_for,
             obstacle: None,
             is_public: true,
-            step: NextStep::OthersSync(id),
+            step: ChangeStep::OthersSync(id),
             is_stuck_below: false,
             gone: None,
         };
@@ -84,7 +85,7 @@ impl Session {
                 let lower = waits_for.short();
                 format!("{lower} below it must go first: {}", obstacle.why)
             });
-            stack.step = NextStep::Status(obstacle.change);
+            stack.step = ChangeStep::Status(obstacle.change);
             stack.gone = obstacle.is_gone.then_some(obstacle.change);
             status.ask([proposal.author.clone()], &Duty::ProposeAgain);
         } else {

@@ -22,7 +22,7 @@ use super::objection::ObjectionView;
 pub use super::proposal_state::ProposalState;
 use super::stacks::{can_follow_lower, waits_for_lower};
 use super::withheld::withheld_because_of;
-use crate::NextStep;
+use crate::change_step::ChangeStep;
 use crate::changes::checks::no_result::could_not_check;
 use crate::changes::forge::clearance::forge_state;
 use crate::changes::forge::relayed::Relayed;
@@ -246,7 +246,7 @@ pub struct StackStatus {
     pub is_public: bool,
     /// What its author does next.
     #[serde(skip)]
-    pub step: NextStep,
+    pub(crate) step: ChangeStep,
     /// Whether the obstacle is that of a stacked change below it, which must be dealt with first.
     #[serde(skip)]
     pub(crate) is_stuck_below: bool,

@@ -11,7 +11,6 @@ use crate::charter::policy::sorted_policy;
 use crate::charter::workflow::normalized;
 use crate::code::Code;
 use crate::error::{Error, Result};
-use crate::next_step::NextStep;
 
 /// The rules of a charter, before defaults are filled in.
 #[derive(Debug, Clone)]
@@ -109,7 +108,9 @@ pub fn broken_rule(error: &CharterError) -> Error {
     let message = format!("The charter breaks a rule: {error}.");
     let failure = Error::new(Code::BadCharter, message);
     if matches!(error, CharterError::Concentrated { .. }) {
-        failure.next(NextStep::SpreadDomains)
+        failure.hint(Hint::words(
+            "spread the votes over domains, or pass --allow-concentrated-domains",
+        ))
     } else {
         failure.hint_of_cause(hint_for(error))
     }

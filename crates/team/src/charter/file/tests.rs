@@ -80,7 +80,11 @@ fn invisible_characters_are_escaped_in_paths_and_commands() {
 /// The message and the advice for a file that is refused.
 fn refused(text: &str) -> String {
     let error = read(text).unwrap_err();
-    format!("{} -> {}", error.message, error.remedy.unwrap_or_default())
+    format!(
+        "{} -> {}",
+        error.message,
+        error.offered_hint().map_or("", |it| &it.text)
+    )
 }
 
 #[test]

@@ -14,6 +14,7 @@ use git_quorum_core::charter::{RefName, RefPattern};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
+use git_quorum_repository::quote::shell_word;
 
 use super::books::{fetched_value, open_books};
 use super::doubted::Doubted;
@@ -28,9 +29,10 @@ use super::records::other_people::mark_keys_of_successors;
 use super::records::record::{ChangeRecord, ChangeState};
 use super::records::recorder::Recorder;
 use super::records::search::Search;
+use crate::hints;
 use crate::session::ref_choice::choose_audited_ref;
 use crate::session::{Session, check_whole, usual_remote};
-use crate::{Answer, Code, Error, NextStep, Note, Result, SHOWN};
+use crate::{Answer, Code, Error, Note, Result, SHOWN};
 use lines::Lines;
 use model::{Explanation, PathKind, Remark, Source, Why};
 use query::{Query, parse_query};
@@ -113,7 +115,7 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
     if let Some(commit) = found.local_tag {
         let next = format!("ask about the commit of your tag: git quorum why {commit}");
         return Ok(Answer::no(Code::NoDecision, found)
-            .next(NextStep::words(next))
+            .next(Hint::words(next))
             .notes(notes));
     }
     let mut next = suggest_other_branch(session, request, &found)?;
@@ -124,11 +126,11 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
             .filter(|it| session.loaded.tally.proposal(it.proposal).is_some());
         next = own
             .nth(1)
-            .map(|it| NextStep::Why(session.change_id(it.proposal)));
+            .map(|it| hints::why(session.change_id(it.proposal)));
     } else if found.sources.iter().any(|it| it.doubt().is_some()) {
-        next = Some(NextStep::words(EXAMINE_DOUBT));
+        next = Some(Hint::words(EXAMINE_DOUBT));
     } else if next.is_none() && found.forge.iter().any(|it| it.gap.is_some()) {
-        next = Some(NextStep::words("to examine the gaps: git quorum audit"));
+        next = Some(Hint::words("to examine the gaps: git quorum audit"));
     }
     let answer = if is_approved {
         Answer::yes(found)
@@ -144,10 +146,7 @@ fn or_other_branch(session: &Session, request: &Why, error: Error) -> Error {
     if error.code != Code::NotFound || !session.protects_several_branches().unwrap_or(false) {
         return error;
     }
-    error.next(NextStep::WhyOnRef {
-        asked: request.asked.clone(),
-        name: "BRANCH".to_owned(),
-    })
+    error.hint(ask_on_ref(&request.asked, &"BRANCH"))
 }
 
 fn explain_commit(tracer: &mut Tracer<'_>, commit: Oid) -> Result<Explanation> {
@@ -337,12 +336,12 @@ fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<Explanation
     Judge::new(tally, session.loaded.objects()).add_all(&mut found.records);
     found.known_defects = defects_of(&found.records);
     if found.records.iter().any(|it| it.doubt.is_some()) {
-        return Ok(Answer::no(Code::NoDecision, found).next(NextStep::words(EXAMINE_DOUBT)));
+        return Ok(Answer::no(Code::NoDecision, found).next(Hint::words(EXAMINE_DOUBT)));
     }
     if is_decided {
         return Ok(Answer::yes(found).notes(note));
     }
-    Ok(Answer::no(Code::NoDecision, found).next(NextStep::Status(session.change_id(id))))
+    Ok(Answer::no(Code::NoDecision, found).next(hints::status(session.change_id(id))))
 }
 
 /// Marks the approvers as the audit does. Reads the earlier ledgers only if there are people to mark.
@@ -368,7 +367,7 @@ fn suggest_other_branch(
     session: &Session,
     request: &Why,
     found: &Explanation,
-) -> Result<Option<NextStep>> {
+) -> Result<Option<Hint>> {
     let Some(missing) = found.sources.iter().find(|it| it.row.is_none()) else {
         return Ok(None);
     };
@@ -385,7 +384,7 @@ fn suggest_other_branch(
         }
     }
     let asked = request.asked.clone();
-    Ok(Some(NextStep::WhyOnRef { asked, name }))
+    Ok(Some(ask_on_ref(&asked, &name)))
 }
 
 /// The proposal whose id begins with these digits. `None` if there is none.
@@ -400,7 +399,7 @@ fn proposal_with_prefix(session: &Session, typed: &str) -> Result<Option<EntryId
     };
     if id.to_string() != typed && session.repo.resolve(typed)?.is_some() {
         let message = format!("Both a proposal and a commit are called {typed}.");
-        return Err(Error::new(Code::Ambiguous, message).next(NextStep::MoreDigits));
+        return Err(Error::new(Code::Ambiguous, message).hint(hints::more_digits()));
     }
     Ok(Some(id))
 }
@@ -433,7 +432,7 @@ fn present_value(session: &Session, name: &RefName) -> Result<Option<Oid>> {
 fn existing_value(session: &Session, name: &RefName) -> Result<Oid> {
     present_value(session, name)?.ok_or_else(|| {
         let message = format!("{name} is absent, so it has no lines and no commits.");
-        Error::new(Code::NotFound, message).next(NextStep::Sync)
+        Error::new(Code::NotFound, message).hint(hints::sync())
     })
 }
 
@@ -466,5 +465,16 @@ fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
         }
     }
     let message = "No protected ref exists here, so there are no lines and no commits.";
-    Err(Error::new(Code::NotFound, message).next(NextStep::Sync))
+    Err(Error::new(Code::NotFound, message).hint(hints::sync()))
+}
+
+fn ask_on_ref(asked: &str, name: &str) -> Hint {
+    Hint::after(
+        "for another protected branch",
+        format!(
+            "git quorum why {} --ref {}",
+            shell_word(asked),
+            shell_word(name)
+        ),
+    )
 }

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::Charter;
 use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::{LoadError, Loaded, Trust, load, portable_refs};
 use schemars::JsonSchema;
@@ -24,7 +26,7 @@ use crate::answer::Answer;
 use crate::error::{Error, Result};
 use crate::session::published::Refresh;
 use crate::session::{Session, check_whole, succession_of};
-use crate::{Context, NextStep, Note};
+use crate::{Context, Note};
 use new_directory::{FileDigest, NewDirectory};
 
 const README: &str = include_str!("README.txt");
@@ -175,10 +177,11 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
             .count(),
     };
     folder.finish()?;
-    let next = NextStep::CheckEvidence {
-        folder: exported.folder.clone(),
-        ledger: exported.ledger,
-    };
+    let next = Hint::command(format!(
+        "sh {} {}",
+        shell_path(&exported.folder.join("verify.sh")),
+        exported.ledger
+    ));
     let mut notes = session.notes;
     if !request.fetched.has_fetched
         && let Some(age) = examination.freshness.age()

@@ -10,6 +10,7 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::{Period, Signed, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Acknowledge;
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::RepoError;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -17,8 +18,9 @@ use serde::Serialize;
 use super::cause::{GapCause, GapExplainer};
 use super::commits::{AcceptedRange, AcknowledgementView, GapView, MergeView};
 use crate::evidence::violation::{Failure, ViolationKind};
+use crate::hints;
 use crate::session::Session;
-use crate::{Bounded, Code, Error, NextStep, Result};
+use crate::{Bounded, Code, Error, Result};
 
 /// One period of a branch that a forge merges.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -132,7 +134,7 @@ pub(crate) fn walk_failed(name: &RefName, error: RepoError) -> Error {
         "{name} leads to object {object}, which is missing or damaged. Nothing can be said about \
          the branch without it."
     );
-    Error::new(Code::IncompleteClone, message).next(NextStep::Fsck)
+    Error::new(Code::IncompleteClone, message).hint(hints::fsck())
 }
 
 /// Returns the standing rules of a period that have not ended.
@@ -302,11 +304,11 @@ impl BranchView {
     }
 
     /// Returns what to do after a verification in which the branch does not pass.
-    pub fn next_after_verification(&self) -> NextStep {
+    pub fn next_after_verification(&self) -> Hint {
         const FETCH: &str = "git quorum verify --wait 60";
         const LIST: &str = "git quorum audit";
         if self.has_cause(GapCause::MissingObjects) {
-            return NextStep::SyncAndFetch;
+            return hints::sync_and_fetch();
         }
         let last_gap = self.open_gaps.shown.last();
         let is_fresh = last_gap.is_some_and(|gap| {
@@ -327,7 +329,7 @@ impl BranchView {
             ),
             _ => format!("to examine the gaps: {LIST}"),
         };
-        NextStep::words(lines)
+        Hint::words(lines)
     }
 }
 

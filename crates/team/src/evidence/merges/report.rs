@@ -5,14 +5,15 @@ use std::collections::{BTreeSet, HashMap};
 use git_quorum_audit::walk::earlier_walks;
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_word;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::{BranchView, forge_branch_names, walk_afresh, walk_failed};
 use super::commits::{MergeView, RequestFact};
+use crate::Result;
 use crate::session::Session;
-use crate::{NextStep, Result};
 
 /// What a forge has merged. Both lists are empty for a ledger in direct mode.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
@@ -120,11 +121,11 @@ impl ForgeReport {
 
     /// Returns how an owner goes on after she has read the report. Returns `None` if every branch
     /// passes.
-    pub fn next_step(&self) -> Option<NextStep> {
+    pub fn next_step(&self) -> Option<Hint> {
         let mut present = self.forge_branches.iter().filter(|it| !it.has_ended);
         let branch = present.find(|it| !it.passes && !it.lacks_only_objects())?;
         let name = shell_word(branch.name.short());
-        Some(NextStep::words(match branch.rewrite {
+        Some(Hint::words(match branch.rewrite {
             Some(_) => format!(
                 "if the rewrite was right, an owner accepts it: git quorum acknowledge --starting-point --ref {name}"
             ),

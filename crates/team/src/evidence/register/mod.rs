@@ -34,10 +34,11 @@ use crate::answer::Answer;
 use crate::changes::landing::renewable::next_move;
 use crate::changes::state::proposal::ProposalState;
 use crate::error::Result;
+use crate::hints;
 use crate::session::published::Refresh;
 use crate::session::ref_choice::choose_audited_ref;
 use crate::session::{Session, pinned_ledger};
-use crate::{Context, NextStep, Note};
+use crate::{Context, Note};
 
 pub(crate) use charters::charter_periods;
 
@@ -116,13 +117,13 @@ pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Au
             "The period is empty, because --from is after --to. Swap them.".to_owned(),
         ));
     }
-    let mut verify = NextStep::Verify;
+    let mut verify = hints::verify();
     if request.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
         notes.extend(note_on_published_copy(
             violations,
             view.examination.lacks_decisions(),
         ));
-        verify = NextStep::VerifyGenesis(latest.ledger());
+        verify = hints::verify_genesis(latest.ledger());
     }
     let next = view.forge.next_step();
     let next = next.or((!violations.is_empty()).then_some(verify));

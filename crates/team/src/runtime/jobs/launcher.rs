@@ -13,12 +13,13 @@ use git_quorum_repository::repo::Checkout;
 use super::command::{CheckCommand, RunOptions, shell_command};
 use super::fixed_directory::{FixedDirectory, Reuse};
 use super::protection::{Protection, Protector, USE_RUNNER};
+use crate::Code;
+use crate::change_step::ChangeStep;
 use crate::changes::checks::check::proposed_commit;
 use crate::changes::state::stacks::is_approved;
 use crate::error::{Error, Result};
 use crate::session::Session;
 use crate::session::test_settings::has_approvals_of_quorum;
-use crate::{Code, NextStep};
 
 /// The ports from which tests download their dependencies. Landlock knows no addresses, so closing a
 /// port of this machine closes that port of every host.
@@ -173,10 +174,13 @@ fn words_of(session: &Session, proposal: EntryId, purpose: Purpose<'_>) -> Resul
     let Some(line) = session.charter()?.1.command_of(name) else {
         let message =
             format!("The charter names no command for {name}. Give a command, --pass or --fail.");
-        return Err(Error::new(Code::Usage, message).next(NextStep::Check {
-            proposal,
-            name: name.clone(),
-        }));
+        return Err(
+            Error::new(Code::Usage, message).with_step(ChangeStep::Check {
+                proposal,
+                name: name.clone(),
+                has_command: false,
+            }),
+        );
     };
     Ok(shell_command(line))
 }

@@ -7,6 +7,7 @@ use std::sync::atomic::AtomicBool;
 use git_quorum_audit::evidence_line::{EvidenceLine, TrialOutcome};
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Ident, Lacking, MergeOutcome, ReusedFolder};
 use schemars::JsonSchema;
@@ -20,8 +21,9 @@ use crate::changes::reviewing::diff::{
     check_fetched, check_not_dropped, note_on_lower, step_after_look,
 };
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::Session;
-use crate::{Code, NextStep, SHOWN};
+use crate::{Code, SHOWN};
 
 /// A command to try on a proposal.
 #[derive(Debug, Clone)]
@@ -101,10 +103,7 @@ Error::from(error).hint(next)
     session.repo.record_look(commit, &way);
     let next = way.place.map(|place| {
         let branch = place.strip_prefix("refs/heads/");
-        NextStep::SwitchBack {
-            to: branch.unwrap_or(&place).to_owned(),
-            detach: branch.is_none(),
-        }
+        hints::switch_back(&branch.unwrap_or(&place), branch.is_none())
     });
     Ok(Answer::yes(Switched {
         id,
@@ -249,7 +248,7 @@ fn answer_of(session: &Session, view: Tried) -> Result<Answer<Tried>> {
     }
     let id = view.change_id.short();
     let next = format!("if the change is at fault: git quorum reject {id} -m WHY");
-    let answer = Answer::no(Code::CommandFailed, view).next(NextStep::words(next));
+    let answer = Answer::no(Code::CommandFailed, view).next(Hint::words(next));
     Ok(answer.notes(note))
 }
 
@@ -313,8 +312,11 @@ fn merge(session: &Session, id: EntryId, value: Oid, proposed: Oid) -> Result<Oi
                 "The proposal conflicts with its branch in {}, so nothing was run.",
                 quote::paths(paths.iter().take(SHOWN))
             );
-            let next = NextStep::CheckOutUnmerged(session.change_id(id));
-            Err(Error::new(Code::MergeConflict, message).next(next))
+            let next = Hint::after(
+                "its author resolves that; to see it unmerged",
+                format!("git quorum checkout {}", session.change_id(id).short()),
+            );
+            Err(Error::new(Code::MergeConflict, message).hint(next))
         }
     }
 }

@@ -49,7 +49,7 @@ pub fn review_after_trial(
             Code::CommandFailed,
             format!("{} Nothing was signed.", tried.view.text),
         );
-        return Err(error.next_if_any(tried.next));
+        return Err(error.hint_if_any(tried.next));
     }
     if !tried.view.passed {
         tried.view.log = log.keep();

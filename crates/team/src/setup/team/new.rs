@@ -12,6 +12,7 @@ use git_quorum_core::charter::{
 use git_quorum_core::id::{EntryId, LedgerNonce, Oid};
 use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
+use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::{Repo, RepoError};
 use git_quorum_repository::store::find_ledgers;
 use git_quorum_repository::store::{Trust, load};
@@ -46,8 +47,8 @@ use crate::setup::install::{Install, install};
 use crate::setup::join::{Join, join, needing_remote};
 use crate::setup::keygen::{ChoosePassphrase, keygen_with};
 use crate::{
-    Answer, Code, Context, Error, NextStep, Note, Outcome, Result, WriteOptions, check_whole,
-    choose_remote, public_key,
+    Answer, Code, Context, Error, Note, Outcome, Result, WriteOptions, check_whole, choose_remote,
+    public_key,
 };
 
 /// The settings that a member's clone takes over. A worktree shares all settings.
@@ -235,7 +236,10 @@ pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Ans
         Some(session) => !session.charter()?.1.rules().checks.is_empty(),
         None => request.check.is_some(),
     };
-    let next = NextStep::Prime(founder.folder.clone());
+    let next = Hint::command(format!(
+        "git -C {} quorum prime",
+        shell_path(&founder.folder)
+    ));
     let team = Team {
         founded: founded.view,
         keys: founder.key_directory().to_owned(),

@@ -6,6 +6,7 @@ use std::{fs, io};
 use git_quorum_core::charter::{MemberName, ProposedCharter};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::{RefEdit, Repo};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -14,9 +15,10 @@ use super::recorded_paths;
 use crate::changes::state::proposal::{ProposalState, ProposalView};
 use crate::charter::edit::CharterEdit;
 use crate::charter::propose::{ProposeCharter, plan_charter, propose_charter};
+use crate::hints;
 use crate::session::configured_member;
 use crate::{
-    Answer, Bounded, Code, Context, Error, NextStep, Result, SHOWN, Session, WriteOptions, Writer,
+    Answer, Bounded, Code, Context, Error, Result, SHOWN, Session, WriteOptions, Writer,
     choose_remote,
 };
 
@@ -90,10 +92,7 @@ pub fn remove_from_team(
             (proposed.view, proposed.notes)
         }
     };
-    let next = NextStep::FinishRemoval {
-        member: member.clone(),
-        proposal: proposal.change_id,
-    };
+    let next = finish_removal(&member, proposal.change_id);
     view.proposal = Some(proposal);
     Ok(Answer::no(Code::NotDecided, view).next(next).notes(notes))
 }
@@ -168,7 +167,10 @@ fn clear_away(repo: &Repo, keys: &Path, mut view: Departure) -> Result<Answer<De
         }
         view.unsaved = Bounded::first(tree.unsaved_paths()?, SHOWN);
         if !view.unsaved.shown.is_empty() {
-            let next = NextStep::SaveWork(folder.clone());
+            let next = Hint::after(
+                "commit, move or delete them, and run it again; to see them",
+                format!("git -C {} status --ignored", shell_path(folder)),
+            );
             return Ok(Answer::no(Code::UnsavedWork, view).next(next));
         }
         view.saved = Bounded::first(save_commits(&tree, &view.member)?, SHOWN);
@@ -186,7 +188,7 @@ fn clear_away(repo: &Repo, keys: &Path, mut view: Departure) -> Result<Answer<De
             Err(error) => return Err(Error::file(&file, error)),
         }
     }
-    Ok(Answer::yes(view).next(NextStep::ShowCharter))
+    Ok(Answer::yes(view).next(hints::show_charter()))
 }
 
 /// Gives refs to the commits that would be lost with the worktree's reflog. Returns their names.
@@ -200,4 +202,17 @@ fn save_commits(tree: &Repo, member: &MemberName) -> Result<Vec<String>> {
         names.push(name);
     }
     Ok(names)
+}
+
+fn finish_removal(member: &MemberName, proposal: EntryId) -> Hint {
+    Hint::both(
+        format!(
+            "the members judge and vote in their directories: git quorum next --wait\nafter the \
+                 decision: git quorum team remove {member}"
+        ),
+        format!(
+            "git quorum wait {}; git quorum team remove {member}",
+            proposal.short()
+        ),
+    )
 }

@@ -3,6 +3,7 @@
 
 pub(super) mod delivery;
 pub(super) mod dry_push;
+mod hints;
 pub(crate) mod landed;
 pub(super) mod merge;
 pub(crate) mod mirror;

@@ -4,12 +4,15 @@ use std::path::Path;
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
+use git_quorum_team::Result;
 use git_quorum_team::changes::hazards::guards::lock_file_recipe;
-use git_quorum_team::{ForgeAction, ForgeStep, NextStep, Result};
+use git_quorum_team::hints;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::hints::{ForgeAction, hint};
 use super::removal::ForgeMemory;
 use crate::service::forge::condition::MirrorCondition;
 use crate::service::state::{StateFile, for_repair};
@@ -179,13 +182,13 @@ impl MirrorState {
     }
 
     /// Returns what the owner does next, in her clone. `None` if all is well.
-    pub fn next_step(&self) -> Option<NextStep> {
+    pub fn next_step(&self) -> Option<Hint> {
         let action = match self.condition {
             MirrorCondition::Current | MirrorCondition::Pending | MirrorCondition::Off => {
                 return None;
             }
-            MirrorCondition::Merging { change, .. } => return Some(NextStep::Show(change)),
-            MirrorCondition::Undecided => return Some(NextStep::Verify),
+            MirrorCondition::Merging { change, .. } => return Some(hints::show(change)),
+            MirrorCondition::Undecided => return Some(hints::verify()),
             MirrorCondition::Unreachable { .. } => ForgeAction::Connect,
             MirrorCondition::Paused | MirrorCondition::Denied { .. } => ForgeAction::LogIn,
             MirrorCondition::Refused { .. } if self.is_only_ledger_refused() => {
@@ -210,7 +213,7 @@ impl MirrorState {
 
     /// Returns the owner's other choice if the forge has lost commits, or will never take them: to
     /// remove them here too.
-    pub fn other_step(&self) -> Option<NextStep> {
+    pub fn other_step(&self) -> Option<Hint> {
         match self.condition {
             MirrorCondition::Rewritten { forge }
             | MirrorCondition::Forgotten { forge: Some(forge) } => {
@@ -222,12 +225,7 @@ impl MirrorState {
         }
     }
 
-    fn step(&self, action: ForgeAction) -> NextStep {
-        NextStep::Forge(ForgeStep::new(
-            &self.url,
-            self.branch.clone(),
-            self.landed,
-            action,
-        ))
+    fn step(&self, action: ForgeAction) -> Hint {
+        hint(action, &self.url, &self.branch, self.landed)
     }
 }

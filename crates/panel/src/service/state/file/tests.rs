@@ -63,7 +63,7 @@ fn a_damaged_file_counts_as_missing_only_if_it_can_be_rebuilt() {
             } else {
                 let error = text_in(file, directory).unwrap_err();
                 assert_eq!(error.code, Code::StateDamaged);
-                assert!(error.message.contains(file.name) && error.next.is_some());
+                assert!(error.message.contains(file.name) && error.offered_hint().is_some());
             }
             assert_eq!(for_repair(text_in(file, directory)).unwrap(), None);
             file.write(directory, &sample(file, "new")).unwrap();

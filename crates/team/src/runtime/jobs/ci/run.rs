@@ -20,9 +20,10 @@ use crate::changes::checks::check::proposed_commit;
 use crate::changes::checks::ci_cause::unchecked;
 use crate::changes::state::stacks::is_approved;
 use crate::error::{Error, Result};
+use crate::hints;
 use crate::session::watch_mark::CheckOf;
 use crate::session::writer::Writer;
-use crate::{Code, NextStep, Retry};
+use crate::{Code, Retry};
 
 /// How long a named result may take to appear, and how long an outage may last.
 const START_LIMIT: Duration = Duration::from_secs(300);
@@ -88,7 +89,7 @@ impl CiRun {
                 "Nothing was pushed, because a workflow gets the repository's secrets. {name} \
                  runs only on the files of an approved change."
             );
-            return Err(Error::new(Code::WouldNotCount, message).next(NextStep::Status(*version)));
+            return Err(Error::new(Code::WouldNotCount, message).hint(hints::status(*version)));
         }
         let Some(remote) = writer.remote_in_use() else {
             let message = format!("{name} waits for the forge's CI, so it needs the remote.");

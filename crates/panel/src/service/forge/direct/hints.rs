@@ -1,14 +1,40 @@
 //! The hints for a forge that a panel cannot bring up to date.
 
+use git_quorum_core::charter::RefName;
+use git_quorum_core::id::Oid;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_word;
-use git_quorum_team::{ForgeAction, ForgeStep};
 
-/// Returns the words and the command for a step. Ids are whole, because Git would take a short one
+/// What to do. Each commit is the one that the branch has on the forge.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ForgeAction {
+    /// See whether the forge responds.
+    Connect,
+    /// Give the panel a login, and let it try again.
+    LogIn,
+    /// Let the panel push to the protected branch.
+    AllowBranch,
+    /// Let the panel push the refs of the ledger, or publish none.
+    AllowLedger,
+    /// Push what has landed, with her own rights.
+    Push,
+    /// Push what has landed in place of this commit.
+    Overwrite(Oid),
+    /// Propose to rewrite the branch to this commit.
+    Follow(Oid),
+    /// Merge this commit by hand, and propose the merge.
+    Merge(Oid),
+    /// The same for a commit that shares no history with the branch.
+    MergeUnrelated(Oid),
+    /// Propose a merge that has this commit in its history, and none of its changes.
+    Undo(Oid),
+}
+
+/// Returns the words and the command for an action. Ids are whole, because Git would take a short one
 /// for a tag of that name.
-pub(super) fn forge(step: &ForgeStep) -> Hint {
-    let (url, branch) = (shell_word(&step.url), shell_word(step.branch.as_str()));
-    let landed = step.landed;
+pub(super) fn hint(action: ForgeAction, url: &str, name: &RefName, landed: Oid) -> Hint {
+    let url = shell_word(url);
+    let branch = shell_word(name.as_str());
     // The sync brings the commit that has landed, and the decision that the hooks ask for.
     let push =
         |option: &str| format!("git quorum sync && git push {option}{url} {landed}:{branch}");
@@ -28,12 +54,12 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
         );
         Hint::both(text, command)
     };
-    let (words, command) = match step.action {
+    let (words, command) = match action {
         ForgeAction::Merge(commit) => return by_hand(commit.to_string()),
         ForgeAction::MergeUnrelated(commit) => {
             return by_hand(format!("--allow-unrelated-histories {commit}"));
         }
-        ForgeAction::AllowBranch => return allow_branch(step.branch.short()),
+        ForgeAction::AllowBranch => return allow_branch(name.short()),
         ForgeAction::AllowLedger => (
             "allow the panel to push refs/quorum/ on the forge; or keep the only whole copy of the \
              ledger on this machine, which cuts off auditors, and members on other machines",

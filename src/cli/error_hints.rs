@@ -3,8 +3,6 @@
 use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_team::{Code, Error, Retry};
 
-use super::steps::step;
-
 /// What to do after an error.
 pub fn after(error: &Error) -> Hint {
     let mut hint = usual(error.code);
@@ -12,16 +10,13 @@ pub fn after(error: &Error) -> Hint {
     if error.is_kept() && error.retry() == Retry::Later && hint.repeats_with.take().is_some() {
         hint.command = Some("git quorum sync".to_owned());
     }
-    let offered = match (error.offered_hint(), error.next.as_deref()) {
-        (Some(offered), _) if offered.rank >= Rank::Action => offered.clone(),
-        (_, Some(next)) => step(next),
+    let offered = match error.offered_hint() {
         // Only after the cause is gone can the command run again.
-        (Some(cause), None) if error.code == Code::Locked => Hint {
+        Some(cause) if cause.rank < Rank::Action && error.code == Code::Locked => Some(Hint {
             text: format!("{}\n{}", cause.text, hint.text),
             ..hint.clone()
-        },
-        (Some(offered), None) => offered.clone(),
-        (None, None) => hint.clone(),
+        }),
+        offered => offered.cloned(),
     };
     hint.or(offered).or(about_files(error))
 }
