@@ -59,8 +59,9 @@ use table::Commands as _;
 /// Parses a command line that begins with the name of a command. Builds the parser of that command
 /// only, which is faster. Returns `None` for errors and help, which need the whole parser.
 fn parse_known_command(args: &[OsString]) -> Option<Cli> {
-    let known = table::find(Command::TABLE, args.get(1)?.to_str()?)?;
-    let command = (known.add_args)(clap::Command::new(known.name).aliases(known.old_name));
+    let name = args.get(1)?;
+    let known = Command::TABLE.iter().find(|row| name == row.name)?;
+    let command = (known.add_args)(clap::Command::new(known.name));
     let program = Global::augment_args(clap::Command::new("git-quorum")).subcommand(command);
     let mut matches = program.try_get_matches_from(args).ok()?;
     Cli::from_arg_matches_mut(&mut matches).ok()

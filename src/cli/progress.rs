@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use git_quorum_repository::repo::{Watch, Watcher, WorkDone};
+use git_quorum_repository::wording;
 
 use super::clean::clean;
 
@@ -140,8 +141,8 @@ impl Line {
 /// The characters that replace a line of `before` columns, and the number of columns they take up.
 fn overwrite(text: &str, before: usize, width: usize) -> (String, usize) {
     // The last column stays free: a character there makes some terminals start a new line.
-    let text: String = text.chars().take(width.saturating_sub(1)).collect();
-    let columns = text.chars().count();
+    let text = wording::within_columns(text, width.saturating_sub(1));
+    let columns = wording::columns(text);
     (
         format!("\r{text}{}", " ".repeat(before.saturating_sub(columns))),
         columns,

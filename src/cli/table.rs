@@ -14,8 +14,8 @@ pub type Table = &'static [CommandRow];
 /// One command of a table.
 pub struct CommandRow {
     pub name: &'static str,
-    /// The name before a renaming. It still works and JSON keeps it, but the help hides it.
-    pub old_name: Option<&'static str>,
+    /// The value of `command` in the JSON envelope. A renaming does not change it.
+    pub json_name: &'static str,
     /// `None` for subcommands and hidden commands.
     pub group: Option<Group>,
     pub add_args: fn(clap::Command) -> clap::Command,
@@ -106,36 +106,31 @@ impl Data {
     }
 }
 
-/// Finds a command by its name or its old name.
-pub fn find(table: Table, name: &str) -> Option<&'static CommandRow> {
-    table
-        .iter()
-        .find(|row| row.name == name || row.old_name == Some(name))
-}
-
 /// A command or subcommand with the words that call it.
 pub struct Located {
     /// For example `charter show`.
     pub path: String,
-    /// The path before a renaming. Equals `path` if there was none.
-    pub old_path: String,
     pub row: &'static CommandRow,
+}
+
+impl Located {
+    /// Returns whether JSON prints this name for the command. It names no subcommand.
+    pub fn is_named_in_json(&self, name: &str) -> bool {
+        self.path == self.row.name && self.row.json_name == name
+    }
 }
 
 /// Lists all commands, each followed by its subcommands.
 pub fn walk(table: Table) -> Vec<Located> {
     let mut all = Vec::new();
     for row in table {
-        let old_name = row.old_name.unwrap_or(row.name);
         all.push(Located {
             path: row.name.to_owned(),
-            old_path: old_name.to_owned(),
             row,
         });
         for sub in walk(row.subcommands()) {
             all.push(Located {
                 path: format!("{} {}", row.name, sub.path),
-                old_path: format!("{old_name} {}", sub.old_path),
                 row: sub.row,
             });
         }
@@ -147,7 +142,6 @@ pub fn walk(table: Table) -> Vec<Located> {
 pub trait Commands {
     const TABLE: Table;
 
-    /// The value of `command` in the JSON envelope. A renaming does not change it.
     fn json_name(&self) -> &'static str;
 
     fn run(self) -> CommandResult;
@@ -156,7 +150,7 @@ pub trait Commands {
 /// Declares an enum of commands and its table, from one row for each command:
 ///
 /// ```text
-/// Variant(module::Args) "name" [was "old-name"] [in Group] [, with(more arguments of run)];
+/// Variant(module::Args) "name" [as "name in JSON"] [in Group] [, with(more arguments of run)];
 /// ```
 ///
 /// The module defines `run`, `EXAMPLES` and `DATA`. The doc comment of `Args` is the help.
@@ -169,21 +163,21 @@ macro_rules! command_table {
         $(
             $(#[$attribute:meta])*
             $variant:ident($module:ident::$args:ident) $name:literal
-            $(was $old:literal)? $(in $group:ident)? $(, with($($more:expr),*))?;
+            $(as $json:literal)? $(in $group:ident)? $(, with($($more:expr),*))?;
         )*
     ) => {
         #[derive(Debug, clap::Subcommand)]
         #[allow(clippy::large_enum_variant, reason = "a process parses one command")]
         $visibility enum $commands {$(
             $(#[$attribute])*
-            #[command(name = $name $(, alias = $old)?)]
+            #[command(name = $name)]
             $variant($module::$args),
         )*}
 
         impl $crate::cli::table::Commands for $commands {
             const TABLE: $crate::cli::table::Table = &[$($crate::cli::table::CommandRow {
                 name: $name,
-                old_name: command_table!(@optional $($old)?),
+                json_name: command_table!(@first $($json)? $name),
                 group: command_table!(@optional $($crate::cli::table::Group::$group)?),
                 add_args: <$module::$args as clap::Args>::augment_args,
                 examples: $module::EXAMPLES,
@@ -192,7 +186,7 @@ macro_rules! command_table {
 
             fn json_name(&self) -> &'static str {
                 match self {
-                    $(Self::$variant(_) => command_table!(@first $($old)? $name),)*
+                    $(Self::$variant(_) => command_table!(@first $($json)? $name),)*
                 }
             }
 

@@ -1,11 +1,19 @@
 //! Checks and converts the values that adapters send and receive.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use jiff::Timestamp;
+use jiff::fmt::rfc2822::DateTimeParser;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::{Error, Result};
 
-/// The last second of the year 9999, after which a time has no text.
-const LAST_SECOND: u64 = 253_402_300_799;
+/// All but the unreserved characters of RFC 3986.
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'.')
+    .remove(b'_')
+    .remove(b'~');
 
 /// Returns `text` if it is a commit id.
 pub(crate) fn commit_id(text: &str) -> Result<String> {
@@ -38,15 +46,7 @@ pub(crate) fn commit_argument(text: &str) -> Result<String> {
 
 /// Encodes one segment of a path, or one value of a query.
 pub(crate) fn encode(text: &str) -> String {
-    let mut encoded = String::new();
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            encoded.push(char::from(byte));
-        } else {
-            encoded.push_str(&format!("%{byte:02X}"));
-        }
-    }
-    encoded
+    utf8_percent_encode(text, RESERVED).to_string()
 }
 
 /// Encodes a name as one segment of a path. Refuses a name that would address something else.
@@ -98,40 +98,22 @@ pub(crate) fn local_seconds() -> u64 {
 
 /// Parses a time of RFC 3339 into seconds since 1970.
 pub(crate) fn seconds(time: &str) -> Option<u64> {
-    let (local, zone) = time.split_at_checked(time.rfind(['Z', '+', '-'])?)?;
-    let as_utc = humantime::parse_rfc3339(&format!("{local}Z")).ok()?;
-    let seconds = as_utc.duration_since(UNIX_EPOCH).ok()?.as_secs();
-    if zone == "Z" {
-        return Some(seconds);
-    }
-    let (hours, minutes) = zone.get(1..)?.split_once(':')?;
-    let hours = u64::from(hours.parse::<u8>().ok()?);
-    let minutes = u64::from(minutes.parse::<u8>().ok()?);
-    let offset = hours * 3600 + minutes * 60;
-    if zone.starts_with('-') {
-        Some(seconds + offset)
-    } else {
-        seconds.checked_sub(offset)
-    }
+    time.parse::<Timestamp>().ok()?.as_second().try_into().ok()
 }
 
 /// Parses the date of an HTTP header, such as `Sun, 06 Nov 1994 08:49:37 GMT`.
 pub(crate) fn header_seconds(date: &str) -> Option<u64> {
-    const MONTHS: [&str; 12] = [
-        "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
-    ];
-    let words: Vec<&str> = date.split(' ').collect();
-    let [_, day, month, year, time, "GMT"] = words.as_slice() else {
-        return None;
-    };
-    let month = MONTHS.iter().position(|name| name == month)? + 1;
-    seconds(&format!("{year}-{month:02}-{day}T{time}Z"))
+    let time = DateTimeParser::new().parse_timestamp(date).ok()?;
+    time.as_second().try_into().ok()
 }
 
 /// Formats seconds since 1970 like [`utc`].
 pub(crate) fn time_text(seconds: u64) -> String {
-    let time = UNIX_EPOCH + Duration::from_secs(seconds.min(LAST_SECOND));
-    humantime::format_rfc3339_seconds(time).to_string()
+    let seconds = i64::try_from(seconds).unwrap_or(i64::MAX);
+    Timestamp::from_second(seconds)
+        .unwrap_or(Timestamp::MAX)
+        .strftime("%FT%TZ")
+        .to_string()
 }
 
 #[cfg(test)]

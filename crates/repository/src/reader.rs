@@ -8,6 +8,11 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
+use digest_io::IoWrapper;
+use encoding_rs::{DecoderResult, UTF_8};
+use git_quorum_core::id::Digest;
+use sha2::{Digest as _, Sha256};
+
 /// The name of standard input in errors.
 const STDIN: &str = "standard input";
 /// The character before a text that says in which encoding the text is.
@@ -60,11 +65,8 @@ pub enum NotText {
     #[error("a character of UTF-16 is incomplete")]
     HalfCharacter,
     /// A character that marks binary data.
-    #[error("there is a NUL character, which no text holds")]
+    #[error("there is a NUL character, as in binary data, or in UTF-16 without a byte-order mark")]
     Nul,
-    /// Text in an encoding that hardly any program reads.
-    #[error("this is UTF-32")]
-    Utf32,
 }
 
 impl ReadError {
@@ -128,6 +130,13 @@ fn read_limited(input: impl Read, name: &str, most: usize) -> Result<Vec<u8>, Re
     Ok(bytes)
 }
 
+/// Returns the SHA-256 of a file and its size in bytes, without holding the file in memory.
+pub fn digest_and_size(path: &Path) -> io::Result<(Digest, u64)> {
+    let mut hash = IoWrapper(Sha256::new());
+    let bytes = io::copy(&mut File::open(path)?, &mut hash)?;
+    Ok((Digest::new(hash.0.finalize().into()), bytes))
+}
+
 /// Reads a text file of at most `most` bytes. [`to_text`] says which forms it may have.
 pub fn read_text(path: &Path, most: usize) -> Result<String, ReadError> {
     to_text(&path.display().to_string(), &read_bytes(path, most)?)
@@ -140,7 +149,7 @@ pub fn read_stdin(most: usize) -> Result<String, ReadError> {
 
 /// Returns the text of a file. `name` names the file in errors.
 ///
-/// The bytes can be UTF-8 or UTF-16, with or without a byte-order mark. Lines can end as on Unix,
+/// The bytes can be UTF-8, or UTF-16 with a byte-order mark. Lines can end as on Unix,
 /// on Windows or on old Macs. NUL characters and the end marks of DOS after the text do not count.
 /// Allocates once, so that a caller can wipe the whole text from memory.
 pub fn to_text(name: &str, bytes: &[u8]) -> Result<String, ReadError> {
@@ -171,39 +180,19 @@ fn not_text(name: &str, before: &str, problem: NotText) -> ReadError {
 
 /// Decodes the bytes up to the first problem. Returns the text, and the problem if there is one.
 fn decode(bytes: &[u8]) -> (String, Option<NotText>) {
-    match bytes {
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => (String::new(), Some(NotText::Utf32)),
-        [0xff, 0xfe, units @ ..] => decode_utf16(units, u16::from_le_bytes),
-        [0xfe, 0xff, units @ ..] => decode_utf16(units, u16::from_be_bytes),
-        // Without a mark, the zeros between the first letters show the encoding.
-        [1..=255, 0, 1..=255, 0, ..] => decode_utf16(bytes, u16::from_le_bytes),
-        [0, 1..=255, 0, 1..=255, ..] => decode_utf16(bytes, u16::from_be_bytes),
-        _ => match std::str::from_utf8(bytes) {
-            Ok(text) => (text.to_owned(), None),
-            Err(error) => {
-                let (valid, rest) = bytes.split_at(error.valid_up_to());
-                let byte = rest.first().copied().unwrap_or_default();
-                let valid = String::from_utf8_lossy(valid).into_owned();
-                (valid, Some(NotText::Byte(byte)))
-            }
-        },
-    }
-}
-
-fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> (String, Option<NotText>) {
-    // Two bytes of UTF-16 are at most three of UTF-8.
-    let mut text = String::with_capacity(bytes.len() / 2 * 3);
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    for decoded in char::decode_utf16(pairs.iter().map(|pair| unit(*pair))) {
-        let Ok(c) = decoded else {
-            return (text, Some(NotText::HalfCharacter));
-        };
-        text.push(c);
-    }
-    if !rest.is_empty() {
-        return (text, Some(NotText::HalfCharacter));
-    }
-    (text, None)
+    let mut decoder = UTF_8.new_decoder();
+    let room = decoder.max_utf8_buffer_length_without_replacement(bytes.len());
+    let mut text = String::with_capacity(room.unwrap_or_default());
+    let (result, read) = decoder.decode_to_string_without_replacement(bytes, &mut text, true);
+    let problem = match result {
+        DecoderResult::InputEmpty => None,
+        DecoderResult::Malformed(length, after) if decoder.encoding() == UTF_8 => {
+            let at = read - usize::from(length + after);
+            Some(NotText::Byte(bytes.get(at).copied().unwrap_or_default()))
+        }
+        _ => Some(NotText::HalfCharacter),
+    };
+    (text, problem)
 }
 
 /// Ends all lines with a line feed. Removes marks before and after the text. Copies no text.
@@ -254,12 +243,11 @@ mod tests {
     fn a_text_is_the_same_in_every_encoding_and_with_all_line_ends() {
         let marked = format!("\u{feff}{PLAIN}");
         for lines in ["\n", "\r\n", "\r"] {
-            for text_of_file in [PLAIN, &marked] {
-                let written = text_of_file.replace('\n', lines);
-                assert_eq!(text(written.as_bytes()), PLAIN);
-                assert_eq!(text(&utf16(&written, u16::to_le_bytes)), PLAIN);
-                assert_eq!(text(&utf16(&written, u16::to_be_bytes)), PLAIN);
-            }
+            assert_eq!(text(PLAIN.replace('\n', lines).as_bytes()), PLAIN);
+            let written = marked.replace('\n', lines);
+            assert_eq!(text(written.as_bytes()), PLAIN);
+            assert_eq!(text(&utf16(&written, u16::to_le_bytes)), PLAIN);
+            assert_eq!(text(&utf16(&written, u16::to_be_bytes)), PLAIN);
         }
     }
 
@@ -283,13 +271,12 @@ mod tests {
             ),
             (
                 b"a\nb\0c",
-                "x, line 2: there is a NUL character, which no text holds",
+                "x, line 2: there is a NUL character, as in binary data, or in UTF-16 without a byte-order mark",
             ),
             (
                 &cut[..cut.len() - 1],
                 "x, line 2: a character of UTF-16 is incomplete",
             ),
-            (b"\xff\xfe\0\0a\0\0\0", "x, line 1: this is UTF-32"),
         ] {
             let error = to_text("x", bytes).unwrap_err();
             assert_eq!(error.to_string(), expected);
@@ -299,7 +286,10 @@ mod tests {
 
     #[test]
     fn a_text_is_copied_once() {
-        for bytes in [PLAIN.as_bytes().to_vec(), utf16(PLAIN, u16::to_be_bytes)] {
+        for bytes in [
+            PLAIN.as_bytes().to_vec(),
+            utf16("\u{feff}a\r\nb", u16::to_be_bytes),
+        ] {
             let (decoded, _) = decode(&bytes);
             let place = decoded.as_ptr();
             let text = with_line_feeds(decoded);

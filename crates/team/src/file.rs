@@ -7,9 +7,10 @@ use std::path::Path;
 use git_quorum_audit::proof::PROOF_BYTES;
 use git_quorum_core::id::Digest;
 use git_quorum_repository::quote;
+use git_quorum_repository::reader;
 use git_quorum_repository::reader::{ReadError, read_bytes, read_text};
 use serde::Serialize;
-use sha2::{Digest as _, Sha256};
+use sha2::Digest as _;
 
 use crate::Code;
 use crate::error::{Error, Result};
@@ -75,10 +76,7 @@ pub fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
 
 /// Returns the SHA-256 of a file and its size in bytes, without holding the file in memory.
 pub fn digest_and_size(path: &Path) -> Result<(Digest, u64)> {
-    let mut hash = Sha256::new();
-    let copied = std::fs::File::open(path).and_then(|mut file| std::io::copy(&mut file, &mut hash));
-    let bytes = copied.map_err(|error| Error::file(path, error))?;
-    Ok((Digest::new(hash.finalize().into()), bytes))
+    reader::digest_and_size(path).map_err(|error| Error::file(path, error))
 }
 
 /// Removes a file, unless it is missing.

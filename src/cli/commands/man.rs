@@ -69,7 +69,7 @@ pub fn run(args: ManArgs, command: Command, table: Table) -> CommandResult {
         };
         return install(&pages, &dir);
     }
-    let name = asked_page(&args.command, table);
+    let name = asked_page(&args.command);
     let page = pages
         .into_iter()
         .find(|page| page.name == name)
@@ -80,20 +80,14 @@ pub fn run(args: ManArgs, command: Command, table: Table) -> CommandResult {
     Reply::new(json!({"page": page.name, "roff": page.roff}), page.roff)
 }
 
-/// The name of the page that the arguments ask for. An old name leads to the renamed command.
-fn asked_page(words: &[String], table: Table) -> String {
+/// The name of the page that the arguments ask for.
+fn asked_page(words: &[String]) -> String {
     let asked = words.join("-");
-    let name = if asked.starts_with("git-quorum") {
+    if asked.starts_with("git-quorum") {
         asked
     } else {
         page_name(&asked)
-    };
-    for command in table::walk(table) {
-        if page_name(&command.old_path) == name {
-            return page_name(&command.path);
-        }
     }
-    name
 }
 
 /// The name of the page for a path such as `charter show`. The program itself has the empty path.
@@ -334,13 +328,6 @@ mod tests {
     use super::*;
     use crate::cli::commands::{self, command_line};
     use crate::cli::table::Commands as _;
-
-    #[test]
-    fn an_old_name_leads_to_the_page_of_the_renamed_command() {
-        let words = ["charter", "check"].map(str::to_owned);
-        let name = asked_page(&words, commands::Command::TABLE);
-        assert_eq!(name, "git-quorum-charter-require-check");
-    }
 
     #[test]
     fn every_command_has_a_page_that_says_how_to_use_it() {

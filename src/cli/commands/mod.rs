@@ -115,7 +115,7 @@ command_table! {
     Decide(decide::DecideArgs) "decide" in Questions;
     Ask(ask::AskArgs) "ask" in Questions;
     Answer(answer::AnswerArgs) "answer" in Questions;
-    Questions(questions::QuestionsArgs) "questions" was "decisions" in Questions;
+    Questions(questions::QuestionsArgs) "questions" as "decisions" in Questions;
 
     Verify(verify::VerifyArgs) "verify" in Trust;
     Acknowledge(acknowledge::AcknowledgeArgs) "acknowledge" in Trust;
@@ -138,7 +138,7 @@ command_table! {
     Charter(charter::CharterArgs) "charter" in SetUp;
     Doctor(doctor::DoctorArgs) "doctor" in SetUp;
     Uninstall(uninstall::UninstallArgs) "uninstall" in SetUp;
-    SwitchLedger(switch_ledger::SwitchLedgerArgs) "switch-ledger" was "succeed" in SetUp;
+    SwitchLedger(switch_ledger::SwitchLedgerArgs) "switch-ledger" as "succeed" in SetUp;
 
     Preview(preview::PreviewArgs) "preview" in Panels;
     Start(start::StartArgs) "start" in Panels;
@@ -237,14 +237,8 @@ mod tests {
     }
 
     #[test]
-    fn an_old_name_runs_the_same_command_and_stays_its_name_in_json() {
-        for (old, new, in_json) in [
-            ("decisions --all", "questions --all", "decisions"),
-            ("succeed 1f3a", "switch-ledger 1f3a", "succeed"),
-            ("charter check ci", "charter require-check ci", "charter"),
-        ] {
-            assert_eq!(format!("{:?}", parsed(old)), format!("{:?}", parsed(new)));
-            assert_eq!(parsed(new).json_name(), in_json);
-        }
+    fn a_renamed_command_keeps_its_name_in_json() {
+        assert_eq!(parsed("questions --all").json_name(), "decisions");
+        assert_eq!(parsed("switch-ledger 1f3a").json_name(), "succeed");
     }
 }

@@ -75,7 +75,12 @@ const NEW_TASKS_SHOWN: usize = 6;
 #[derive(Debug, clap::Args)]
 pub struct NextArgs {
     /// The member [default: quorum.member of this clone].
-    #[arg(long, alias = "as", value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
+    #[arg(
+        long,
+        visible_alias = "as",
+        value_name = "NAME",
+        env = "GIT_QUORUM_MEMBER"
+    )]
     member: Option<String>,
     /// List everything, not only the first few.
     #[arg(long)]

@@ -69,7 +69,12 @@ const REFS_SHOWN: usize = 3;
 #[derive(Debug, clap::Args)]
 pub struct PrimeArgs {
     /// The member [default: quorum.member of this clone].
-    #[arg(long, alias = "as", value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
+    #[arg(
+        long,
+        visible_alias = "as",
+        value_name = "NAME",
+        env = "GIT_QUORUM_MEMBER"
+    )]
     member: Option<String>,
 }
 

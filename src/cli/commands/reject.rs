@@ -16,8 +16,6 @@ use crate::cli::table::Examples;
 /// owner, it then signs a veto, also after the decision: a later merge is a gap, unless an owner
 /// approves first. Before the veto, it waits up to 30 seconds for the status on the forge to turn red.
 #[derive(Debug, clap::Args)]
-// Only an approval of a charter reads this flag. A rejection takes it, and does not offer it.
-#[command(mut_arg("seen", |seen| seen.hide(true)))]
 pub struct RejectArgs {
     /// The proposal's id; the first digits are enough.
     id: String,

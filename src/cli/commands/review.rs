@@ -103,6 +103,10 @@ pub struct ApprovalArgs {
     /// members that hold `override`.
     #[arg(long = "override", conflicts_with = "overrule")]
     overrides: bool,
+    /// For a change of the charter: the digest that comes with the changes. Without it, an approval
+    /// only shows them.
+    #[arg(long, value_name = "DIGEST")]
+    seen: Option<String>,
 }
 
 /// The program that judges in the member's place.
@@ -158,10 +162,6 @@ pub struct JudgementArgs {
     /// most 16, of at most 1024 bytes each.
     #[arg(long, value_name = "LINE", value_parser = parse_line)]
     evidence: Vec<String>,
-    /// For a change of the charter: the digest that comes with the changes. Without it, an approval
-    /// only shows them.
-    #[arg(long, value_name = "DIGEST")]
-    seen: Option<String>,
     /// Run this shell command first, as `git quorum try` does, and sign its result as evidence.
     /// An approval is signed only if it passes. `review` approves unless you name another verdict.
     #[arg(long, value_name = "COMMAND", value_parser = parse_command)]
@@ -233,7 +233,7 @@ fn open_page(args: ReviewArgs) -> CommandResult {
     } = &args;
     let has_words = judgement.text.is_some()
         || judgement.file.is_some()
-        || judgement.seen.is_some()
+        || approval.seen.is_some()
         || !judgement.evidence.is_empty()
         || judgement.remarks.are_given();
     let amends = approval.anyway || approval.overrides || !approval.overrule.is_empty();
@@ -347,7 +347,7 @@ pub fn judge(
                 review: only.clone(),
                 line: line.clone(),
                 trial,
-                seen: args.seen,
+                seen: approval.seen,
             };
             let mut output = QuotedOutput::default();
             let print = &mut |piece: &[u8]| output.print(piece);
@@ -360,7 +360,7 @@ pub fn judge(
             (vec![answer], shell::open_session(&context)?)
         }
         _ => (
-            sign_reviews(&mut writer, reviews, args.seen.as_deref())?,
+            sign_reviews(&mut writer, reviews, approval.seen.as_deref())?,
             writer.into_session(),
         ),
     };

@@ -53,7 +53,7 @@ fn schema_of(command: &str, table: Table) -> Result<Value, Failure> {
     Ok(schema)
 }
 
-/// The schema of the data of a command, which is named by its path or its old path.
+/// The schema of the data of a command, which is named as on the command line or as in JSON.
 fn data_schema(
     command: &str,
     table: Table,
@@ -64,10 +64,10 @@ fn data_schema(
         let Data::Schema(generate) = located.row.data else {
             continue;
         };
-        if located.path == command || located.old_path == command {
+        if located.path == command || located.is_named_in_json(command) {
             return Ok(generate(generator).to_value());
         }
-        known.push(located.old_path);
+        known.push(located.path);
     }
     known.sort();
     let message = format!("{command:?} is not a command that has a schema.");
@@ -132,11 +132,10 @@ mod tests {
     use crate::cli::table::Commands as _;
 
     #[test]
-    fn every_command_for_programs_has_a_schema_under_both_names() {
+    fn every_command_for_programs_has_a_schema() {
         let mut without = Vec::new();
         for command in table::walk(Command::TABLE) {
             let schema = schema_of(&command.path, Command::TABLE).ok();
-            assert_eq!(schema, schema_of(&command.old_path, Command::TABLE).ok());
             if schema.is_none() {
                 without.push(command.path);
             }
@@ -145,6 +144,13 @@ mod tests {
             without,
             ["team", "charter", "machines", "man", "completions", "hook"]
         );
+    }
+
+    #[test]
+    fn a_command_has_its_schema_also_under_the_name_that_json_prints() {
+        let schema = |name| schema_of(name, Command::TABLE).ok().unwrap();
+        assert_eq!(schema("decisions"), schema("questions"));
+        assert_eq!(schema("succeed"), schema("switch-ledger"));
     }
 
     #[test]

@@ -45,7 +45,12 @@ pub struct ShowArgs {
     #[arg(long)]
     full: bool,
     /// The member that reads [default: quorum.member of this clone].
-    #[arg(long, alias = "as", value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
+    #[arg(
+        long,
+        visible_alias = "as",
+        value_name = "NAME",
+        env = "GIT_QUORUM_MEMBER"
+    )]
     member: Option<String>,
 }
 

@@ -1,6 +1,7 @@
 //! Lays out a report for a terminal.
 
 use git_quorum_repository::quote;
+use git_quorum_repository::wording::{columns, within_columns};
 use git_quorum_team::excerpt::start_of;
 
 use super::document::{Block, Cell, Document, Item, Section, Table, Verdict};
@@ -92,12 +93,21 @@ fn printed(cell: &Cell) -> String {
 }
 
 fn length(cell: &Cell) -> usize {
-    printed(cell).chars().count()
+    columns(&printed(cell))
+}
+
+/// Cuts or pads a cell to this many columns.
+fn fitted(mut cell: String, width: usize) -> String {
+    if columns(&cell) > width {
+        cell = format!("{}…", within_columns(&cell, width.saturating_sub(1)));
+    }
+    let padding = " ".repeat(width.saturating_sub(columns(&cell)));
+    cell + &padding
 }
 
 fn aligned(cells: impl Iterator<Item = String>, widths: &[usize]) -> String {
     let padded = cells
         .zip(widths)
-        .map(|(cell, width)| format!("  {:width$}", start_of(&cell, *width)));
+        .map(|(cell, width)| format!("  {}", fitted(cell, *width)));
     format!("\n{}", String::from_iter(padded).trim_end())
 }

@@ -61,7 +61,7 @@ fn a_failure_keeps_its_log_and_the_author_reads_the_end() {
     assert_eq!(excerpt.lines().count(), 21, "{report}");
     let digest = report["statement"]["log"].as_str().unwrap();
     assert_eq!(
-        format!("{:x}", Sha256::digest(kept_log(&team, bob, digest))),
+        hex::encode(Sha256::digest(kept_log(&team, bob, digest))),
         digest
     );
 }
@@ -86,7 +86,7 @@ fn check_and_review_keep_the_log_of_a_failure_too() {
     let review = last_judgement(alice, &proposal);
     assert_eq!(review["statement"]["text"], "red");
     assert_eq!(review["log"]["excerpt"], "The output ends with:\ntried");
-    let digest = format!("{:x}", Sha256::digest("tried\n"));
+    let digest = hex::encode(Sha256::digest("tried\n"));
     assert_eq!(kept_log(&team, bob, &digest), b"tried\n");
 
     let check = ["check", &proposal, "tests", "-m", "red"];

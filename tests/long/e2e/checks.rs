@@ -66,7 +66,7 @@ fn propose_parts(team: &Team) -> (String, String, String) {
     let url = world.path("sub.git");
     let url = url.to_str().unwrap().to_owned();
     add_submodule(alice, &url);
-    let digest = format!("{:x}", Sha256::digest("large"));
+    let digest = hex::encode(Sha256::digest("large"));
     let pointer =
         format!("version https://git-lfs.github.com/spec/v1\noid sha256:{digest}\nsize 5\n");
     std::fs::write(alice.dir.join(".gitattributes"), "*.bin filter=lfs -text\n").unwrap();

@@ -30,7 +30,7 @@ fn decide(team: &Team, seat: &Seat, answer: &str) -> String {
 }
 
 fn the_question(seat: &Seat) -> Value {
-    let list = seat.ok(&["decisions", "storage"]);
+    let list = seat.ok(&["questions", "storage"]);
     list["questions"]["shown"][0].clone()
 }
 
@@ -183,7 +183,7 @@ fn one_answer_settles_two_questions_with_one_name() {
     for seat in [alice, bob] {
         assert_eq!(unanswered(seat), json!(0));
     }
-    let list = alice.ok(&["decisions"])["questions"]["shown"].clone();
+    let list = alice.ok(&["questions"])["questions"]["shown"].clone();
     let settled = [&list[0]["answers"][0]["id"], &list[1]["settled_by"]["id"]];
     assert!(settled.contains(&&json!(answer)), "{list}");
     // Whoever asks again knows the answer, and wants another one.

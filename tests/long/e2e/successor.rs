@@ -70,7 +70,7 @@ fn two_members_of_four_go_on_with_a_new_ledger() {
         json!(ledger)
     );
 
-    let seen = bob.ok(&["succeed", &ledger]);
+    let seen = bob.ok(&["switch-ledger", &ledger]);
     assert_eq!(seen["accepted"], json!(false));
     assert_eq!(seen["staying"], json!(["alice", "bob"]));
     assert_eq!(seen["leaving"], json!(["carol", "dave"]));
@@ -83,7 +83,7 @@ fn two_members_of_four_go_on_with_a_new_ledger() {
 
     let server = alice.at(team.server.clone());
     for seat in [&server, alice, bob] {
-        seat.ok(&["succeed", &ledger, "--accept"]);
+        seat.ok(&["switch-ledger", &ledger, "--accept"]);
     }
     alice.sync();
     bob.sync();
@@ -106,7 +106,7 @@ fn two_members_of_four_go_on_with_a_new_ledger() {
     let carol = &team.seats[2];
     carol.no(6, "REFUSED", &["ask", "storage", "-m", "Which one?"]);
     // The new ledger has decided something, so there is no way back.
-    alice.no(6, "ALREADY_DECIDED", &["succeed", &old, "--accept"]);
+    alice.no(6, "ALREADY_DECIDED", &["switch-ledger", &old, "--accept"]);
 }
 
 #[test]
@@ -116,8 +116,8 @@ fn a_succession_can_be_undone_until_the_new_ledger_has_a_decision() {
     let old = alice.git(&["config", "quorum.ledger"]);
     let founded = ok(alice, &found(&team, &["alice"]));
     let ledger = founded["ledger"].as_str().unwrap();
-    alice.ok(&["succeed", ledger, "--accept"]);
-    let back = alice.ok(&["succeed", &old, "--accept"]);
+    alice.ok(&["switch-ledger", ledger, "--accept"]);
+    let back = alice.ok(&["switch-ledger", &old, "--accept"]);
     assert_eq!(back["goes_back"], json!(true));
     alice.sync();
     assert_eq!(alice.ok(&["status"])["ledger"], json!(old));
@@ -146,10 +146,16 @@ fn a_member_refuses_a_successor_that_lacks_a_known_decision() {
         seat.approve(&second);
     }
     team.settle(&second);
-    bob.no(6, "NOT_A_SUCCESSOR", &["succeed", &ledger, "--accept"]);
-    alice
-        .at(team.server.clone())
-        .no(6, "NOT_A_SUCCESSOR", &["succeed", &ledger, "--accept"]);
+    bob.no(
+        6,
+        "NOT_A_SUCCESSOR",
+        &["switch-ledger", &ledger, "--accept"],
+    );
+    alice.at(team.server.clone()).no(
+        6,
+        "NOT_A_SUCCESSOR",
+        &["switch-ledger", &ledger, "--accept"],
+    );
     assert_eq!(id(&bob.ok(&["status", &second])), second);
 }
 
@@ -164,6 +170,10 @@ fn a_repository_follows_only_one_of_two_successors() {
         founded["ledger"].as_str().unwrap().to_owned()
     });
     let carol = &team.seats[2];
-    carol.ok(&["succeed", &ledgers[0], "--accept"]);
-    carol.no(6, "NOT_A_SUCCESSOR", &["succeed", &ledgers[1], "--accept"]);
+    carol.ok(&["switch-ledger", &ledgers[0], "--accept"]);
+    carol.no(
+        6,
+        "NOT_A_SUCCESSOR",
+        &["switch-ledger", &ledgers[1], "--accept"],
+    );
 }

@@ -37,7 +37,7 @@ fn last_lines(text: &str, limit: usize) -> &str {
 
 fn without_time(line: &str) -> &str {
     match line.trim_start_matches('\u{feff}').split_once(' ') {
-        Some((time, rest)) if time.is_ascii() && humantime::parse_rfc3339(time).is_ok() => rest,
+        Some((time, rest)) if crate::wire::seconds(time).is_some() => rest,
         _ => line,
     }
 }

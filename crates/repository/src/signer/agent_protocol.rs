@@ -5,7 +5,7 @@
 
 use std::io::{self, Read, Write};
 
-use ssh_encoding::{Decode as _, Encode as _};
+use ssh_key::encoding::{self, Decode as _, Decoder, Encode as _};
 use ssh_key::{PublicKey, Signature};
 
 const FAILURE: u8 = 5;
@@ -29,7 +29,7 @@ pub(super) enum AgentError {
     #[error("its message type is {0}")]
     Unexpected(u8),
     #[error(transparent)]
-    Encoding(#[from] ssh_encoding::Error),
+    Encoding(#[from] encoding::Error),
     #[error(transparent)]
     Content(#[from] ssh_key::Error),
 }
@@ -39,7 +39,7 @@ pub(super) enum AgentError {
 pub(super) fn holds(agent: impl Read + Write, key: &PublicKey) -> Result<bool, AgentError> {
     let wanted = key.to_bytes()?;
     let response = call(agent, &[REQUEST_IDENTITIES], IDENTITIES_ANSWER)?;
-    let mut rest = response.as_slice();
+    let mut rest = Decoder::from_bytes(&response)?;
     for _ in 0..u32::decode(&mut rest)? {
         if Vec::<u8>::decode(&mut rest)? == wanted {
             return Ok(true);
@@ -60,7 +60,7 @@ pub(super) fn sign(
     data.encode(&mut request)?;
     NO_FLAGS.encode(&mut request)?;
     let response = call(agent, &request, SIGN_RESPONSE)?;
-    let signature = Vec::<u8>::decode(&mut response.as_slice())?;
+    let signature = Vec::<u8>::decode(&mut Decoder::from_bytes(&response)?)?;
     Ok(Signature::try_from(signature.as_slice())?)
 }
 
@@ -79,8 +79,8 @@ fn call(mut agent: impl Read + Write, request: &[u8], expected: u8) -> Result<Ve
     let mut response = vec![0; length as usize];
     agent.read_exact(&mut response)?;
 
-    let mut contents = response.as_slice();
-    match u8::decode(&mut contents)? {
+    let (kind, contents) = response.split_first().ok_or(encoding::Error::Length)?;
+    match *kind {
         kind if kind == expected => Ok(contents.to_vec()),
         FAILURE => Err(AgentError::Refused),
         kind => Err(AgentError::Unexpected(kind)),

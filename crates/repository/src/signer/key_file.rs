@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 
 use super::error::{ForeignContent, plain_name};
 use super::passphrase::Passphrase;
-use super::{PassphraseSource, SignerError, key_comment, private_fs};
+use super::{PassphraseSource, SignerError, private_fs};
 use crate::reader::to_text;
 
 /// The largest key file that is read, in bytes. Real key files are far smaller.
@@ -227,15 +227,7 @@ fn normalized(bytes: &Zeroizing<Vec<u8>>) -> Zeroizing<Vec<u8>> {
 }
 
 fn parse_private(path: &Path, bytes: &[u8]) -> Result<PrivateKey, SignerError> {
-    let error = match PrivateKey::from_openssh(bytes) {
-        Ok(key) => return Ok(key),
-        Err(error) => damaged(path, error),
-    };
-    // The crate `ssh-key` takes only lines of 70 characters, and PuTTYgen writes 64.
-    let Some(file) = key_comment::unarmored(bytes) else {
-        return Err(error);
-    };
-    PrivateKey::from_bytes(&file).or_else(|_| key_comment::parse_ignoring(&file).ok_or(error))
+    PrivateKey::from_openssh(bytes).map_err(|error| damaged(path, error))
 }
 
 fn decrypted(
@@ -243,20 +235,14 @@ fn decrypted(
     key: &PrivateKey,
     passphrase: Passphrase,
 ) -> Result<PrivateKey, SignerError> {
-    let decrypted = match key.decrypt(&*passphrase.secret) {
-        // The passphrase was right, so the comment may be the cause.
-        Err(error @ ssh_key::Error::Encoding(_)) => {
-            key_comment::decrypt_ignoring(key, passphrase.secret.as_ref()).ok_or(error)
-        }
-        other => other,
-    };
-    decrypted.map_err(|error| match error {
-        ssh_key::Error::Crypto => SignerError::WrongPassphrase {
-            path: path.to_owned(),
-            origin: passphrase.origin,
-        },
-        source => damaged(path, source),
-    })
+    key.decrypt(&*passphrase.secret)
+        .map_err(|error| match error {
+            ssh_key::Error::Crypto => SignerError::WrongPassphrase {
+                path: path.to_owned(),
+                origin: passphrase.origin,
+            },
+            source => damaged(path, source),
+        })
 }
 
 fn signing_key(path: &Path, key: &PrivateKey) -> Result<SigningKey, SignerError> {

@@ -8,7 +8,6 @@ mod agent_protocol;
 mod auditor;
 mod deferred;
 mod error;
-mod key_comment;
 mod key_file;
 mod keygen;
 mod passphrase;

@@ -1,7 +1,7 @@
 //! Draws random bytes from the operating system.
 
 use git_quorum_core::id::LedgerNonce;
-use ssh_key::rand_core::{OsRng, RngCore as _};
+use ssh_key::getrandom;
 
 use super::SignerError;
 
@@ -16,9 +16,7 @@ pub fn new_nonce() -> Result<LedgerNonce, SignerError> {
 /// Fails if the system gives no random bytes, where the functions of `ssh_key` would panic.
 pub(super) fn random_bytes<const N: usize>() -> Result<[u8; N], SignerError> {
     let mut bytes = [0; N];
-    OsRng
-        .try_fill_bytes(&mut bytes)
-        .map_err(|error| SignerError::NoRandomness(error.to_string()))?;
+    getrandom::fill(&mut bytes).map_err(|error| SignerError::NoRandomness(error.to_string()))?;
     Ok(bytes)
 }
 

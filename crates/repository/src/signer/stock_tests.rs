@@ -88,7 +88,8 @@ fn a_key_loads_however_its_file_was_saved_since() {
         for (before, after) in [("", ""), ("\u{feff}", ""), ("\n \n", "\n\n"), ("", "\0")] {
             for key in [&private, &public] {
                 let text = format!("{before}{key}{after}").replace('\n', lines);
-                let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+                let marked = format!("\u{feff}{text}");
+                let utf16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
                 for bytes in [text.as_bytes(), &utf16] {
                     fs::write(&saved, bytes).unwrap();
                     fs::set_permissions(&saved, fs::Permissions::from_mode(0o600)).unwrap();

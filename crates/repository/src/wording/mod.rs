@@ -26,4 +26,4 @@ pub use names::{and_more, counted, describe_threshold, duration, quorum_size, wi
 pub use names::{kind_name, with_commas};
 pub use policy::describe_policy;
 pub use workflow::{describe_ci, describe_run, describe_workflow};
-pub use wrap::fill_lines;
+pub use wrap::{columns, fill_lines, within_columns};

@@ -45,7 +45,7 @@ command_table! {
     Protect(protect::ProtectArgs) "protect";
     Unprotect(unprotect::UnprotectArgs) "unprotect";
     Require(require::RequireArgs) "require";
-    RequireCheck(require_check::RequireCheckArgs) "require-check" was "check";
+    RequireCheck(require_check::RequireCheckArgs) "require-check";
     Unrequire(unrequire::UnrequireArgs) "unrequire";
     Set(set::SetArgs) "set";
     Upgrade(upgrade::UpgradeArgs) "upgrade";

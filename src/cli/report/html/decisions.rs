@@ -6,6 +6,7 @@ use git_quorum_core::consensus::Subject;
 use git_quorum_repository::quote;
 use git_quorum_team::evidence::wording::phrases::day;
 use maud::{Markup, html};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::inline::{Anchors, cell, said};
 use crate::cli::report::document::{Decision, Emphasis};
@@ -92,13 +93,21 @@ fn decision(decision: &Decision, anchors: &Anchors, with_certificate: bool) -> M
 
 /// Encodes JSON as a `data:` URL, so that saving it needs no network request.
 fn data_url(text: &str) -> String {
-    let mut link = "data:application/json,".to_owned();
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"{}[]:,+/=._-".contains(&byte) {
-            link.push(char::from(byte));
-        } else {
-            link.push_str(&format!("%{byte:02X}"));
-        }
-    }
-    link
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'{')
+        .remove(b'}')
+        .remove(b'[')
+        .remove(b']')
+        .remove(b':')
+        .remove(b',')
+        .remove(b'+')
+        .remove(b'/')
+        .remove(b'=')
+        .remove(b'.')
+        .remove(b'_')
+        .remove(b'-');
+    format!(
+        "data:application/json,{}",
+        utf8_percent_encode(text, ESCAPED)
+    )
 }

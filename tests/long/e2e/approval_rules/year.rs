@@ -123,7 +123,7 @@ fn replace_the_box(team: &People, carla: &Seat) {
     command.extend(members.iter().map(String::as_str));
     let ledger = tester.ok(&command)["ledger"].take();
     for seat in [&team.server(), &tester, &team.ann, carla] {
-        seat.ok(&["succeed", ledger.as_str().unwrap(), "--accept"]);
+        seat.ok(&["switch-ledger", ledger.as_str().unwrap(), "--accept"]);
     }
 
     tester.ok(&["join", "--as", "box", "--key", &key]);

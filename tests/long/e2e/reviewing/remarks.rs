@@ -59,7 +59,11 @@ fn every_kind_of_place_works_in_a_file_from_windows() {
     let bob = &team.seats[1];
     let list = "\u{feff}b/src/sum.rs:2-4: A range,\r\n  continued.\r\n\r\nsrc\\mod.rs: A file.\r\n\
                 a/old:-1: A removed line.\r\nC:\\app\\lib\\mod.rs(1,3): An editor.\r\n";
-    let utf16 = Vec::from_iter(list.encode_utf16().flat_map(u16::to_le_bytes));
+    let utf16 = Vec::from_iter(
+        format!("\u{feff}{list}")
+            .encode_utf16()
+            .flat_map(u16::to_le_bytes),
+    );
     let file = write(bob, utf16);
     let approved = bob.ok(&["approve", &change, "--remarks", &file]);
     assert_eq!(approved["remarks"][0]["source"][1]["text"], "line 4");

@@ -8,6 +8,7 @@ use std::io::{self, BufRead, BufReader, BufWriter, Read as _, Seek as _, Write a
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Component, Path, PathBuf};
 
+use digest_io::IoWrapper;
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{Digest, EntryId, LedgerNonce};
 use git_quorum_repository::{failpoint, quote};
@@ -239,13 +240,13 @@ fn copy_exactly(from: impl io::Read, bytes: u64, to: &mut impl io::Write) -> io:
 
 /// Returns whether the checksum of the first `bytes` follows them. Rewinds the file.
 fn has_checksum_at(file: &mut File, bytes: u64) -> io::Result<bool> {
-    let mut hash = Sha256::new();
+    let mut hash = IoWrapper(Sha256::new());
     file.rewind()?;
     copy_exactly(&mut *file, bytes, &mut hash)?;
     let mut found = Vec::new();
     (&mut *file).take(CHECKSUM_BYTES).read_to_end(&mut found)?;
     file.rewind()?;
-    Ok(found == format!("{}\n", Digest::new(hash.finalize().into())).as_bytes())
+    Ok(found == format!("{}\n", Digest::new(hash.0.finalize().into())).as_bytes())
 }
 
 fn read_line(reader: &mut impl BufRead) -> io::Result<Vec<u8>> {

@@ -3,6 +3,7 @@
 use std::io::Read as _;
 
 use git_quorum_core::id::{Digest, ObjectFormat, Oid};
+use sha1_checked::Digest as _;
 use sha2::{Digest as _, Sha256};
 
 use super::database::{ObjectKind, Objects};

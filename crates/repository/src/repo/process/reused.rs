@@ -11,13 +11,14 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use git_quorum_core::id::{Digest, Oid};
-use sha2::{Digest as _, Sha256};
+use sha2::Digest as _;
 
 use super::git::GitCommand;
 use super::ignored::ignored;
 use super::launch::{IsolatedCommand, Launch, Ran, Site};
 use super::removal::{remove, unlock};
 use super::runner;
+use crate::reader::digest_and_size;
 use crate::repo::{Lacking, Repo, RepoError, StartError};
 
 /// The file that names the objects which the directory's repository borrows.
@@ -312,7 +313,7 @@ fn move_changed(fresh: &Path, old: &Path, strays: &mut Vec<PathBuf>) -> io::Resu
         && found.is_file()
         && wanted.permissions() == found.permissions()
         && wanted.len() == found.len()
-        && digest_of(fresh)? == digest_of(old)?;
+        && digest_and_size(fresh)?.0 == digest_and_size(old)?.0;
     if !is_same {
         remove(old)?;
         fs::rename(fresh, old)?;
@@ -322,10 +323,4 @@ fn move_changed(fresh: &Path, old: &Path, strays: &mut Vec<PathBuf>) -> io::Resu
 
 fn entries(folder: &Path) -> io::Result<Vec<fs::DirEntry>> {
     fs::read_dir(folder)?.collect()
-}
-
-fn digest_of(path: &Path) -> io::Result<Digest> {
-    let mut hash = Sha256::new();
-    io::copy(&mut File::open(path)?, &mut hash)?;
-    Ok(Digest::new(hash.finalize().into()))
 }

@@ -4,6 +4,7 @@
 //! update-index` would hash all of them, and would have to run in the job's directory.
 
 use git_quorum_core::id::ObjectFormat;
+use sha1_checked::Digest as _;
 use sha2::{Digest as _, Sha256};
 
 use super::contents::{Contents, key_below};

@@ -160,7 +160,7 @@ fn shown(top: &Path, path: &Path) -> String {
 
 #[cfg(test)]
 mod tests {
-    use sha2::{Digest as _, Sha256};
+    use sha2::Digest as _;
 
     use super::*;
     use crate::repo::Repo;
@@ -220,7 +220,7 @@ mod tests {
         // As Git LFS does, a relative path begins in the git directory.
         repo.set_config("lfs.storage", "large").unwrap();
         let content = "x".repeat(5000);
-        let digest = format!("{:x}", Sha256::digest(&content));
+        let digest = hex::encode(Sha256::digest(&content));
         let store = repo.git_dir().join("large/objects");
         let store = store.join(&digest[..2]).join(&digest[2..4]);
         std::fs::create_dir_all(&store).unwrap();
