@@ -160,7 +160,7 @@ fn shown(top: &Path, path: &Path) -> String {
 
 #[cfg(test)]
 mod tests {
-    use sha2::Digest as _;
+    use sha2::{Digest as _, Sha256};
 
     use super::*;
     use crate::repo::Repo;
