@@ -78,6 +78,7 @@
 //! A program keeps compiling if it uses only what this page and `examples/orchestrator.rs` show,
 //! unless the changelog gives an upgrade step. Views gain fields, so give each pattern of a view a
 //! `..`. All other items, and the crates from which this one re-exports, can change in any release.
+#![warn(unreachable_pub)]
 
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod cli;

@@ -14,7 +14,7 @@ use super::{environment, shell, terminal};
 
 /// The option of the commands that can make an approver's key.
 #[derive(Debug, clap::Args)]
-pub struct PassphraseArgs {
+pub(crate) struct PassphraseArgs {
     /// Give the new key of an approver no passphrase, so that every program of yours can approve with
     /// it. Without a terminal, and with --json, such a key needs this option.
     #[arg(long)]
@@ -23,7 +23,7 @@ pub struct PassphraseArgs {
 
 /// The keys of approvers that this command has made, each with its member and its passphrase.
 #[derive(Clone)]
-pub struct ApproverKeys {
+pub(crate) struct ApproverKeys {
     no_passphrase: bool,
     made: Arc<Mutex<BTreeMap<PathBuf, NewKey>>>,
 }
@@ -34,7 +34,7 @@ struct NewKey {
 }
 
 impl ApproverKeys {
-    pub fn new(args: &PassphraseArgs) -> Self {
+    pub(crate) fn new(args: &PassphraseArgs) -> Self {
         Self {
             no_passphrase: args.no_passphrase,
             made: Arc::default(),
@@ -42,7 +42,7 @@ impl ApproverKeys {
     }
 
     /// Returns a context that does not ask again for a passphrase which she has just chosen.
-    pub fn context(&self) -> Context {
+    pub(crate) fn context(&self) -> Context {
         let keys = self.clone();
         let source = environment::passphrases().with_prompt(move |key, attempt| {
             let chosen = keys.made().get(key).and_then(|it| it.passphrase.clone());
@@ -55,7 +55,7 @@ impl ApproverKeys {
     }
 
     /// Says for each new key what protects it.
-    pub fn notes(&self) -> Vec<Note> {
+    pub(crate) fn notes(&self) -> Vec<Note> {
         let mut notes = Vec::new();
         for (file, NewKey { member, passphrase }) in self.made().iter() {
             let path = quote::shell_path(file);

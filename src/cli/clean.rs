@@ -19,7 +19,7 @@ pub fn clean(text: &str) -> String {
 
 /// Returns JSON that is safe on a terminal and means the same. Such characters occur only inside
 /// strings, where JSON can escape them.
-pub fn clean_json(json: &str) -> String {
+pub(crate) fn clean_json(json: &str) -> String {
     let mut safe = String::with_capacity(json.len());
     for c in json.chars() {
         if !is_unprintable(c) {

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use clap::Parser as _;
 
 use finder::arguments_of;
-pub use finder::commands_in;
+pub(crate) use finder::commands_in;
 
 /// Fails unless the program understands a command line that begins with `git quorum`.
-pub fn assert_accepted(line: &str) {
+pub(crate) fn assert_accepted(line: &str) {
     let words = arguments_of(line).unwrap_or_else(|| panic!("a quote is open: {line}"));
     let args = std::iter::once("git-quorum").chain(words.iter().map(String::as_str));
     let args: Vec<_> = args.map(std::ffi::OsString::from).collect();

@@ -15,7 +15,7 @@ use super::environment;
 /// Whether proposed code is confined.
 #[derive(Debug, Clone, Copy, clap::Args)]
 #[group(skip)]
-pub struct ConfineArgs {
+pub(crate) struct ConfineArgs {
     /// Run nothing if this machine cannot confine it, not even approved code.
     #[arg(long)]
     confine: bool,
@@ -25,7 +25,7 @@ pub struct ConfineArgs {
 }
 
 impl ConfineArgs {
-    pub fn choice(self) -> Confine {
+    pub(crate) fn choice(self) -> Confine {
         if self.confine {
             Confine::Always
         } else if self.unconfined {
@@ -37,7 +37,7 @@ impl ConfineArgs {
 }
 
 /// Returns the finding of `doctor`. It is advice, because the gate holds without confinement.
-pub fn finding(repo: &Repo) -> Result<Finding> {
+pub(crate) fn finding(repo: &Repo) -> Result<Finding> {
     let secrets = [secrets_of_clone(repo)?, secrets_of_user()].concat();
     let (status, found) = match probe(secrets, &std::env::temp_dir()) {
         Ok(it) if it.holds().protects_files() => (Status::Proven, it.holds().describe()),
@@ -62,7 +62,7 @@ pub fn finding(repo: &Repo) -> Result<Finding> {
 }
 
 /// Returns whether this machine can keep a command from reading files. Tries that in `scratch`.
-pub fn protects_files(scratch: &Path) -> bool {
+pub(crate) fn protects_files(scratch: &Path) -> bool {
     probe(Vec::new(), scratch).is_ok_and(|confinement| confinement.holds().protects_files())
 }
 
@@ -72,7 +72,7 @@ fn probe(secrets: Vec<PathBuf>, scratch: &Path) -> io::Result<Confinement> {
 }
 
 /// Returns the paths of the sign state and of the passphrase file.
-pub fn secrets_of_user() -> Vec<PathBuf> {
+pub(crate) fn secrets_of_user() -> Vec<PathBuf> {
     // This fails only if no variable names a place for the sign state.
     let state = environment::state_root().ok();
     state

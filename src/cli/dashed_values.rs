@@ -10,7 +10,7 @@ use clap::{Arg, Command, CommandFactory as _};
 use super::commands::Cli;
 
 /// Returns the arguments with each such value attached to its option, as in `-m=- The loop`.
-pub fn attach(args: &[OsString]) -> Vec<OsString> {
+pub(crate) fn attach(args: &[OsString]) -> Vec<OsString> {
     let program = whole_program();
     let mut command = &program;
     let mut attached = Vec::new();

@@ -13,7 +13,7 @@ use super::{CommandResult, Failure, shell, texts};
 
 /// What a command tells.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Scope {
+pub(crate) enum Scope {
     /// The end of design decisions that the working tree knows.
     Ended,
     /// Those, and the ones that it does not know.
@@ -21,7 +21,7 @@ pub enum Scope {
 }
 
 /// Returns `None` for the commands that are no part of an author's work.
-pub fn scope_of(command: &Command) -> Option<Scope> {
+pub(crate) fn scope_of(command: &Command) -> Option<Scope> {
     match command {
         Command::Propose(_) => Some(Scope::All),
         Command::Decide(_)
@@ -43,7 +43,7 @@ pub fn scope_of(command: &Command) -> Option<Scope> {
 }
 
 /// Adds the news to the notes of a command that has ended.
-pub fn add(result: CommandResult, scope: Scope) -> CommandResult {
+pub(crate) fn add(result: CommandResult, scope: Scope) -> CommandResult {
     // The command has done its work, so a note that cannot be made must not fail it.
     let notes = lazily_despite_damage(|| notes(scope)).unwrap_or_else(|failure| {
         tracing::debug!(code = failure.code, "no news about design decisions");

@@ -18,7 +18,7 @@ const PASSPHRASE_FILE: &str = "GIT_QUORUM_PASSPHRASE_FILE";
 
 /// Returns the sources of a passphrase: `GIT_QUORUM_PASSPHRASE`, `GIT_QUORUM_PASSPHRASE_FILE`,
 /// the terminal. An empty variable counts as unset.
-pub fn passphrases() -> PassphraseSource {
+pub(crate) fn passphrases() -> PassphraseSource {
     let mut source = PassphraseSource::none().with_prompt(ask);
     if let Some(text) = variable(PASSPHRASE) {
         let secret = text.into_encoded_bytes().into();
@@ -31,18 +31,18 @@ pub fn passphrases() -> PassphraseSource {
 }
 
 /// Returns the file that `GIT_QUORUM_PASSPHRASE_FILE` names.
-pub fn passphrase_file() -> Option<PathBuf> {
+pub(crate) fn passphrase_file() -> Option<PathBuf> {
     path_variable(PASSPHRASE_FILE)
 }
 
 /// The socket of the ssh-agent, if `SSH_AUTH_SOCK` names one.
-pub fn agent_socket() -> Option<PathBuf> {
+pub(crate) fn agent_socket() -> Option<PathBuf> {
     path_variable("SSH_AUTH_SOCK")
 }
 
 /// Returns the directory of the sign states that `GIT_QUORUM_STATE`, `XDG_STATE_HOME` and `HOME`
 /// name.
-pub fn state_root() -> Result<PathBuf, StateError> {
+pub(crate) fn state_root() -> Result<PathBuf, StateError> {
     let root = StateRoot {
         chosen: path_variable("GIT_QUORUM_STATE"),
         xdg_state_home: path_variable("XDG_STATE_HOME"),
@@ -52,7 +52,7 @@ pub fn state_root() -> Result<PathBuf, StateError> {
 }
 
 /// Returns the directory for the files of watchers and panels, which `XDG_DATA_HOME` or `HOME` names.
-pub fn data_directory() -> Result<PathBuf, Error> {
+pub(crate) fn data_directory() -> Result<PathBuf, Error> {
     let chosen = path_variable("XDG_DATA_HOME").filter(|path| path.is_absolute());
     let usual = path_variable("HOME").map(|home| home.join(".local/share"));
     let data = chosen.or(usual).ok_or_else(|| {
@@ -64,19 +64,19 @@ pub fn data_directory() -> Result<PathBuf, Error> {
 
 /// Returns the path of this program at the first call. After an update has replaced the file, Linux
 /// reports a path that does not exist.
-pub fn program() -> io::Result<PathBuf> {
+pub(crate) fn program() -> io::Result<PathBuf> {
     static PATH: OnceLock<PathBuf> = OnceLock::new();
     let present = std::env::current_exe()?;
     Ok(PATH.get_or_init(|| present).clone())
 }
 
 /// Returns whether Codex runs this process in a sandbox without network.
-pub fn is_offline_in_codex() -> bool {
+pub(crate) fn is_offline_in_codex() -> bool {
     variable("CODEX_SANDBOX_NETWORK_DISABLED").is_some()
 }
 
 /// Returns the proxy of Claude Code's sandbox. `None` outside of that sandbox.
-pub fn proxy_of_sandbox() -> Option<std::ffi::OsString> {
+pub(crate) fn proxy_of_sandbox() -> Option<std::ffi::OsString> {
     variable("SANDBOX_RUNTIME").and(variable("http_proxy"))
 }
 
@@ -90,7 +90,7 @@ fn variable(name: &str) -> Option<std::ffi::OsString> {
 }
 
 /// Asks for the passphrase of the key in a file. `None` if nobody can be asked.
-pub fn ask(key: &Path, attempt: Attempt) -> io::Result<Option<Secret>> {
+pub(crate) fn ask(key: &Path, attempt: Attempt) -> io::Result<Option<Secret>> {
     if !has_terminal() {
         return Ok(None);
     }
@@ -103,6 +103,6 @@ pub fn ask(key: &Path, attempt: Attempt) -> io::Result<Option<Secret>> {
 
 /// Whether somebody can be asked. Both conditions are needed: a process whose input is a pipe may
 /// still have a controlling terminal, and must not wait there for an answer.
-pub fn has_terminal() -> bool {
+pub(crate) fn has_terminal() -> bool {
     io::stdin().is_terminal() && File::open("/dev/tty").is_ok()
 }

@@ -4,7 +4,7 @@ use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_team::{Code, Error, Retry};
 
 /// What to do after an error.
-pub fn after(error: &Error) -> Hint {
+pub(crate) fn after(error: &Error) -> Hint {
     let mut hint = usual(error.code);
     // A statement that is signed needs only to be sent. Any other wish is lost with its command.
     if error.is_kept() && error.retry() == Retry::Later && hint.repeats_with.take().is_some() {
@@ -35,7 +35,7 @@ fn about_files(error: &Error) -> Option<Hint> {
 }
 
 /// What to do next where the place that fails knows nothing better.
-pub fn usual(code: Code) -> Hint {
+pub(crate) fn usual(code: Code) -> Hint {
     let hint = match code {
         Code::AccessDenied => Hint::both(
             "give git a key or a password that the remote accepts, until this works: git fetch",

@@ -17,7 +17,7 @@ use super::texts::patch::cited_line;
 /// The view of a wait, and what was written to its member.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "{V}")]
-pub struct WithFeedback<V> {
+pub(crate) struct WithFeedback<V> {
     #[serde(flatten)]
     pub view: V,
     #[serde(flatten)]
@@ -25,7 +25,7 @@ pub struct WithFeedback<V> {
 }
 
 /// Returns the messages, each below the name of its member. Empty if there are none.
-pub fn lines(feedback: &Feedback) -> Vec<Text> {
+pub(crate) fn lines(feedback: &Feedback) -> Vec<Text> {
     let messages = &feedback.feedback;
     let mut lines = Vec::from_iter(messages.shown.iter().map(message_text));
     if messages.more > 0
@@ -75,7 +75,7 @@ fn message_text(message: &Message) -> Text {
 }
 
 /// Returns the step after a comment has ended a wait early. `None` if none has.
-pub fn reply_step(feedback: &Feedback) -> Option<Hint> {
+pub(crate) fn reply_step(feedback: &Feedback) -> Option<Hint> {
     let id = feedback.interruption()?.present_change().short();
     Some(Hint::after(
         "if it asks for a fix, commit that and wait again; otherwise reply",
@@ -84,7 +84,7 @@ pub fn reply_step(feedback: &Feedback) -> Option<Hint> {
 }
 
 /// Makes the clone remember the messages of a result, once that result is printed.
-pub fn delivering(result: CommandResult, feedback: Feedback, repo: &Repo) -> CommandResult {
+pub(crate) fn delivering(result: CommandResult, feedback: Feedback, repo: &Repo) -> CommandResult {
     let repo = repo.clone();
     after_delivery(result, move || feedback.mark_as_shown(&repo))
 }

@@ -11,7 +11,7 @@ use super::style;
 use super::table::{Examples, Group, Table};
 
 /// A row of a help section: a name or a command line, and its description.
-pub type Row = (&'static str, &'static str);
+pub(crate) type Row = (&'static str, &'static str);
 
 /// The commands that `-h` shows, under what they are used for.
 const SUMMARY: &[(&str, &[&str])] = &[
@@ -33,7 +33,7 @@ const SUMMARY: &[(&str, &[&str])] = &[
 ];
 
 /// Examples of the program as a whole.
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum demo",
         "Watch a team decide, on real repositories in a temporary directory.",
@@ -66,7 +66,7 @@ pub const EXAMPLES: Examples = &[
 ];
 
 /// The environment variables that the program reads.
-pub const ENVIRONMENT: &[Row] = &[
+pub(crate) const ENVIRONMENT: &[Row] = &[
     (
         "GIT_QUORUM_MEMBER",
         "The member to write as. --as overrides it.",
@@ -105,7 +105,7 @@ pub const ENVIRONMENT: &[Row] = &[
 ];
 
 /// Settings of Git that are read.
-pub const SETTINGS: &[Row] = &[
+pub(crate) const SETTINGS: &[Row] = &[
     (
         "quorum.ledger",
         "The id of the only ledger that this clone trusts.",
@@ -197,7 +197,7 @@ pub const SETTINGS: &[Row] = &[
 ];
 
 /// Where things are kept.
-pub const FILES: &[Row] = &[
+pub(crate) const FILES: &[Row] = &[
     (
         "refs/quorum/",
         "The ledger: a genesis, a lane for each member, the proposed commits, and what remotes showed.",
@@ -217,7 +217,7 @@ pub const FILES: &[Row] = &[
 ];
 
 /// Groups the commands in the help, and adds the text below the options of every command.
-pub fn complete(root: Command, table: Table) -> Command {
+pub(crate) fn complete(root: Command, table: Table) -> Command {
     let more = format!(
         "{}\n\n{}\n\n{}\n\nMore: git quorum help COMMAND\nMan pages, for `git quorum --help`: git quorum man --install",
         example_lines(EXAMPLES),
@@ -319,7 +319,7 @@ fn help_flag(path: &str) -> Arg {
 }
 
 /// Every exit status as text, and its meaning.
-pub fn statuses() -> Vec<(String, &'static str)> {
+pub(crate) fn statuses() -> Vec<(String, &'static str)> {
     Exit::ALL
         .iter()
         .map(|exit| (exit.number().to_string(), exit.meaning()))

@@ -17,7 +17,7 @@ use super::{output, progress};
 const VARIABLE: &str = "GIT_QUORUM_LOG";
 
 /// Starts the log, if it is asked for. `verbosity` is the number of `-v`, and overrides the variable.
-pub fn start(verbosity: u8) {
+pub(crate) fn start(verbosity: u8) {
     let directives = match verbosity {
         0 => std::env::var(VARIABLE).unwrap_or_default(),
         1 => "info".to_owned(),
@@ -138,8 +138,7 @@ mod tests {
     #[test]
     fn the_longest_name_decides_and_dependencies_are_never_logged() {
         let filter =
-            Filter::parse("repo=debug, info, git_quorum_repository::repo::refs=off, gate=trace")
-                .unwrap();
+            Filter::parse("repo=debug, info, git_quorum::repo::refs=off, gate=trace").unwrap();
         for (target, level) in [
             ("git_quorum::cli::output", LevelFilter::INFO),
             ("git_quorum_panel::service::daemon", LevelFilter::INFO),

@@ -10,7 +10,7 @@ use git_quorum_team::{
 };
 
 /// Adds the notes of a further answer, without those that would be printed twice.
-pub fn add_new(known: &mut Vec<Note>, further: Vec<Note>) {
+pub(crate) fn add_new(known: &mut Vec<Note>, further: Vec<Note>) {
     for note in further {
         let sentence = describe(&note);
         if known.iter().all(|it| describe(it) != sentence) {
@@ -20,7 +20,7 @@ pub fn add_new(known: &mut Vec<Note>, further: Vec<Note>) {
 }
 
 /// A note in one or two sentences.
-pub fn describe(note: &Note) -> String {
+pub(crate) fn describe(note: &Note) -> String {
     without_credentials(&sentences(note))
 }
 
@@ -380,7 +380,7 @@ fn describe_repair(repair: Repair) -> String {
 }
 
 /// A warning about a charter, in a sentence.
-pub fn describe_warning(warning: &CharterWarning) -> String {
+pub(crate) fn describe_warning(warning: &CharterWarning) -> String {
     match warning {
         CharterWarning::ToleratesNone { n } => {
             let members = if *n == 1 { "member" } else { "members" };

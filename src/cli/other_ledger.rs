@@ -5,7 +5,7 @@ use git_quorum_team::session::agreed_ledger::check_agreed;
 use git_quorum_team::{Code, Context, Result};
 
 /// Stops a command that would vouch for such a ledger.
-pub fn refuse(repo: &Repo, context: &Context) -> Result<()> {
+pub(crate) fn refuse(repo: &Repo, context: &Context) -> Result<()> {
     check_agreed(repo, context).map_err(|mut error| {
         // The first note of the command has the details.
         if error.code == Code::OtherLedger {
@@ -17,7 +17,7 @@ pub fn refuse(repo: &Repo, context: &Context) -> Result<()> {
 }
 
 /// Returns the note that comes before all others.
-pub fn note(repo: &Repo, context: &Context) -> Option<String> {
+pub(crate) fn note(repo: &Repo, context: &Context) -> Option<String> {
     match check_agreed(repo, context) {
         Err(error) if error.code == Code::OtherLedger => {
             let hint = error.offered_hint().map_or("", |it| &it.text);

@@ -6,7 +6,6 @@
 
 use std::io::Write as _;
 use std::process::ExitCode;
-use std::sync::{Mutex, PoisonError};
 
 use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
@@ -35,9 +34,8 @@ pub struct Reply {
     receipt: Option<Box<Receipt>>,
 }
 
-/// What a command records once its whole output was written. The mutex keeps a reply `Sync` and
-/// unwind safe, as it was released.
-struct Receipt(Mutex<Box<dyn FnOnce() + Send>>);
+/// What a command records once its whole output was written.
+struct Receipt(Box<dyn FnOnce() + Send>);
 
 impl std::fmt::Debug for Receipt {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -298,7 +296,7 @@ pub(super) fn after_delivery(
     mut answer: CommandResult,
     record: impl FnOnce() + Send + 'static,
 ) -> CommandResult {
-    *receipt_of(&mut answer) = Some(Box::new(Receipt(Mutex::new(Box::new(record)))));
+    *receipt_of(&mut answer) = Some(Box::new(Receipt(Box::new(record))));
     answer
 }
 
@@ -310,7 +308,7 @@ fn receipt_of(answer: &mut CommandResult) -> &mut Option<Box<Receipt>> {
 }
 
 /// Prints a result and returns the exit status.
-pub fn render(command: &str, mut answer: CommandResult, as_json: bool) -> ExitCode {
+pub(crate) fn render(command: &str, mut answer: CommandResult, as_json: bool) -> ExitCode {
     let code = match &answer {
         Ok(_) => ExitCode::SUCCESS,
         Err(failure) => ExitCode::from(failure.exit.number()),
@@ -325,10 +323,7 @@ pub fn render(command: &str, mut answer: CommandResult, as_json: bool) -> ExitCo
     if written.is_ok()
         && let Some(receipt) = receipt
     {
-        receipt
-            .0
-            .into_inner()
-            .unwrap_or_else(PoisonError::into_inner)();
+        (receipt.0)();
     }
     // A reader that went away (`| head`) is no failure of the command.
     match written {
@@ -340,7 +335,7 @@ pub fn render(command: &str, mut answer: CommandResult, as_json: bool) -> ExitCo
 }
 
 /// Prints one of several replies of a command that is still running. Fails if the reader is gone.
-pub fn print_one(command: &str, reply: &Reply, as_json: bool) -> std::io::Result<()> {
+pub(crate) fn print_one(command: &str, reply: &Reply, as_json: bool) -> std::io::Result<()> {
     progress::clear();
     if as_json {
         print_json(&reply.all_notes(true), &reply_envelope(command, reply))
@@ -350,18 +345,18 @@ pub fn print_one(command: &str, reply: &Reply, as_json: bool) -> std::io::Result
 }
 
 /// Prints notes while a command is still running.
-pub fn note(text: String) -> std::io::Result<()> {
+pub(crate) fn note(text: String) -> std::io::Result<()> {
     progress::clear();
     print_notes(&[text])
 }
 
 /// The same as [`note`], for a command that must go on if standard error is closed.
-pub fn note_if_possible(text: String) {
+pub(crate) fn note_if_possible(text: String) {
     let _ = note(text);
 }
 
 /// Prints a line to standard output.
-pub fn print_line(text: impl Into<Text>) -> std::io::Result<()> {
+pub(crate) fn print_line(text: impl Into<Text>) -> std::io::Result<()> {
     match writeln!(anstream::stdout().lock(), "{}", text.into().coloured()) {
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
         written => written,

@@ -17,14 +17,14 @@ const NOT_STARTED: [i32; 2] = [126, 127];
 
 /// The pager that a user has chosen.
 #[derive(Debug)]
-pub struct Pager {
+pub(crate) struct Pager {
     command: String,
     has_colours: bool,
 }
 
 impl Pager {
     /// Returns `None` unless the output goes to a terminal that can page, and Git would page it.
-    pub fn of(repo: &Repo) -> Result<Option<Self>, RepoError> {
+    pub(crate) fn of(repo: &Repo) -> Result<Option<Self>, RepoError> {
         let can_page = std::env::var_os("TERM").is_some_and(|it| it != "dumb");
         if !can_page || !io::stdout().is_terminal() {
             return Ok(None);
@@ -40,7 +40,7 @@ impl Pager {
     }
 
     /// Shows a text, and waits until the reader leaves. Returns `false` if the pager did not start.
-    pub fn show(&self, text: &Text) -> io::Result<bool> {
+    pub(crate) fn show(&self, text: &Text) -> io::Result<bool> {
         let mut shell = Command::new("sh");
         // The setting can contain options and quotation marks, so the shell reads it, as Git does.
         // The trap keeps that shell waiting for the pager after Ctrl-C.

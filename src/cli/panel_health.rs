@@ -15,7 +15,7 @@ use super::shell;
 
 /// A view, and the health of the clone's panel.
 #[derive(Debug, Serialize, JsonSchema)]
-pub struct WithPanel<V> {
+pub(crate) struct WithPanel<V> {
     #[serde(flatten)]
     pub view: V,
     /// The health of the panel. Absent if this user has no panel for the clone.
@@ -25,14 +25,14 @@ pub struct WithPanel<V> {
 }
 
 impl<V> WithPanel<V> {
-    pub fn answer(answer: Answer<V>, panel: Option<Box<dyn Panel>>) -> Answer<Self> {
+    pub(crate) fn answer(answer: Answer<V>, panel: Option<Box<dyn Panel>>) -> Answer<Self> {
         answer.map(|view| Self { view, panel })
     }
 }
 
 /// Fetches from the panel. Nothing else keeps the owner's clone up to date, and the panel is on this
 /// machine. If the service does not answer, the health says so.
-pub fn catch_up(session: &mut Session, panel: Option<&dyn Panel>) -> Result<()> {
+pub(crate) fn catch_up(session: &mut Session, panel: Option<&dyn Panel>) -> Result<()> {
     if panel.is_some_and(|it| it.is_down() || it.is_frozen()) {
         return Ok(());
     }
@@ -41,7 +41,10 @@ pub fn catch_up(session: &mut Session, panel: Option<&dyn Panel>) -> Result<()> 
 
 /// Fetches from the forge if the panel is on another machine, and notes what stays unknown. Returns
 /// whether it is.
-pub fn catch_up_from_forge(session: &mut Session, panel: Option<&dyn Panel>) -> Result<bool> {
+pub(crate) fn catch_up_from_forge(
+    session: &mut Session,
+    panel: Option<&dyn Panel>,
+) -> Result<bool> {
     if panel.is_some() || !session.pinned {
         return Ok(false);
     }
@@ -55,7 +58,10 @@ pub fn catch_up_from_forge(session: &mut Session, panel: Option<&dyn Panel>) -> 
 }
 
 /// Returns what others have done without this owner: rival ledgers, and settings that displace hers.
-pub fn conflicts_with_others(session: &Session, panel: Option<&dyn Panel>) -> Result<Vec<Need>> {
+pub(crate) fn conflicts_with_others(
+    session: &Session,
+    panel: Option<&dyn Panel>,
+) -> Result<Vec<Need>> {
     let mut needs = rival_ledgers(session, panel)?;
     needs.extend(lost_settings(&session.loaded.tally, shell::now()));
     Ok(needs)

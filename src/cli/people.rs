@@ -11,7 +11,7 @@ use super::{environment, shell};
 
 /// Asks which of these members are people. Returns an empty set if no prompt is possible, so that
 /// scripts never wait for input.
-pub fn ask(members: &[MemberName]) -> BTreeSet<MemberName> {
+pub(crate) fn ask(members: &[MemberName]) -> BTreeSet<MemberName> {
     if members.is_empty() || shell::is_json() || !may_ask() {
         return BTreeSet::new();
     }

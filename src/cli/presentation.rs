@@ -17,11 +17,11 @@ use super::style::Text;
 use super::{panel_health, shell, texts};
 
 /// What each member of a team does after joining.
-pub const KEEP_WATCHING: &str =
+pub(crate) const KEEP_WATCHING: &str =
     "Each member votes, tests and lands by keeping this running: git quorum team watch";
 
 /// The provided methods are those for a team.
-pub trait Presentation {
+pub(crate) trait Presentation {
     /// Returns the lines in which `install` asks to tell agents about the program.
     fn instruct_agents(&self, line: &str) -> String {
         format!("For agents, add this line to AGENTS.md:\n  {line}\n")
@@ -88,7 +88,7 @@ pub trait Presentation {
     }
 }
 
-pub fn of(repo: &Repo) -> Result<&'static dyn Presentation> {
+pub(crate) fn of(repo: &Repo) -> Result<&'static dyn Presentation> {
     Ok(match repo.kind()?.keeper {
         Keeper::Team => &Team,
         Keeper::Panel { .. } => &OwnPanel,

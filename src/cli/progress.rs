@@ -46,7 +46,7 @@ struct Line {
 }
 
 /// Enables the progress line if standard error is a terminal.
-pub fn allow() {
+pub(crate) fn allow() {
     if std::io::stderr().is_terminal() {
         let seconds = std::env::var("GIT_PROGRESS_DELAY")
             .ok()
@@ -56,7 +56,7 @@ pub fn allow() {
 }
 
 /// The listener for lower layers. It does nothing while the progress line is disabled.
-pub fn watcher() -> Watcher {
+pub(crate) fn watcher() -> Watcher {
     if with_line(|line| line.delay.is_some()) {
         Watcher::new(Arc::new(Terminal))
     } else {
@@ -65,12 +65,12 @@ pub fn watcher() -> Watcher {
 }
 
 /// Shows what the command waits for or does.
-pub fn say(text: &str) {
+pub(crate) fn say(text: &str) {
     with_line(|line| line.show(text, || clean(text).replace(['\n', '\t'], " ")));
 }
 
 /// Removes the line, before something else is printed or asked.
-pub fn clear() {
+pub(crate) fn clear() {
     with_line(Line::clear);
 }
 

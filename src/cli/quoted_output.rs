@@ -10,12 +10,12 @@ const LINE_BYTES: usize = 1 << 16;
 /// Prints each line to standard error, after a `|`. Proposed code writes these lines, so they must
 /// not pass for lines of this program.
 #[derive(Default)]
-pub struct QuotedOutput {
+pub(crate) struct QuotedOutput {
     line: Vec<u8>,
 }
 
 impl QuotedOutput {
-    pub fn print(&mut self, chunk: &[u8]) {
+    pub(crate) fn print(&mut self, chunk: &[u8]) {
         for part in chunk.split_inclusive(|byte| *byte == b'\n') {
             self.line.extend_from_slice(part);
             if part.ends_with(b"\n") || self.line.len() >= LINE_BYTES {

@@ -16,7 +16,7 @@ use super::text_input::{is_standard_input, name_of, parse_text, read_plain};
 
 /// Remarks about places in a change.
 #[derive(Debug, Default, clap::Args)]
-pub struct RemarkArgs {
+pub(crate) struct RemarkArgs {
     /// Add a remark, written as 'FILE:LINE: TEXT'. Repeat for each. LINE can be a range such as 7-9,
     /// a removed line such as -7, or absent. FILE is a path as the patch prints it, or a unique end
     /// of one.
@@ -29,12 +29,12 @@ pub struct RemarkArgs {
 }
 
 impl RemarkArgs {
-    pub fn are_given(&self) -> bool {
+    pub(crate) fn are_given(&self) -> bool {
         !self.remark.is_empty() || self.remarks.is_some()
     }
 
     /// Reads the remarks. `text_file` is where the command's other text comes from.
-    pub fn read(&self, text_file: Option<&PathBuf>) -> Result<Vec<TypedRemark>, Failure> {
+    pub(crate) fn read(&self, text_file: Option<&PathBuf>) -> Result<Vec<TypedRemark>, Failure> {
         let mut remarks = Vec::new();
         if let Some(path) = &self.remarks {
             if is_standard_input(path) && text_file.is_some_and(|it| is_standard_input(it)) {
@@ -53,7 +53,7 @@ impl RemarkArgs {
 }
 
 /// Checks the place of `--at`, which makes the command's own text a remark.
-pub fn check_text_at(
+pub(crate) fn check_text_at(
     session: &Session,
     proposal: EntryId,
     place: Place,
@@ -67,7 +67,7 @@ pub fn check_text_at(
 }
 
 /// Shows the lines at which remarks point, so that their member sees a wrong number at once.
-pub fn echo(remarks: &[CheckedRemark]) -> Text {
+pub(crate) fn echo(remarks: &[CheckedRemark]) -> Text {
     let mut text = Text::default();
     if !remarks.is_empty() {
         text.push_str(&format!("\nwith {}", counted(remarks.len(), "remark")));
@@ -79,7 +79,7 @@ pub fn echo(remarks: &[CheckedRemark]) -> Text {
 }
 
 /// The place of a remark with its first and last line. Each line begins with a line break.
-pub fn place_lines(checked: &CheckedRemark) -> Text {
+pub(crate) fn place_lines(checked: &CheckedRemark) -> Text {
     let place = format!("at {:#}", checked.remark.place);
     let mut text = Text::from("\n    ").with(Role::Heading, place);
     let first = checked.source.first().map_or(0, |it| it.line);

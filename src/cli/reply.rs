@@ -12,7 +12,7 @@ use super::{CommandResult, Failure, Reply, notes};
 
 /// Prints a response of the client. `text` is the view for people. `refusal` says why the result is
 /// negative, in a sentence or in a line for each reason. Both quote what others wrote.
-pub fn reply<V: Serialize, T: Into<Text>>(
+pub(crate) fn reply<V: Serialize, T: Into<Text>>(
     answer: Answer<V>,
     text: impl FnOnce(&V) -> T,
     refusal: impl FnOnce(&V) -> String,
@@ -35,7 +35,7 @@ pub fn reply<V: Serialize, T: Into<Text>>(
 }
 
 /// Offers the next step that a command knows beyond its action, whatever the outcome is.
-pub fn with_hint(result: CommandResult, hint: Option<Hint>) -> CommandResult {
+pub(crate) fn with_hint(result: CommandResult, hint: Option<Hint>) -> CommandResult {
     match result {
         Ok(reply) => Ok(reply.with_next(hint)),
         Err(failure) => Err(failure.with_next(hint)),
@@ -43,7 +43,7 @@ pub fn with_hint(result: CommandResult, hint: Option<Hint>) -> CommandResult {
 }
 
 /// Adds a note if this program is a debug build, which must not guard a real repository.
-pub fn warn_of_debug_build(result: CommandResult) -> CommandResult {
+pub(crate) fn warn_of_debug_build(result: CommandResult) -> CommandResult {
     if !cfg!(debug_assertions) {
         return result;
     }
@@ -58,12 +58,12 @@ pub fn warn_of_debug_build(result: CommandResult) -> CommandResult {
 }
 
 /// The `refusal` argument of [`reply`] for commands whose outcome is always `Yes`.
-pub fn never<V>(_: &V) -> String {
+pub(crate) fn never<V>(_: &V) -> String {
     String::new()
 }
 
 /// The `refusal` argument for commands whose outcome is `No` only after an incomplete sync.
-pub fn incomplete<V>(_: &V) -> String {
+pub(crate) fn incomplete<V>(_: &V) -> String {
     "Some entries or refs could not be synced with the remote. Everything else was done.".to_owned()
 }
 

@@ -12,7 +12,7 @@ use git_quorum_team::runtime::jobs::{Confine, Launcher, Protector, RunOptions};
 use git_quorum_team::{Error, Result};
 
 /// How many seconds a command may run by default.
-pub const TIMEOUT: u64 = 3600;
+pub(crate) const TIMEOUT: u64 = 3600;
 
 /// Variables that every job gets. None of them leads to a secret.
 const ALWAYS_INHERITED: [&str; 9] = [
@@ -28,7 +28,7 @@ const ALWAYS_INHERITED: [&str; 9] = [
 ];
 
 /// What a command line says about running proposed code.
-pub struct RunArgs<'a> {
+pub(crate) struct RunArgs<'a> {
     /// Each is `NAME=VALUE`, or the name of a variable of this process.
     pub variables: &'a [OsString],
     pub seconds: u64,
@@ -38,7 +38,7 @@ pub struct RunArgs<'a> {
 
 impl RunArgs<'_> {
     /// Returns how code runs, with the variables for tests that `shell` has.
-    pub fn launcher(self, shell: &Host, repo: &Repo) -> Result<Launcher> {
+    pub(crate) fn launcher(self, shell: &Host, repo: &Repo) -> Result<Launcher> {
         let mut environment = test_variables(shell, repo)?;
         let mut surroundings = host(false)?.surroundings(repo)?;
         surroundings.environment.extend_from_slice(&environment);
@@ -63,12 +63,15 @@ impl RunArgs<'_> {
 }
 
 /// What this process provides to reviewer programs and to tests.
-pub fn host(is_unconfined: bool) -> Result<Host> {
+pub(crate) fn host(is_unconfined: bool) -> Result<Host> {
     host_with(std::env::vars_os().collect(), is_unconfined)
 }
 
 /// The same for a user who has these variables.
-pub fn host_with(environment: Vec<(OsString, OsString)>, is_unconfined: bool) -> Result<Host> {
+pub(crate) fn host_with(
+    environment: Vec<(OsString, OsString)>,
+    is_unconfined: bool,
+) -> Result<Host> {
     let program = super::environment::program();
     Ok(Host {
         program: program.map_err(|error| Error::file("git-quorum".as_ref(), error))?,

@@ -24,7 +24,7 @@ const CODEX_NETWORK: &str = "Codex's sandbox has no network: set network_access 
                              [sandbox_workspace_write] in its config.toml";
 
 /// Adds the settings that help if a sandbox may have caused the failure.
-pub fn with_advice(failure: Failure) -> Failure {
+pub(crate) fn with_advice(failure: Failure) -> Failure {
     let has_code = |code: &Code| failure.code == code.as_str();
     let is_offline = environment::is_offline_in_codex();
     if is_offline && has_code(&Code::Unreachable) {

@@ -54,7 +54,7 @@ impl From<WriteArgs> for WriteOptions {
 }
 
 /// What the client needs from this process.
-pub fn context() -> Context {
+pub(crate) fn context() -> Context {
     let fixed_entry_time = std::env::var("GIT_QUORUM_TIME")
         .ok()
         .and_then(|text| text.parse().ok());
@@ -75,7 +75,7 @@ pub fn context() -> Context {
 /// Draws the nonce of a new ledger.
 ///
 /// Debug builds take it from `GIT_QUORUM_NONCE`, so that tests get the same ids every time.
-pub fn new_nonce() -> Result<LedgerNonce, Failure> {
+pub(crate) fn new_nonce() -> Result<LedgerNonce, Failure> {
     #[cfg(debug_assertions)]
     if let Ok(text) = std::env::var("GIT_QUORUM_NONCE") {
         use git_quorum_team::Error;
@@ -89,42 +89,42 @@ pub fn new_nonce() -> Result<LedgerNonce, Failure> {
 /// The value of `--json`.
 static IS_JSON: OnceLock<bool> = OnceLock::new();
 
-pub fn set_json(json: bool) {
+pub(crate) fn set_json(json: bool) {
     // The first choice counts: a process runs one command.
     let _ = IS_JSON.set(json);
 }
 
 /// Returns the time by the clock that times a panel's jobs, in seconds since 1970.
-pub fn now() -> u64 {
+pub(crate) fn now() -> u64 {
     (context().clock.now() / 1000).unsigned_abs()
 }
 
 /// Whether the command prints JSON.
-pub fn is_json() -> bool {
+pub(crate) fn is_json() -> bool {
     IS_JSON.get() == Some(&true)
 }
 
 /// Returns whether a person both types and reads. A script or an agent has a pipe on at least one side.
-pub fn has_person() -> bool {
+pub(crate) fn has_person() -> bool {
     environment::has_terminal() && io::stdout().is_terminal() && !is_json()
 }
 
 /// Returns whether a person reads the output. She can scroll, so no patch needs to be cut for her.
-pub fn is_read_on_terminal() -> bool {
+pub(crate) fn is_read_on_terminal() -> bool {
     // Under `git -p`, Git has put its pager between this program and the terminal.
     let is_paged = std::env::var_os("GIT_PAGER_IN_USE").is_some_and(|it| it == "true");
     (io::stdout().is_terminal() || is_paged) && !is_json()
 }
 
 /// Returns the columns of the terminal that shows the output. `None` if a program reads it.
-pub fn terminal_width() -> Option<usize> {
+pub(crate) fn terminal_width() -> Option<usize> {
     let (width, _) = terminal_size::terminal_size_of(io::stdout())?;
     Some(usize::from(width.0))
 }
 
 /// The repository that git would use: the one that `git --git-dir` names, or the one of the working
 /// directory, which `-C` has set already.
-pub fn open_repo() -> Result<Repo, Failure> {
+pub(crate) fn open_repo() -> Result<Repo, Failure> {
     let found = Repo::of_user(Path::new("."), Environment::of_process())?;
     let repo = through_proxy(found)?.watched(progress::watcher());
     style::apply_settings(&repo)?;
@@ -152,18 +152,18 @@ pub(super) fn opened_repo() -> Option<&'static Repo> {
 }
 
 /// The ledger in the repository of the working directory.
-pub fn open_session(context: &Context) -> Result<Session, Failure> {
+pub(crate) fn open_session(context: &Context) -> Result<Session, Failure> {
     Ok(Session::open(open_repo()?, context)?)
 }
 
 /// The same for a command that only reads. The ledger is never freed: that takes time, and the
 /// process ends soon.
-pub fn open_session_to_read() -> Result<ManuallyDrop<Session>, Failure> {
+pub(crate) fn open_session_to_read() -> Result<ManuallyDrop<Session>, Failure> {
     open_session(&context()).map(ManuallyDrop::new)
 }
 
 /// Fetches, and signs nothing. If that fails, a note says so, and the session stays as it is.
-pub fn fetch(session: &mut Session) -> git_quorum_team::Result<()> {
+pub(crate) fn fetch(session: &mut Session) -> git_quorum_team::Result<()> {
     let polling = Session::open(session.repo.polling(), &context())?;
     match Participant::observe(polling, &WriteOptions::default()) {
         Ok(observer) => {
@@ -176,7 +176,7 @@ pub fn fetch(session: &mut Session) -> git_quorum_team::Result<()> {
 }
 
 /// Fetches if an id names nothing in this clone, because a colleague may just have sent it.
-pub fn fetch_if_unknown(session: &mut Session, typed: &str) -> git_quorum_team::Result<()> {
+pub(crate) fn fetch_if_unknown(session: &mut Session, typed: &str) -> git_quorum_team::Result<()> {
     let is_unknown = session
         .proposal(typed)
         .is_err_and(|it| it.code == Code::NotFound)
@@ -192,7 +192,7 @@ pub fn fetch_if_unknown(session: &mut Session, typed: &str) -> git_quorum_team::
 
 /// The working directory, from the top directory of the working tree. Empty for the top directory,
 /// and outside of the working tree.
-pub fn directory_in_tree(repo: &Repo) -> String {
+pub(crate) fn directory_in_tree(repo: &Repo) -> String {
     let here = std::env::current_dir().and_then(|path| path.canonicalize());
     let (Ok(here), Ok(top)) = (here, repo.work_dir().canonicalize()) else {
         return String::new();
@@ -202,7 +202,7 @@ pub fn directory_in_tree(repo: &Repo) -> String {
 }
 
 /// A path made absolute with the working directory.
-pub fn absolute(path: &Path) -> Result<PathBuf, Failure> {
+pub(crate) fn absolute(path: &Path) -> Result<PathBuf, Failure> {
     let absolute = std::path::absolute(path);
     Ok(absolute.map_err(|e| git_quorum_team::Error::file(path, e))?)
 }

@@ -12,7 +12,7 @@ use git_quorum_team::{Result, Terminal};
 use super::terminal;
 use super::texts::entry::statement_text;
 
-pub struct SigningTerminal;
+pub(crate) struct SigningTerminal;
 
 impl Terminal for SigningTerminal {
     fn tell(&self, lines: &[String]) {

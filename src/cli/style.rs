@@ -16,7 +16,7 @@ use super::clean::clean;
 
 /// When to use colours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
-pub enum When {
+pub(crate) enum When {
     /// On a terminal, unless NO_COLOR, CLICOLOR, TERM or Git's color.quorum or color.ui say
     /// otherwise.
     #[default]
@@ -53,7 +53,7 @@ pub enum Role {
 }
 
 /// Colours of `--help`.
-pub const HELP: Styles = Styles::styled()
+pub(crate) const HELP: Styles = Styles::styled()
     .header(AnsiColor::Green.on_default().effects(Effects::BOLD))
     .usage(AnsiColor::Green.on_default().effects(Effects::BOLD))
     .literal(AnsiColor::Cyan.on_default())
@@ -177,7 +177,7 @@ impl From<&str> for Text {
 }
 
 /// Sets the choice for the process.
-pub fn choose(when: When) {
+pub(crate) fn choose(when: When) {
     let choice = match when {
         When::Auto => ColorChoice::Auto,
         When::Always => ColorChoice::Always,
@@ -188,7 +188,7 @@ pub fn choose(when: When) {
 
 /// Reads the choice from arguments that are not parsed yet, because help and errors have colours
 /// too.
-pub fn asked_for(args: &[OsString]) -> When {
+pub(crate) fn asked_for(args: &[OsString]) -> When {
     let mut asked = When::Auto;
     let mut words = args
         .iter()
@@ -208,7 +208,7 @@ pub fn asked_for(args: &[OsString]) -> When {
 }
 
 /// Applies Git's colour settings where neither an option nor the environment has decided.
-pub fn apply_settings(repo: &Repo) -> Result<(), RepoError> {
+pub(crate) fn apply_settings(repo: &Repo) -> Result<(), RepoError> {
     if ColorChoice::global() != ColorChoice::Auto
         || environment_decides(|name| std::env::var_os(name))
     {
@@ -230,7 +230,7 @@ pub fn apply_settings(repo: &Repo) -> Result<(), RepoError> {
 }
 
 /// Returns whether Git's settings let colours through a pager.
-pub fn pager_has_colours(repo: &Repo) -> Result<bool, RepoError> {
+pub(crate) fn pager_has_colours(repo: &Repo) -> Result<bool, RepoError> {
     let setting = repo.config("color.pager")?;
     Ok(setting.is_none_or(|it| when_of_setting(&it) != When::Never))
 }

@@ -6,13 +6,13 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use super::output::CommandResult;
 
 /// Command lines for the help, each with what it does.
-pub type Examples = &'static [(&'static str, &'static str)];
+pub(crate) type Examples = &'static [(&'static str, &'static str)];
 
 /// The commands of the program, or the subcommands of one command.
-pub type Table = &'static [CommandRow];
+pub(crate) type Table = &'static [CommandRow];
 
 /// One command of a table.
-pub struct CommandRow {
+pub(crate) struct CommandRow {
     pub name: &'static str,
     /// The value of `command` in the JSON envelope. A renaming does not change it.
     pub json_name: &'static str,
@@ -24,7 +24,7 @@ pub struct CommandRow {
 }
 
 impl CommandRow {
-    pub fn subcommands(&self) -> Table {
+    pub(crate) fn subcommands(&self) -> Table {
         match self.data {
             Data::Subcommands(table) => table,
             Data::Schema(_) | Data::Unspecified => &[],
@@ -34,7 +34,7 @@ impl CommandRow {
 
 /// A section in the list of commands. The help shows the sections in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Group {
+pub(crate) enum Group {
     /// What a team needs, from its setup to its first landed change.
     Start,
     Work,
@@ -48,7 +48,7 @@ pub enum Group {
 }
 
 impl Group {
-    pub fn heading(self) -> &'static str {
+    pub(crate) fn heading(self) -> &'static str {
         match self {
             Self::Start => "Start here",
             Self::Work => "Work on proposals",
@@ -65,7 +65,7 @@ impl Group {
 
 /// The type of `data` in the JSON envelope of a command.
 #[derive(Clone, Copy)]
-pub enum Data {
+pub(crate) enum Data {
     Schema(fn(&mut SchemaGenerator) -> Schema),
     /// Each subcommand has its own type.
     Subcommands(Table),
@@ -74,12 +74,12 @@ pub enum Data {
 }
 
 impl Data {
-    pub const fn of<T: JsonSchema>() -> Self {
+    pub(crate) const fn of<T: JsonSchema>() -> Self {
         Self::Schema(SchemaGenerator::subschema_for::<T>)
     }
 
     /// The data of a command with two kinds of output.
-    pub const fn either<A: JsonSchema, B: JsonSchema>() -> Self {
+    pub(crate) const fn either<A: JsonSchema, B: JsonSchema>() -> Self {
         Self::Schema(|generator| {
             let first = generator.subschema_for::<A>();
             let second = generator.subschema_for::<B>();
@@ -88,7 +88,7 @@ impl Data {
     }
 
     /// The same for five kinds.
-    pub const fn any_of<
+    pub(crate) const fn any_of<
         A: JsonSchema,
         B: JsonSchema,
         C: JsonSchema,
@@ -107,7 +107,7 @@ impl Data {
 }
 
 /// A command or subcommand with the words that call it.
-pub struct Located {
+pub(crate) struct Located {
     /// For example `charter show`.
     pub path: String,
     pub row: &'static CommandRow,
@@ -115,13 +115,13 @@ pub struct Located {
 
 impl Located {
     /// Returns whether JSON prints this name for the command. It names no subcommand.
-    pub fn is_named_in_json(&self, name: &str) -> bool {
+    pub(crate) fn is_named_in_json(&self, name: &str) -> bool {
         self.path == self.row.name && self.row.json_name == name
     }
 }
 
 /// Lists all commands, each followed by its subcommands.
-pub fn walk(table: Table) -> Vec<Located> {
+pub(crate) fn walk(table: Table) -> Vec<Located> {
     let mut all = Vec::new();
     for row in table {
         all.push(Located {
@@ -139,7 +139,7 @@ pub fn walk(table: Table) -> Vec<Located> {
 }
 
 /// An enum of parsed commands. `command_table!` implements this trait.
-pub trait Commands {
+pub(crate) trait Commands {
     const TABLE: Table;
 
     fn json_name(&self) -> &'static str;

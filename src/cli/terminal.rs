@@ -15,7 +15,7 @@ use super::progress;
 const ATTEMPTS: usize = 3;
 
 /// Asks a question that only "y" or "yes" confirms.
-pub fn confirm(question: &str) -> Result<bool> {
+pub(crate) fn confirm(question: &str) -> Result<bool> {
     // What she has typed before the question appeared is no answer to it.
     tcflush(io::stdin(), QueueSelector::IFlush).map_err(|error| failed(error.into()))?;
     show(&format!("{question} [y/N] ")).map_err(failed)?;
@@ -32,7 +32,7 @@ pub fn confirm(question: &str) -> Result<bool> {
 }
 
 /// Asks for a new passphrase, and then for the same again. `None` if she gives an empty one.
-pub fn new_passphrase() -> Result<Option<Zeroizing<String>>> {
+pub(crate) fn new_passphrase() -> Result<Option<Zeroizing<String>>> {
     for _ in 0..ATTEMPTS {
         let first = hidden("New passphrase: ").map_err(failed)?;
         if first.is_empty() {
@@ -46,13 +46,13 @@ pub fn new_passphrase() -> Result<Option<Zeroizing<String>>> {
     Err(no_passphrase())
 }
 
-pub fn no_passphrase() -> Error {
+pub(crate) fn no_passphrase() -> Error {
     let message = "No passphrase was chosen, so nothing was created.";
     Error::new(Code::NotConfirmed, message)
 }
 
 /// Asks for the passphrase of a key that exists.
-pub fn passphrase(prompt: &str, attempt: Attempt) -> io::Result<Zeroizing<String>> {
+pub(crate) fn passphrase(prompt: &str, attempt: Attempt) -> io::Result<Zeroizing<String>> {
     if attempt == Attempt::AfterWrongAnswer {
         show("That passphrase is wrong.\n")?;
     }
@@ -60,7 +60,7 @@ pub fn passphrase(prompt: &str, attempt: Attempt) -> io::Result<Zeroizing<String
 }
 
 /// Writes to the terminal itself, so that no redirection hides what she is asked about.
-pub fn show(text: &str) -> io::Result<()> {
+pub(crate) fn show(text: &str) -> io::Result<()> {
     progress::clear();
     File::options()
         .write(true)
@@ -76,12 +76,12 @@ fn hidden(prompt: &str) -> io::Result<Zeroizing<String>> {
 }
 
 /// Prints a line that leads to a question.
-pub fn tell(line: &str) {
+pub(crate) fn tell(line: &str) {
     progress::clear();
     // A closed standard error must not stop the command.
     let _ = writeln!(io::stderr(), "{line}");
 }
 
-pub fn failed(error: io::Error) -> Error {
+pub(crate) fn failed(error: io::Error) -> Error {
     Error::file("the terminal".as_ref(), error)
 }

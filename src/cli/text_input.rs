@@ -16,7 +16,7 @@ const INPUT_BYTES: usize = 1 << 20;
 
 /// Removes colours and other control characters, so that an entry can hold the output of tests.
 /// Tabs and line ends stay.
-pub fn plain_text(text: &str) -> String {
+pub(crate) fn plain_text(text: &str) -> String {
     let lines = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut plain = strip_str(&lines).to_string();
     plain.retain(|c| !c.is_control() || matches!(c, '\n' | '\t'));
@@ -24,18 +24,18 @@ pub fn plain_text(text: &str) -> String {
 }
 
 /// Parses an option that holds a text for an entry.
-pub fn parse_text(text: &str) -> Result<String, Infallible> {
+pub(crate) fn parse_text(text: &str) -> Result<String, Infallible> {
     Ok(plain_text(text))
 }
 
 /// Parses an option that holds a text of one line for an entry. Tabs become blanks.
-pub fn parse_line(text: &str) -> Result<String, Infallible> {
+pub(crate) fn parse_line(text: &str) -> Result<String, Infallible> {
     Ok(plain_text(text).trim_end().replace('\t', " "))
 }
 
 /// A text from an option, from a file, or from standard input if the file is `-`. Empty if none is
 /// given.
-pub fn text_input(flag: Option<String>, file: Option<&Path>) -> Result<String, Failure> {
+pub(crate) fn text_input(flag: Option<String>, file: Option<&Path>) -> Result<String, Failure> {
     let Some(path) = file else {
         return Ok(flag.unwrap_or_default());
     };
@@ -47,7 +47,7 @@ pub fn text_input(flag: Option<String>, file: Option<&Path>) -> Result<String, F
 }
 
 /// Reads a file or standard input as plain text, in whatever encoding and with whatever line ends.
-pub fn read_plain(path: &Path) -> Result<String, Failure> {
+pub(crate) fn read_plain(path: &Path) -> Result<String, Failure> {
     let read = if is_standard_input(path) {
         read_stdin(INPUT_BYTES)
     } else {
@@ -60,12 +60,12 @@ pub fn read_plain(path: &Path) -> Result<String, Failure> {
     }
 }
 
-pub fn is_standard_input(path: &Path) -> bool {
+pub(crate) fn is_standard_input(path: &Path) -> bool {
     path == Path::new("-")
 }
 
 /// Returns what messages call an input.
-pub fn name_of(path: &Path) -> String {
+pub(crate) fn name_of(path: &Path) -> String {
     if is_standard_input(path) {
         return "standard input".to_owned();
     }

@@ -4,7 +4,7 @@ use clap::error::ContextValue;
 use git_quorum_repository::quote;
 
 /// Prints an error for people, or the help that somebody asked for.
-pub fn print(error: clap::Error) -> std::io::Result<()> {
+pub(crate) fn print(error: clap::Error) -> std::io::Result<()> {
     if !error.use_stderr() {
         return error.print();
     }
@@ -14,7 +14,7 @@ pub fn print(error: clap::Error) -> std::io::Result<()> {
 
 /// Returns the text of an error, which ends with how to get help. `git quorum --help` needs a man
 /// page, because git handles it. `git quorum -h` always works.
-pub fn with_short_help(text: &str) -> String {
+pub(crate) fn with_short_help(text: &str) -> String {
     let more = "For more information, try ";
     match text.rsplit_once(more) {
         Some((error, help)) => format!("{error}{more}{}", help.replace("--help", "-h")),

@@ -18,14 +18,18 @@ use testutils::{SOURCES, project_root};
 /// The page with the rules, and the headings of its tables.
 const PAGE: &str = "docs/internals/layers.md";
 const MODULES: &str = "## What each module may know";
+const ORDER: &str = "## The order inside the crate team";
 const PURE: &str = "## Pure code in the service";
 const WORDS: &str = "## Groups of words";
 
 /// The top-level module that exists only in tests.
 const SIMULATOR: &str = "simulator";
 
-/// The crates that count as one top-level module each.
-const SINGLE_MODULES: [&str; 2] = ["audit", "gate"];
+/// The crates whose modules stand below the name of their crate. `audit` and `gate` have one row each.
+const NAMED_CRATES: [&str; 3] = ["audit", "gate", TEAM];
+
+/// The crate that has a row for each of its modules, such as `team/changes`.
+const TEAM: &str = "team";
 
 /// The modules in the gate's crate that count as top-level modules too.
 const BESIDE_THE_GATE: [&str; 2] = ["doctor", "install"];
@@ -46,6 +50,8 @@ struct SourceFile {
     exports: BTreeMap<String, Vec<String>>,
     /// Paths that the code uses, resolved to absolute ones.
     paths: BTreeSet<Vec<String>>,
+    /// The methods that the file adds to `Session`.
+    session_methods: BTreeSet<String>,
 }
 
 /// One row of the table of modules.
@@ -59,7 +65,7 @@ struct Rule {
 
 /// Returns where the root of a crate stands in the module tree. `directory` is one of [`SOURCES`].
 fn root_module(directory: &str) -> ModulePath {
-    for name in SINGLE_MODULES {
+    for name in NAMED_CRATES {
         if directory == format!("crates/{name}/src") {
             return vec![name.to_owned()];
         }
@@ -67,13 +73,15 @@ fn root_module(directory: &str) -> ModulePath {
     Vec::new()
 }
 
-/// Returns the top-level module to which a path belongs.
-fn top_module_of(path: &[String]) -> Option<&String> {
+/// Returns the row to which a path belongs.
+fn top_module_of(path: &[String]) -> Option<String> {
     match path {
         [first, second, ..] if first == "gate" && BESIDE_THE_GATE.contains(&second.as_str()) => {
-            Some(second)
+            Some(second.clone())
         }
-        _ => path.first(),
+        [first, second, ..] if first == TEAM => Some(format!("{TEAM}/{second}")),
+        [only] if only == TEAM => None,
+        _ => path.first().cloned(),
     }
 }
 
@@ -83,10 +91,10 @@ fn as_one_crate(root: &[String], text: &str) -> String {
         [name] => text.replace("crate::", &format!("crate::{name}::")),
         _ => text.to_owned(),
     };
-    for name in SINGLE_MODULES {
+    for name in NAMED_CRATES {
         text = text.replace(&format!("git_quorum_{name}"), &format!("crate::{name}"));
     }
-    for name in ["core", "repository", "team", "panel"] {
+    for name in ["core", "repository", "panel"] {
         text = text.replace(&format!("git_quorum_{name}"), "crate");
     }
     text
@@ -164,6 +172,18 @@ impl SourceFile {
                 file.children.insert((*name).to_owned());
             }
         }
+        let mut is_in_session = false;
+        for item in all.windows(3) {
+            match item {
+                ["}" | ";" | ")", "impl", name] | ["impl", name, "{"] => {
+                    is_in_session = *name == "Session"
+                }
+                ["fn", name, "(" | "<"] if is_in_session => {
+                    file.session_methods.insert((*name).to_owned());
+                }
+                _ => {}
+            }
+        }
         // The module that the code is in, for each brace that is open.
         let mut scopes = vec![module.clone()];
         let mut code = all.as_slice();
@@ -212,6 +232,8 @@ impl SourceFile {
 
 struct Crate {
     files: BTreeMap<ModulePath, SourceFile>,
+    /// The file that defines each method of `Session`.
+    session_methods: BTreeMap<String, ModulePath>,
 }
 
 impl Crate {
@@ -258,7 +280,16 @@ impl Crate {
                 files.insert(module, file);
             }
         }
-        Crate { files }
+        let mut session_methods = BTreeMap::new();
+        for (module, file) in &files {
+            for name in &file.session_methods {
+                session_methods.insert(name.clone(), module.clone());
+            }
+        }
+        Crate {
+            files,
+            session_methods,
+        }
     }
 
     /// Returns the file that a path leads to, through any number of re-exports.
@@ -275,6 +306,28 @@ impl Crate {
             }
         }
         None
+    }
+
+    /// Returns the row of a path. The root of `team` re-exports items of its modules.
+    fn row_of(&self, path: &[String]) -> Option<String> {
+        match path.first() {
+            Some(first) if first == TEAM => top_module_of(self.file_of(path)?),
+            _ => top_module_of(path),
+        }
+    }
+
+    /// Returns the files that define the methods of `Session` which a file calls on a session.
+    /// Such a call needs no import.
+    fn homes_of_session_methods(&self, file: &SourceFile) -> Vec<&ModulePath> {
+        let mut homes = Vec::new();
+        let extends_session = !file.session_methods.is_empty();
+        for words in file.words.windows(3) {
+            let is_session = words[0] == "session" || (words[0] == "self" && extends_session);
+            if is_session && words[1] == "." {
+                homes.extend(self.session_methods.get(&words[2]));
+            }
+        }
+        homes
     }
 
     /// Returns, for each module, the other modules that its files use, with the first file that
@@ -295,9 +348,10 @@ impl Crate {
                 .paths
                 .iter()
                 .chain(file.exports.values())
-                .filter_map(|path| top_module_of(path))
+                .chain(self.homes_of_session_methods(file))
+                .filter_map(|path| self.row_of(path))
             {
-                if used != top_module && top_modules.contains(used) {
+                if used != top_module && top_modules.contains(&used) {
                     of_top_module
                         .entry(used.clone())
                         .or_insert_with(|| module.join("/"));
@@ -443,7 +497,7 @@ fn modules_of(name: String) -> Vec<String> {
     let mut modules = Vec::new();
     for child in children {
         let path = [root_module(&directory), vec![child]].concat();
-        modules.extend(top_module_of(&path).cloned());
+        modules.extend(top_module_of(&path));
     }
     modules
 }
@@ -457,6 +511,17 @@ fn rules() -> BTreeMap<String, Rule> {
             let allowed = code_in(&row[1]).into_iter().flat_map(modules_of).collect();
             let forbidden = words_of_groups(&row[2]);
             rules.insert(top_module, Rule { allowed, forbidden });
+        }
+    }
+    let lower_crates = ["gate", "audit", "repository", "core"].map(|it| format!("crates/{it}"));
+    let mut below = BTreeSet::from_iter(lower_crates.into_iter().flat_map(modules_of));
+    for row in table(ORDER).iter().rev() {
+        let modules = Vec::from_iter(code_in(&row[0]).iter().map(|it| format!("{TEAM}/{it}")));
+        below.extend(modules.clone());
+        for module in modules {
+            let allowed = below.clone();
+            let forbidden = words_of_groups("terminal, user input");
+            rules.insert(module, Rule { allowed, forbidden });
         }
     }
     rules
@@ -481,7 +546,7 @@ fn broken_rules(program: &Crate, rules: &BTreeMap<String, Rule>) -> Vec<String> 
         }));
     }
     for (module, file) in &program.files {
-        let Some(rule) = top_module_of(module).and_then(|top_module| rules.get(top_module)) else {
+        let Some(rule) = top_module_of(module).and_then(|top_module| rules.get(&top_module)) else {
             continue;
         };
         let used = rule
@@ -538,12 +603,12 @@ fn pure_code_in_the_service_reaches_nothing_impure() {
 
 #[test]
 fn every_module_in_the_table_exists_and_the_table_has_no_circle() {
-    let rules = rules();
+    let mut rules = rules();
     let program = Crate::ours();
     let top_modules: BTreeSet<_> = program
         .files
         .keys()
-        .filter_map(|module| top_module_of(module).cloned())
+        .filter_map(|module| top_module_of(module))
         .collect();
     let named = rules
         .keys()
@@ -552,6 +617,8 @@ fn every_module_in_the_table_exists_and_the_table_has_no_circle() {
         .filter(|top_module| !top_modules.contains(*top_module))
         .collect();
     assert!(missing.is_empty(), "not in src/: {missing:?}");
+    // The modules of `team` have an order, and may know their own row.
+    rules.retain(|top_module, _| !top_module.starts_with("team/"));
     assert_eq!(top_module_circles(&rules), Vec::<String>::new());
 }
 
@@ -591,26 +658,27 @@ fn files_of_a_module_import_each_other_in_no_circle() {
 #[test]
 fn directories_of_the_large_modules_import_each_other_in_no_circle() {
     let program = Crate::ours();
-    let imports = ["client", "detection", "service", "service/forge"]
+    let imports = ["team/detection", "service", "service/forge"]
         .map(|module| program.imports_in_circles_of(module));
     let lines = imports.concat();
     assert!(lines.is_empty(), "\n{}\n", lines.join("\n"));
 }
 
 #[test]
-fn only_the_edges_of_commands_use_the_released_views_of_evidence() {
+fn only_the_edges_of_commands_use_the_json_views_of_evidence() {
     let program = Crate::ours();
-    let is_compat = |module: &ModulePath| module.iter().any(|part| part == "compat");
+    let is_view = |module: &ModulePath| module.join("/").starts_with("team/evidence/json");
     let mut users = Vec::new();
     for (module, file) in &program.files {
         let mut targets = file.paths.iter().filter_map(|path| program.file_of(path));
-        if !is_compat(module) && targets.any(is_compat) {
+        if !is_view(module) && targets.any(is_view) {
             users.push(module.join("/"));
         }
     }
     users.retain(|it| !it.starts_with("cli/commands/"));
-    // The released signatures of these two contain such a view.
-    assert_eq!(users, ["client/evidence/compare", "client/evidence/export"]);
+    // The results of these operations contain such a view.
+    let operations = ["compare", "export", "verify"].map(|it| format!("team/evidence/{it}"));
+    assert_eq!(users, operations);
 }
 
 #[test]
@@ -623,7 +691,7 @@ fn only_the_places_that_adr_0053_lists_branch_on_the_kind_of_a_clone() {
     let mut found = Vec::new();
     for (module, file) in &Crate::ours().files {
         let in_crate = match module.split_first() {
-            Some((first, rest)) if SINGLE_MODULES.contains(&first.as_str()) => rest,
+            Some((first, rest)) if NAMED_CRATES.contains(&first.as_str()) => rest,
             _ => module,
         };
         let path = format!("src/{}.rs", in_crate.join("/"));
@@ -732,6 +800,18 @@ mod proofs_that_the_test_can_fail {
             let found = broken_rules(&program(&[("a", text), ("b", "")]), &rules);
             assert!(found.is_empty(), "{text}: {found:?}");
         }
+    }
+
+    #[test]
+    fn a_method_of_the_session_counts_as_an_import_of_its_file() {
+        let program = program(&[
+            ("team", "mod low; mod high;"),
+            ("team/low", "fn f(session: &Session) { session.above() }"),
+            ("team/high", "use a::B; impl Session { fn above(&self) {} }"),
+        ]);
+        let rules = rules(&[("team/low", &[], &[]), ("team/high", &["team/low"], &[])]);
+        let expected = "team/low must not know team/high, but team/low.rs uses it";
+        assert_eq!(broken_rules(&program, &rules), [expected]);
     }
 
     #[test]

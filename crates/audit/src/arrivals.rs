@@ -121,7 +121,7 @@ pub(super) struct DecidedMove<'a> {
 }
 
 impl DecidedMove<'_> {
-    pub fn position(&self) -> impl Ord + use<> {
+    pub(crate) fn position(&self) -> impl Ord + use<> {
         position(self.tally, self.proposal)
     }
 }

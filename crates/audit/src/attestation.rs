@@ -54,7 +54,7 @@ pub struct SourceSummary {
 
 impl SourceSummary {
     /// Returns the verified levels and properties.
-    pub fn levels(&self) -> Vec<String> {
+    pub(crate) fn levels(&self) -> Vec<String> {
         let Threshold { n, q, .. } = self.threshold;
         self.levels_with(format!("ORG_SOURCE_QUORUM_{q}_OF_{n}"))
     }
@@ -76,11 +76,6 @@ impl SourceSummary {
 
     fn levels_with(&self, property: String) -> Vec<String> {
         vec![format!("SLSA_SOURCE_LEVEL_{}", self.level), property]
-    }
-
-    /// Returns the in-toto statement to sign, and the data that the signature must cover.
-    pub fn to_statement(&self) -> (String, Vec<u8>) {
-        self.statement_with(&self.levels())
     }
 
     /// The same as [`SourceSummary::to_statement`], with these levels and properties.

@@ -2,7 +2,6 @@
 //! could not be compared with them (`ledger-spec/comparison.md`).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use git_quorum_core::charter::RefName;
@@ -63,10 +62,6 @@ pub(crate) enum Flaw {
     Differs(BoundField),
     Unreadable(Arc<RepoError>),
 }
-
-// Released types that contain a doubt are unwind safe. Nothing changes the error inside it.
-impl UnwindSafe for Doubt {}
-impl RefUnwindSafe for Doubt {}
 
 impl Doubt {
     pub fn kind(&self) -> DoubtKind {

@@ -83,7 +83,7 @@ impl EnvelopeSignature {
 }
 
 /// Returns the text of a payload. Returns `None` if it is no text in base64.
-pub fn payload_text(payload: &str) -> Option<String> {
+pub(crate) fn payload_text(payload: &str) -> Option<String> {
     String::from_utf8(decoded(payload)?).ok()
 }
 

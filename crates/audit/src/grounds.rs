@@ -147,7 +147,7 @@ pub(super) struct Precommits {
 
 impl Precommits {
     /// Returns the votes that decided a change, in any version or in a batch.
-    pub fn of(tally: &Tally, id: EntryId) -> Option<Self> {
+    pub(crate) fn of(tally: &Tally, id: EntryId) -> Option<Self> {
         let dag = tally.dag();
         let decision = decision_of(tally, id)?;
         let entries = decision.precommits.values();
@@ -158,7 +158,7 @@ impl Precommits {
     }
 
     /// Returns whether an entry builds on enough of them to know the decision.
-    pub fn are_known_to(&self, dag: &Dag, entry: EntryIndex) -> bool {
+    pub(crate) fn are_known_to(&self, dag: &Dag, entry: EntryIndex) -> bool {
         let votes = self.entries.iter();
         let known = votes.filter(|vote| **vote != entry && dag.reaches(**vote, entry));
         known.count() >= self.quorum

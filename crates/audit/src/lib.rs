@@ -9,6 +9,7 @@
 //! and `src/cli/report/` in `git-quorum` writes those as text, HTML or CSV.
 //!
 //! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
+#![warn(unreachable_pub)]
 #![allow(
     missing_docs,
     reason = "most items are public only for our other crates"
@@ -49,9 +50,9 @@ pub mod vouchers;
 pub mod walk;
 pub mod weakening;
 
-pub use arrivals::{Arrival, Arrivals, RefHistory, arrivals, commits_let_in, decisions_about};
+pub use arrivals::{Arrival, RefHistory, arrivals, commits_let_in, decisions_about};
 pub use backing::{Backing, Location, RefAudit, audit_ref};
-pub use comparison::{ForkEntry, LaneComparison, LaneFork, Relation, compare_lanes};
+pub use comparison::{ForkEntry, LaneComparison, Relation, compare_lanes};
 pub use decisions::DECISIONS_AT_ONCE;
 pub use decisions::{DecisionAudit, ObjectCheck, audit_decision, audit_decisions, differing_field};
 pub use in_parts::in_parts;

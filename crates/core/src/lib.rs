@@ -6,6 +6,7 @@
 //! - [`lines`] merges a change of a file with the decisions since.
 //!
 //! The directory `ledger-spec/` of the repository has the rules and their reasons.
+#![warn(unreachable_pub)]
 
 pub mod charter;
 pub mod consensus;

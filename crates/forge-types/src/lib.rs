@@ -1,6 +1,7 @@
 //! Addresses, accounts and tokens of Git forges, as plain values.
 //!
 //! The gate and the audit need these, and no client for a forge. `git-quorum-forge` re-exports them.
+#![warn(unreachable_pub)]
 
 mod account;
 mod error;

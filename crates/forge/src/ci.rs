@@ -153,37 +153,6 @@ pub fn names_in_state(policy: &Policy, reports: &Reports, state: CheckState) -> 
     sorted(checks.iter().map(|check| check.name))
 }
 
-/// Returns the names of the checks that ran on every one of `heads`, whatever their result.
-///
-/// Leaves out a check that was ever skipped, because expecting it would fail such a head. A
-/// workflow is named by its file, and not by the statuses of its jobs.
-pub fn suggest(heads: &[Reports], own_status: &str) -> Vec<String> {
-    let common = heads
-        .iter()
-        .map(|reports| names_that_ran(reports, own_status))
-        .reduce(|common, names| &common & &names);
-    sorted(common.into_iter().flatten())
-}
-
-fn names_that_ran<'a>(reports: &'a Reports, own_status: &str) -> BTreeSet<&'a str> {
-    let checks = checks(reports, own_status);
-    let mut names: BTreeSet<&str> = checks
-        .iter()
-        .filter(|check| check.source != Source::Job && check.is_named(check.name))
-        .map(|check| check.name)
-        .collect();
-    let runs = reports
-        .runs
-        .iter()
-        .map(|run| (run.workflow.as_str(), run.state));
-    for (name, state) in runs.chain(checks.iter().map(|check| (check.name, check.state))) {
-        if state == CheckState::Skipped {
-            names.remove(name);
-        }
-    }
-    names
-}
-
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Source {
     Workflow,

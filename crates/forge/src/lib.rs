@@ -2,6 +2,7 @@
 //!
 //! [`detect`] finds the [`Address`] of a Git remote, and [`connect`] returns its [`Forge`]. The
 //! crate knows nothing about ledgers.
+#![warn(unreachable_pub)]
 
 mod address;
 mod app;
@@ -39,4 +40,4 @@ pub use forge::Forge;
 pub use git_quorum_forge_types::{Account, Error, GitAddress, Result, Token, UrlParts};
 pub use github::Installation;
 pub use network::Network;
-pub use push_run::{Job, PushRun};
+pub(crate) use push_run::{Job, PushRun};

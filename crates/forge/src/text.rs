@@ -22,7 +22,7 @@ pub use link::file_link;
 pub use prose::prose;
 
 /// The most characters that GitHub accepts in the description of a status.
-pub const STATUS_CHARACTERS: usize = 140;
+pub(crate) const STATUS_CHARACTERS: usize = 140;
 
 /// A zero-width space. It is not whitespace, so trimming a line does not remove it.
 const SEPARATOR: char = '\u{200b}';

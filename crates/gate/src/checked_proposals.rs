@@ -46,7 +46,7 @@ pub struct CheckedProposals {
 
 impl CheckedProposals {
     /// Records the finding for a proposal: that it matches its objects, or what differs.
-    pub fn record(&mut self, id: EntryId, finding: Result<(), String>) {
+    pub(crate) fn record(&mut self, id: EntryId, finding: Result<(), String>) {
         self.findings
             .insert(id, finding.map_err(CheckFailure::Differs));
     }

@@ -8,7 +8,7 @@ use git_quorum_core::id::Oid;
 use super::pkt_line::PacketError;
 
 /// The most refs that one push may name.
-pub const MAX_COMMANDS: usize = 250_000;
+pub(crate) const MAX_COMMANDS: usize = 250_000;
 /// The most bytes that the commands of one push may have.
 const MAX_BYTES: u64 = 1 << 27;
 
@@ -88,7 +88,7 @@ impl Push {
     }
 
     /// Whether the name of the ref at this position is valid UTF-8.
-    pub fn is_text(&self, place: usize) -> bool {
+    pub(crate) fn is_text(&self, place: usize) -> bool {
         self.names
             .get(place)
             .is_some_and(|name| std::str::from_utf8(name).is_ok())

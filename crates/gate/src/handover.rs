@@ -61,7 +61,7 @@ pub(super) struct Moves {
 impl HandOver {
     /// Writes the file for the push that this process receives. Without the file, the second hook
     /// judges the push again.
-    pub fn save(&self, repo: &Repo, receiver: u32, push: &Push) {
+    pub(crate) fn save(&self, repo: &Repo, receiver: u32, push: &Push) {
         let directory = directory(repo.git_dir());
         remove_abandoned(&directory);
         if let Some(bytes) = self.to_bytes(push) {
@@ -71,7 +71,7 @@ impl HandOver {
 
     /// Reads and deletes the file about this push. Returns `None` if there is no such file, or if
     /// it is about another push.
-    pub fn take(git_dir: &Path, receiver: u32, push: &Push) -> Option<Self> {
+    pub(crate) fn take(git_dir: &Path, receiver: u32, push: &Push) -> Option<Self> {
         let path = directory(git_dir).join(format!("{FILE_PREFIX}{receiver}"));
         let is_young = age(&path).is_some_and(|age| age < ABANDONED);
         let bytes = fs::read(&path).ok()?;

@@ -10,6 +10,7 @@
 //! Knows nothing of the terminal and of the command line.
 //!
 //! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
+#![warn(unreachable_pub)]
 #![allow(
     missing_docs,
     reason = "most items are public only for our other crates"
@@ -42,7 +43,7 @@ pub mod push;
 mod ref_values;
 mod refusal;
 mod ruling;
-pub mod scene;
+mod scene;
 mod server_state;
 pub mod settings;
 pub mod shadow;
@@ -51,8 +52,9 @@ mod worktrees;
 
 pub use checked_proposals::CheckedProposals;
 pub use commands::PushedRef;
-pub use judge::{Judgement, judge};
-pub use names::{is_ledger_name, is_protected, mistaken_for};
+pub use judge::judge;
+pub(crate) use names::mistaken_for;
+pub use names::{is_ledger_name, is_protected};
 pub(crate) use ordinary::held_branches;
 pub use refusal::{NextCommand, Refusal, RefusalCode};
 pub use ruling::Ruling;

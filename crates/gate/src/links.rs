@@ -28,7 +28,7 @@ impl Links {
     }
 
     /// Reads which of these refs are symbolic, and follows them to their ends.
-    pub fn among<'a>(
+    pub(crate) fn among<'a>(
         repo: &Repo,
         names: impl IntoIterator<Item = &'a [u8]>,
     ) -> Result<Self, RepoError> {

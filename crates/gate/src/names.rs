@@ -31,7 +31,7 @@ const HEADS_OF_CLONES: [&str; 2] = ["refs/tags/origin", "refs/tags/origin/HEAD"]
 
 /// Returns the guarded name for which Git could take a ref of this name. `None` for other names,
 /// and for names that the gate is concerned with itself.
-pub fn mistaken_for(charter: &Charter, name: &str) -> Option<String> {
+pub(crate) fn mistaken_for(charter: &Charter, name: &str) -> Option<String> {
     let links = Links::default();
     let names = GuardedNames::new([charter], &links);
     if names.is_of_concern(name) {
@@ -71,7 +71,7 @@ pub(super) struct GuardedNames<'a> {
 impl<'a> GuardedNames<'a> {
     /// Collects the names that these charters and the gate itself guard, on a server with these
     /// symbolic refs.
-    pub fn new(charters: impl IntoIterator<Item = &'a Charter>, links: &'a Links) -> Self {
+    pub(crate) fn new(charters: impl IntoIterator<Item = &'a Charter>, links: &'a Links) -> Self {
         let charters: Vec<_> = charters.into_iter().collect();
         let patterns = charters.iter().flat_map(|charter| charter.protected());
         let folded = patterns
@@ -99,19 +99,19 @@ impl<'a> GuardedNames<'a> {
     }
 
     /// Whether the gate alone decides about a ref of this name.
-    pub fn is_of_concern(&self, name: &str) -> bool {
+    pub(crate) fn is_of_concern(&self, name: &str) -> bool {
         is_ledger_name(name) || self.is_protected(name)
     }
 
     /// Whether one of the charters protects this name.
-    pub fn is_protected(&self, name: &str) -> bool {
+    pub(crate) fn is_protected(&self, name: &str) -> bool {
         self.charters
             .iter()
             .any(|charter| is_protected(charter, name))
     }
 
     /// Refuses a name through which another ref would move, or that shows through another ref.
-    pub fn judge_link(&self, name: &str) -> Result<(), Refusal> {
+    pub(crate) fn judge_link(&self, name: &str) -> Result<(), Refusal> {
         let code = RefusalCode::SymbolicRef;
         if let Some(alias) = self.alias_of.get(name) {
             let reason = format!(
@@ -147,7 +147,12 @@ impl<'a> GuardedNames<'a> {
 
     /// Refuses names that the gate never takes, and names too close to a guarded name. For refs
     /// that the gate is not concerned with otherwise.
-    pub fn judge_other(&self, name: &str, creates: bool, deletes: bool) -> Result<(), Refusal> {
+    pub(crate) fn judge_other(
+        &self,
+        name: &str,
+        creates: bool,
+        deletes: bool,
+    ) -> Result<(), Refusal> {
         if name.starts_with(NAMESPACES) {
             let reason = "the gate accepts no refs of namespaces: in its namespace such a ref has another name";
             return Err(Refusal::new(
@@ -188,7 +193,7 @@ impl<'a> GuardedNames<'a> {
 
     /// Refuses a ref that would take the short name of a protected ref. A protected ref that does
     /// not exist yet counts only if the charter names it in full.
-    pub fn judge_short_name(
+    pub(crate) fn judge_short_name(
         &self,
         name: &str,
         is_there: impl Fn(&str) -> bool,
@@ -217,7 +222,7 @@ impl<'a> GuardedNames<'a> {
     /// Returns the guarded name for which Git could take a ref of this name.
     ///
     /// Compares folded names: on a file system that folds names, Git finds folded names too.
-    pub fn mistaken_for(&self, name: &str) -> Option<String> {
+    pub(crate) fn mistaken_for(&self, name: &str) -> Option<String> {
         // Git writes HEAD in capitals only.
         if names_that_find(name).any(|written| written == HEAD) || HEADS_OF_CLONES.contains(&name) {
             return Some(HEAD.to_owned());

@@ -16,7 +16,7 @@ pub(super) struct RefValues {
 
 impl RefValues {
     /// Reads the refs with these names, and those below them. Starts one git process.
-    pub fn read(repo: &Repo, asked: BTreeSet<String>) -> Result<Self, RepoError> {
+    pub(crate) fn read(repo: &Repo, asked: BTreeSet<String>) -> Result<Self, RepoError> {
         let mut values = repo.list_at_least(asked.iter().map(String::as_str))?;
         // Git may have listed more, which would go out of date unnoticed.
         values.retain(|name, _| covers(&asked, name));
@@ -24,12 +24,12 @@ impl RefValues {
     }
 
     /// Reads the same refs again.
-    pub fn read_again(&self, repo: &Repo) -> Result<Self, RepoError> {
+    pub(crate) fn read_again(&self, repo: &Repo) -> Result<Self, RepoError> {
         Self::read(repo, self.asked.clone())
     }
 
     /// Reads those of these refs that were not read yet. Starts no process if there are none.
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         repo: &Repo,
         names: impl IntoIterator<Item = String>,
@@ -46,12 +46,12 @@ impl RefValues {
     }
 
     /// Returns the values of all refs that exist, by name.
-    pub fn values(&self) -> &BTreeMap<String, Oid> {
+    pub(crate) fn values(&self) -> &BTreeMap<String, Oid> {
         &self.values
     }
 
     /// Returns the refs whose names begin with this text.
-    pub fn below(&self, prefix: &str) -> BTreeMap<String, Oid> {
+    pub(crate) fn below(&self, prefix: &str) -> BTreeMap<String, Oid> {
         let refs = self.values.iter();
         refs.filter(|(name, _)| name.starts_with(prefix))
             .map(|(name, oid)| (name.clone(), *oid))

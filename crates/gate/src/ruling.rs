@@ -16,7 +16,7 @@ pub enum Ruling {
 
 impl Ruling {
     /// Whether the ref must not move.
-    pub fn is_refusal(&self) -> bool {
+    pub(crate) fn is_refusal(&self) -> bool {
         matches!(self, Self::Refuse(_))
     }
 }

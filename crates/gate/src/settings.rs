@@ -4,12 +4,12 @@
 /// Pins the ledger, by its id.
 pub const LEDGER_KEY: &str = "quorum.ledger";
 /// Lets protected refs move by themselves in the push that decides them.
-pub const AUTO_LAND_KEY: &str = "quorum.autoLand";
+pub(crate) const AUTO_LAND_KEY: &str = "quorum.autoLand";
 /// The most bytes of new entries that one push may bring.
-pub const MAX_PUSH_KEY: &str = "quorum.maxPush";
+pub(crate) const MAX_PUSH_KEY: &str = "quorum.maxPush";
 /// Records that the genesis has been on this server, so that a lost genesis is noticed.
-pub const FOUNDED_KEY: &str = "quorum.founded";
+pub(crate) const FOUNDED_KEY: &str = "quorum.founded";
 /// How many seconds a push waits for the push before it.
-pub const PATIENCE_KEY: &str = "quorum.gatePatience";
+pub(crate) const PATIENCE_KEY: &str = "quorum.gatePatience";
 /// The setting that says for which refs Git asks `proc-receive`.
 pub(crate) const REFS_KEY: &str = "receive.procReceiveRefs";

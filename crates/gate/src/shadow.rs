@@ -32,7 +32,7 @@ pub struct Arrival {
 }
 
 /// Returns the path of the log. Each line has time, pusher, ref, code and reason, between tabs.
-pub fn log_path(repo: &Repo) -> PathBuf {
+pub(crate) fn log_path(repo: &Repo) -> PathBuf {
     repo.quorum_dir().join("shadow.log")
 }
 

@@ -7,11 +7,11 @@ use rmcp::model::JsonObject;
 use serde_json::{Value, json};
 
 /// The largest number of seconds that a caller may name.
-pub const MAX_SECONDS: u64 = 3600;
+pub(crate) const MAX_SECONDS: u64 = 3600;
 
 /// What a value is, and its form on the command line.
 #[derive(Debug, Clone, Copy)]
-pub enum Kind {
+pub(crate) enum Kind {
     /// A string, as `VALUE`.
     Operand,
     /// A string, as `--NAME=VALUE`.
@@ -29,7 +29,7 @@ pub enum Kind {
 }
 
 #[derive(Debug)]
-pub struct Parameter {
+pub(crate) struct Parameter {
     pub name: &'static str,
     kind: Kind,
     description: &'static str,
@@ -38,7 +38,7 @@ pub struct Parameter {
 
 /// Why the arguments of a call are refused.
 #[derive(Debug, thiserror::Error)]
-pub enum BadArgument {
+pub(crate) enum BadArgument {
     #[error("This tool has no argument {name:?}. It takes: {known}.")]
     Unknown { name: String, known: String },
     #[error("The argument {:?} is missing. It must be {}.", .0.name, .0.kind.expected())]
@@ -47,7 +47,11 @@ pub enum BadArgument {
     Invalid(&'static Parameter),
 }
 
-pub const fn required(name: &'static str, kind: Kind, description: &'static str) -> Parameter {
+pub(crate) const fn required(
+    name: &'static str,
+    kind: Kind,
+    description: &'static str,
+) -> Parameter {
     Parameter {
         name,
         kind,
@@ -56,7 +60,11 @@ pub const fn required(name: &'static str, kind: Kind, description: &'static str)
     }
 }
 
-pub const fn optional(name: &'static str, kind: Kind, description: &'static str) -> Parameter {
+pub(crate) const fn optional(
+    name: &'static str,
+    kind: Kind,
+    description: &'static str,
+) -> Parameter {
     Parameter {
         name,
         kind,
@@ -66,7 +74,7 @@ pub const fn optional(name: &'static str, kind: Kind, description: &'static str)
 }
 
 /// Returns the JSON Schema of the arguments.
-pub fn schema(parameters: &[Parameter]) -> JsonObject {
+pub(crate) fn schema(parameters: &[Parameter]) -> JsonObject {
     let mut properties = JsonObject::new();
     let mut required = Vec::new();
     for parameter in parameters {
@@ -85,7 +93,7 @@ pub fn schema(parameters: &[Parameter]) -> JsonObject {
 
 /// Returns the arguments without the optional ones that are empty. Some models fill in every
 /// argument, and send `""` or `[""]` for those that they do not need.
-pub fn without_empty(parameters: &[Parameter], arguments: &JsonObject) -> JsonObject {
+pub(crate) fn without_empty(parameters: &[Parameter], arguments: &JsonObject) -> JsonObject {
     let mut given = arguments.clone();
     for parameter in parameters {
         if !parameter.is_required && given.get(parameter.name).is_some_and(is_empty) {
@@ -105,7 +113,7 @@ fn is_empty(value: &Value) -> bool {
 }
 
 /// Returns the words that follow the name of the command.
-pub fn words(
+pub(crate) fn words(
     parameters: &'static [Parameter],
     arguments: &JsonObject,
 ) -> Result<Vec<String>, BadArgument> {

@@ -13,7 +13,7 @@ const CALL_SECONDS: u64 = 45;
 /// How long a task waits by default.
 const TASK_SECONDS: u64 = 600;
 
-pub struct Call {
+pub(crate) struct Call {
     /// The words after the name of the command.
     pub words: Vec<String>,
     /// The page of the output. `None` if the tool has no pages.
@@ -26,7 +26,11 @@ pub struct Call {
 
 impl Call {
     /// Checks the arguments. `has_tasks` says whether the client can poll a task.
-    pub fn new(tool: &Tool, sent: &JsonObject, has_tasks: bool) -> Result<Self, BadArgument> {
+    pub(crate) fn new(
+        tool: &Tool,
+        sent: &JsonObject,
+        has_tasks: bool,
+    ) -> Result<Self, BadArgument> {
         let given = arguments::without_empty(tool.parameters, sent);
         let is_set = |name| given.get(name) == Some(&Value::Bool(true));
         let is_absent = |name| !given.contains_key(name);

@@ -7,17 +7,17 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, ReadBuf, Stdin};
 use tokio::sync::watch;
 
-pub struct Input {
+pub(crate) struct Input {
     stdin: Stdin,
     is_closed: watch::Sender<bool>,
 }
 
 /// Waits for the end of an [`Input`].
 #[derive(Clone)]
-pub struct InputEnd(watch::Receiver<bool>);
+pub(crate) struct InputEnd(watch::Receiver<bool>);
 
 impl Input {
-    pub fn open() -> (Self, InputEnd) {
+    pub(crate) fn open() -> (Self, InputEnd) {
         let (is_closed, receiver) = watch::channel(false);
         let stdin = tokio::io::stdin();
         (Self { stdin, is_closed }, InputEnd(receiver))
@@ -25,7 +25,7 @@ impl Input {
 }
 
 impl InputEnd {
-    pub async fn reached(mut self) {
+    pub(crate) async fn reached(mut self) {
         // An error means that the input was dropped, which ends it too.
         let _ = self.0.wait_for(|is_closed| *is_closed).await;
     }

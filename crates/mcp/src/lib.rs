@@ -2,6 +2,7 @@
 //!
 //! Each call starts the `git-quorum` program and returns its text. So this crate knows no rule and
 //! reads no key, and that program needs no asynchronous runtime.
+#![warn(unreachable_pub)]
 
 mod arguments;
 mod call;

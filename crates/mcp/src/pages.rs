@@ -1,14 +1,14 @@
 //! Splits a long output into pages, so that a caller can read all of it.
 
 /// The length of a page, in bytes. Clients cut or refuse much longer results.
-pub const PAGE_BYTES: usize = 24_000;
+pub(crate) const PAGE_BYTES: usize = 24_000;
 
 /// The length of a page for a caller that asks for `full`, in bytes.
-pub const FULL_PAGE_BYTES: usize = 60_000;
+pub(crate) const FULL_PAGE_BYTES: usize = 60_000;
 
 /// One page of an output.
 #[derive(Debug, Clone, Copy)]
-pub struct Page {
+pub(crate) struct Page {
     /// The number of the page, from 1.
     pub number: usize,
     /// The length of each page, in bytes.
@@ -17,14 +17,14 @@ pub struct Page {
 
 #[derive(Debug, thiserror::Error)]
 #[error("There is no page {number}. The last page is {count}.")]
-pub struct NoSuchPage {
+pub(crate) struct NoSuchPage {
     number: usize,
     count: usize,
 }
 
 impl Page {
     /// Returns this page of a text. Each page but the last one ends with the way to the next one.
-    pub fn of(self, text: &str) -> Result<String, NoSuchPage> {
+    pub(crate) fn of(self, text: &str) -> Result<String, NoSuchPage> {
         let pages = split(text, self.bytes);
         let (number, count) = (self.number, pages.len());
         let Some(page) = number.checked_sub(1).and_then(|index| pages.get(index)) else {

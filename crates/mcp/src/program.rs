@@ -18,19 +18,19 @@ const TAIL: u64 = 4_000;
 
 /// `git-quorum` in one clone.
 #[derive(Clone)]
-pub struct Program {
+pub(crate) struct Program {
     path: PathBuf,
     clone: PathBuf,
 }
 
-pub struct Output {
+pub(crate) struct Output {
     pub status: ExitStatus,
     /// Standard output and standard error, in the order in which they were written.
     pub text: String,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum RunError {
+pub(crate) enum RunError {
     #[error("git-quorum is neither beside git-quorum-mcp nor on the PATH. Install both together.")]
     NotInstalled,
     #[error("Could not run git-quorum: {0}.")]
@@ -42,7 +42,7 @@ pub enum RunError {
 impl Program {
     /// Prefers the program beside this one: it has the same version, and clients often pass on
     /// a short `PATH`.
-    pub fn find(clone: &Path) -> Self {
+    pub(crate) fn find(clone: &Path) -> Self {
         let name = "git-quorum";
         let path = match env::current_exe().map(|own| own.with_file_name(name)) {
             Ok(beside) if beside.is_file() => beside,
@@ -56,7 +56,7 @@ impl Program {
 
     /// Runs a command. Dropping the future ends the command. With a page, returns that page of the
     /// output. Without one, a long output loses its middle.
-    pub async fn run(
+    pub(crate) async fn run(
         &self,
         command: &str,
         words: &[String],

@@ -34,14 +34,14 @@ const MAX_TASKS: usize = 4;
 
 type Context = RequestContext<RoleServer>;
 
-pub struct Server {
+pub(crate) struct Server {
     program: Program,
     tasks: TaskManager,
     input_end: InputEnd,
 }
 
 impl Server {
-    pub fn new(program: Program, input_end: InputEnd) -> Self {
+    pub(crate) fn new(program: Program, input_end: InputEnd) -> Self {
         Self {
             program,
             tasks: TaskManager::new(),

@@ -8,7 +8,7 @@ use rmcp::model::ToolAnnotations;
 use crate::arguments::Kind::{Choice, Flag, Operand, PageNumber, Seconds, Text, Texts};
 use crate::arguments::{self, Parameter, optional, required};
 
-pub struct Tool {
+pub(crate) struct Tool {
     pub name: &'static str,
     description: &'static str,
     effect: Effect,
@@ -29,12 +29,12 @@ enum Effect {
 
 impl Tool {
     /// Returns whether a long result comes in pages.
-    pub fn has_pages(&self) -> bool {
+    pub(crate) fn has_pages(&self) -> bool {
         self.parameters.iter().any(|it| it.name == PAGE.name)
     }
 
     /// Returns the tool as `tools/list` shows it.
-    pub fn listed(&self) -> rmcp::model::Tool {
+    pub(crate) fn listed(&self) -> rmcp::model::Tool {
         let runs_code = self.effect == Effect::RunsCode;
         let annotations = ToolAnnotations::new()
             .read_only(self.effect == Effect::Reads)
@@ -58,7 +58,7 @@ const REMARK: Parameter = optional(
 );
 const EVIDENCE: Parameter = optional("evidence", Texts, "Commands that you ran, links, digests");
 
-pub const TOOLS: &[Tool] = &[
+pub(crate) const TOOLS: &[Tool] = &[
     Tool {
         name: "next",
         description: "List what needs your judgement. With wait: fetch, vote and land until \

@@ -2,6 +2,7 @@
 //!
 //! One file for each dialect turns text into an [`Ownership`]. `compile.rs` turns that into
 //! requirements and checks. Everything here is pure: it reads no file and knows no repository.
+#![warn(unreachable_pub)]
 
 mod compile;
 pub mod github;
@@ -15,5 +16,5 @@ mod yaml;
 
 pub use compile::{Draft, DraftCondition, ImportedRole, compile};
 pub use ownership::{
-    Effect, ListSize, Ownership, Place, Remark, SourceError, check_characters, count_patterns,
+    Effect, Ownership, Place, Remark, SourceError, check_characters, count_patterns,
 };

@@ -9,11 +9,11 @@ use git_quorum_core::charter::{MemberName, limits::NAME_BYTES};
 
 /// Names that are in use.
 #[derive(Debug, Default)]
-pub struct Names(pub BTreeSet<MemberName>);
+pub(crate) struct Names(pub BTreeSet<MemberName>);
 
 impl Names {
     /// Returns a new name that begins like the text.
-    pub fn choose(&mut self, text: &str) -> MemberName {
+    pub(crate) fn choose(&mut self, text: &str) -> MemberName {
         let base = plain(text);
         let mut number = 1_usize;
         loop {
@@ -39,7 +39,7 @@ fn numbered(base: &str, number: usize) -> String {
 
 /// Returns the text in letters, digits and hyphens, or `owner` if it has neither letters nor
 /// digits.
-pub fn plain(text: &str) -> String {
+pub(crate) fn plain(text: &str) -> String {
     let mut name = String::new();
     // Without its marks, ü is a u.
     for c in text.nfkd().filter(|c| !is_combining_mark(*c)) {

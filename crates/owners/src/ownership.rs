@@ -169,7 +169,7 @@ impl Ownership {
 
 impl Owner {
     /// Reads a name such as `@org/team`, `@user` or `user@example.org`. `None` for other words.
-    pub fn parse(word: &str) -> Option<Self> {
+    pub(crate) fn parse(word: &str) -> Option<Self> {
         let is_owner = match word.strip_prefix('@') {
             Some(name) => !name.is_empty(),
             None => word.contains('@'),
@@ -182,7 +182,7 @@ impl Owner {
     }
 
     /// A user or a team of this name.
-    pub fn named(name: &str) -> Self {
+    pub(crate) fn named(name: &str) -> Self {
         Self {
             name: name.to_owned(),
             people: String::new(),

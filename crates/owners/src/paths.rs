@@ -10,7 +10,7 @@ const MAX_ANY_DEPTH_PARTS: usize = 4;
 
 /// A set of paths.
 #[derive(Debug, Clone)]
-pub struct Paths {
+pub(crate) struct Paths {
     /// What the line means.
     meant: Vec<Part>,
     /// `meant`, expanded by [`readings`]. Empty if it has too many `**`.
@@ -32,7 +32,7 @@ enum Part {
 
 /// What a line means if its path leads to a file or a directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Reach {
+pub(crate) enum Reach {
     /// The file only.
     File,
     /// Everything in the directory.
@@ -47,7 +47,11 @@ impl Paths {
     ///
     /// # Errors
     /// If no pattern of a charter covers these paths.
-    pub fn new(path: &str, is_anchored: bool, reach: Reach) -> Result<Self, PathPatternError> {
+    pub(crate) fn new(
+        path: &str,
+        is_anchored: bool,
+        reach: Reach,
+    ) -> Result<Self, PathPatternError> {
         let mut meant = Vec::new();
         if !is_anchored {
             add_part(&mut meant, Part::AnyDepth);
@@ -84,18 +88,18 @@ impl Paths {
     }
 
     /// Returns the charter's pattern. It covers everything that the line means.
-    pub fn pattern(&self) -> &PathPattern {
+    pub(crate) fn pattern(&self) -> &PathPattern {
         &self.pattern
     }
 
     /// Whether the line means the files of a directory only, and the pattern covers deeper ones
     /// too.
-    pub fn is_wider_in_a_charter(&self) -> bool {
+    pub(crate) fn is_wider_in_a_charter(&self) -> bool {
         matches!(self.meant.last(), Some(Part::Name(name)) if name == "*")
     }
 
     /// Whether this line means everything that the other one means. `false` if that is not certain.
-    pub fn cover(&self, other: &Self) -> bool {
+    pub(crate) fn cover(&self, other: &Self) -> bool {
         if other.readings.is_empty() {
             return false;
         }
@@ -107,7 +111,7 @@ impl Paths {
 
     /// Whether some path matches both lines. `*.js` and `*.md` share no path, because directories
     /// are assumed not to have such names.
-    pub fn meet(&self, other: &Self) -> bool {
+    pub(crate) fn meet(&self, other: &Self) -> bool {
         meet(&self.likely, &other.likely, Part::is_any, Part::meets)
     }
 }

@@ -20,7 +20,7 @@ const NULLS: [&str; 5] = ["", "~", "null", "Null", "NULL"];
 
 /// The value of a field.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Value {
+pub(crate) enum Value {
     /// Nothing.
     Nothing,
     /// A text. Numbers and truth values are texts too.
@@ -33,7 +33,7 @@ pub enum Value {
 
 /// A name with its value.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Field {
+pub(crate) struct Field {
     /// The name.
     pub name: String,
     /// The line of the name.
@@ -44,7 +44,7 @@ pub struct Field {
 
 /// Why a text is not read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Refused {
+pub(crate) struct Refused {
     /// The line.
     pub line: usize,
     /// What is wrong there, without a full stop.
@@ -60,7 +60,7 @@ struct Reader<'a> {
 }
 
 /// Reads a file that holds one map.
-pub fn read(text: &str) -> Result<Vec<Field>> {
+pub(crate) fn read(text: &str) -> Result<Vec<Field>> {
     let parser = Parser::new_from_str(text);
     let (mut reader, mut fields) = (Reader { parser, line: 1 }, None);
     loop {

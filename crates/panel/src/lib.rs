@@ -2,6 +2,7 @@
 //! forge.
 //!
 //! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
+#![warn(unreachable_pub)]
 #![allow(
     missing_docs,
     reason = "most items are public only for our other crates"
@@ -9,7 +10,7 @@
 
 pub mod http;
 pub mod preview;
-pub mod reviewer;
+mod reviewer;
 pub mod service;
 // Clippy recognizes test code only by a plain `cfg(test)`.
 #[cfg(test)]
@@ -17,4 +18,4 @@ pub mod service;
 mod simulator;
 pub mod start;
 pub mod team_ci;
-pub mod workflows;
+mod workflows;

@@ -290,14 +290,14 @@ pub(crate) struct PromptDetector {
 
 impl PromptDetector {
     /// Call this before the child starts.
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let modes = terminal_settings().map(|settings| settings.local_modes);
         Self {
             had_echo: modes.is_some_and(|modes| modes.contains(LocalModes::ECHO)),
         }
     }
 
-    pub fn is_asking(&self) -> bool {
+    pub(crate) fn is_asking(&self) -> bool {
         let Some(Termios { local_modes, .. }) = terminal_settings() else {
             return false;
         };

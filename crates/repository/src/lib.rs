@@ -1,6 +1,7 @@
 //! A ledger in a Git repository: access to Git, keys, storage and sync.
 //!
 //! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
+#![warn(unreachable_pub)]
 #![allow(
     missing_docs,
     reason = "most items are public only for our other crates"

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Returns the number of threads that can run at once.
-pub fn processors() -> usize {
+pub(crate) fn processors() -> usize {
     static COUNT: OnceLock<usize> = OnceLock::new();
     // The system reads several files to answer this.
     *COUNT.get_or_init(|| std::thread::available_parallelism().map_or(1, NonZero::get))

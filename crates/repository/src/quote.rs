@@ -133,12 +133,6 @@ pub fn unquoted_path(printed: &str) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// Returns a text with a bar before each line. It follows a line of this program.
-// Only for users of the library. The program calls `Untrusted::barred`.
-pub fn indented(text: &str) -> String {
-    Untrusted(text).barred()
-}
-
 /// Returns a message whose first line continues a line of this program. A bar marks the other lines
 /// in place of the two spaces that they may begin with.
 pub fn continued(message: &str) -> String {
@@ -275,10 +269,10 @@ mod tests {
     #[test]
     fn every_line_of_a_longer_text_has_a_bar() {
         assert_eq!(
-            indented("a\n\nb\r\u{2028}c"),
+            Untrusted("a\n\nb\r\u{2028}c").barred(),
             "\n    | a\n    | \n    | b\\u{d}\\u{2028}c"
         );
-        assert_eq!(indented(""), "");
+        assert_eq!(Untrusted("").barred(), "");
         assert_eq!(continued("fatal: x\nhint: y"), "fatal: x\n    | hint: y");
         assert_eq!(continued("x"), "x");
     }

@@ -152,7 +152,7 @@ pub fn read_stdin(most: usize) -> Result<String, ReadError> {
 /// The bytes can be UTF-8, or UTF-16 with a byte-order mark. Lines can end as on Unix,
 /// on Windows or on old Macs. NUL characters and the end marks of DOS after the text do not count.
 /// Allocates once, so that a caller can wipe the whole text from memory.
-pub fn to_text(name: &str, bytes: &[u8]) -> Result<String, ReadError> {
+pub(crate) fn to_text(name: &str, bytes: &[u8]) -> Result<String, ReadError> {
     let (decoded, problem) = decode(bytes);
     let text = with_line_feeds(decoded);
     if let Some(problem) = problem {

@@ -7,7 +7,7 @@ pub(crate) const APPROVER: &str = "approver";
 
 /// Returns whether a member is a person without a vote, who approves all changes: by a role that
 /// each of them needs, or in place of the quorum.
-pub fn is_approver(charter: &Charter, name: &MemberName) -> bool {
+pub(crate) fn is_approver(charter: &Charter, name: &MemberName) -> bool {
     let Some(member) = charter.member(name) else {
         return false;
     };

@@ -90,16 +90,16 @@ pub(crate) enum Replacement {
 }
 
 impl ChangeStep {
-    pub fn words(text: impl Into<String>) -> Self {
+    pub(crate) fn words(text: impl Into<String>) -> Self {
         Self::Other(Hint::words(text))
     }
 
-    pub fn after(words: &str, command: impl Into<String>) -> Self {
+    pub(crate) fn after(words: &str, command: impl Into<String>) -> Self {
         Self::Other(Hint::after(words, command))
     }
 
     /// Returns the step for an author who stays on her branch, and repeats `propose --wait`.
-    pub fn on_own_branch(self) -> Self {
+    pub(crate) fn on_own_branch(self) -> Self {
         match self {
             Self::MergeByHand { onto, .. }
             | Self::Repeat(Repeat {
@@ -125,7 +125,7 @@ impl ChangeStep {
         }
     }
 
-    pub fn hint(&self) -> Hint {
+    pub(crate) fn hint(&self) -> Hint {
         match self {
             Self::Sync => hints::sync(),
             Self::Land(id) => hints::land(*id),
@@ -227,7 +227,7 @@ impl Repeat {
 }
 
 impl Replacement {
-    pub fn revision_of(change: &RefProposal) -> Self {
+    pub(crate) fn revision_of(change: &RefProposal) -> Self {
         if change.rewrite {
             Self::RevisedRewrite
         } else {

@@ -10,7 +10,6 @@ use git_quorum_repository::quote;
 use git_quorum_repository::reader;
 use git_quorum_repository::reader::{ReadError, read_bytes, read_text};
 use serde::Serialize;
-use sha2::Digest as _;
 
 use crate::Code;
 use crate::error::{Error, Result};

@@ -14,7 +14,7 @@ pub fn sync() -> Hint {
     Hint::command("git quorum sync")
 }
 
-pub fn sync_and_fetch() -> Hint {
+pub(crate) fn sync_and_fetch() -> Hint {
     Hint::command("git quorum sync; git fetch")
 }
 
@@ -46,11 +46,11 @@ pub fn withdraw(id: EntryId) -> Hint {
     Hint::command(format!("git quorum withdraw {}", id.short()))
 }
 
-pub fn read_patch(id: EntryId) -> Hint {
+pub(crate) fn read_patch(id: EntryId) -> Hint {
     Hint::command(format!("git quorum diff {}", id.short()))
 }
 
-pub fn read_whole_patch(proposal: EntryId, since: Option<EntryId>) -> Hint {
+pub(crate) fn read_whole_patch(proposal: EntryId, since: Option<EntryId>) -> Hint {
     let mut command = format!("git quorum diff {} --full", proposal.short());
     if let Some(since) = since {
         command += &format!(" --since {}", since.short());
@@ -69,14 +69,14 @@ pub fn approve_charter(proposal: EntryId, seen: Digest) -> Hint {
     )
 }
 
-pub fn reject_false(proposal: EntryId, field: BoundField) -> Hint {
+pub(crate) fn reject_false(proposal: EntryId, field: BoundField) -> Hint {
     Hint::command(format!(
         "git quorum review {} --reject -m '{field} is false'",
         proposal.short()
     ))
 }
 
-pub fn ask_owner(id: EntryId) -> Hint {
+pub(crate) fn ask_owner(id: EntryId) -> Hint {
     Hint::words(format!(
         "ask the owner to judge it; `git quorum next` has her commands. To read it: git quorum show {}",
         id.short()
@@ -102,11 +102,11 @@ pub fn answer(id: EntryId) -> Hint {
     Hint::command(format!("git quorum answer {} ANSWER -m WHY", id.short()))
 }
 
-pub fn list_questions() -> Hint {
+pub(crate) fn list_questions() -> Hint {
     Hint::command("git quorum questions")
 }
 
-pub fn propose_again(name: &RefName) -> Hint {
+pub(crate) fn propose_again(name: &RefName) -> Hint {
     let merge = if name.as_str().starts_with("refs/heads/") {
         " --merge"
     } else {
@@ -121,22 +121,22 @@ pub fn propose_again(name: &RefName) -> Hint {
     )
 }
 
-pub fn name_ref(name: &str) -> Hint {
+pub(crate) fn name_ref(name: &str) -> Hint {
     Hint::words(format!("name one: --onto {}", shell_word(name)))
 }
 
-pub fn more_digits() -> Hint {
+pub(crate) fn more_digits() -> Hint {
     Hint::words("give more digits")
 }
 
-pub fn switch_back(to: &str, detach: bool) -> Hint {
+pub(crate) fn switch_back(to: &str, detach: bool) -> Hint {
     let option = if detach { "--detach " } else { "" };
     let command = format!("git switch {option}{}", shell_word(to));
     Hint::after("to go back", command)
 }
 
 /// Moves the branch that is checked out. `None` means that it was deleted.
-pub fn fast_forward(to: Option<Oid>) -> Hint {
+pub(crate) fn fast_forward(to: Option<Oid>) -> Hint {
     match to {
         // Git would take a short id for a tag of that name.
         Some(to) => Hint::command(format!("git merge --ff-only {to}")),
@@ -145,7 +145,7 @@ pub fn fast_forward(to: Option<Oid>) -> Hint {
 }
 
 /// Moves the branch that another working tree has checked out.
-pub fn fast_forward_in(worktree: &Path, to: Option<Oid>) -> Hint {
+pub(crate) fn fast_forward_in(worktree: &Path, to: Option<Oid>) -> Hint {
     // Somebody removed the working tree without telling Git, which keeps its branch for it.
     if matches!(worktree.try_exists(), Ok(false)) {
         return Hint::command("git worktree prune");
@@ -170,19 +170,19 @@ pub fn verify() -> Hint {
     Hint::command("git quorum verify")
 }
 
-pub fn list_faults() -> Hint {
+pub(crate) fn list_faults() -> Hint {
     Hint::command("git quorum faults")
 }
 
-pub fn find_who_moved_it() -> Hint {
+pub(crate) fn find_who_moved_it() -> Hint {
     Hint::words("find out who moved the ref past the gate")
 }
 
-pub fn distrust_file() -> Hint {
+pub(crate) fn distrust_file() -> Hint {
     Hint::words("do not trust any claim about this file")
 }
 
-pub fn verify_genesis(ledger: EntryId) -> Hint {
+pub(crate) fn verify_genesis(ledger: EntryId) -> Hint {
     Hint::after(
         "ask its creator for the id, then",
         format!("git quorum verify --genesis {ledger}"),
@@ -197,47 +197,47 @@ pub fn join() -> Hint {
     )
 }
 
-pub fn join_genesis(ledger: EntryId) -> Hint {
+pub(crate) fn join_genesis(ledger: EntryId) -> Hint {
     Hint::command(format!("git quorum join --genesis {ledger}"))
 }
 
-pub fn ask_founder() -> Hint {
+pub(crate) fn ask_founder() -> Hint {
     Hint::words(
         "ask the ledger's creator for its id, whether this is the right remote, and which version of git-quorum the team needs",
     )
 }
 
-pub fn unpin() -> Hint {
+pub(crate) fn unpin() -> Hint {
     Hint::both(
         "git config --unset quorum.ledger, if that is really meant",
         "git config --unset quorum.ledger",
     )
 }
 
-pub fn list_remotes() -> Hint {
+pub(crate) fn list_remotes() -> Hint {
     Hint::both("git remote -v lists those that exist", "git remote -v")
 }
 
-pub fn ask_operator() -> Hint {
+pub(crate) fn ask_operator() -> Hint {
     Hint::words("ask whoever runs the remote; this clone keeps what it saw before")
 }
 
-pub fn unshallow() -> Hint {
+pub(crate) fn unshallow() -> Hint {
     Hint::command("git fetch --unshallow")
 }
 
-pub fn clone_again() -> Hint {
+pub(crate) fn clone_again() -> Hint {
     Hint::words("clone it again, without --filter")
 }
 
-pub fn fsck() -> Hint {
+pub(crate) fn fsck() -> Hint {
     Hint::both(
         "git fsck shows what else is missing; clone again, or fetch it from where it still is",
         "git fsck",
     )
 }
 
-pub fn remove_stray_file(file: &Path) -> Hint {
+pub(crate) fn remove_stray_file(file: &Path) -> Hint {
     Hint::after(
         "another program put a file among the refs, and Git stops there; remove it",
         format!("rm {}", shell_path(file)),

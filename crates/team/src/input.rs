@@ -20,7 +20,7 @@ pub fn parse_name(text: &str) -> Result<MemberName> {
 }
 
 /// Parses a public key as a `.pub` file holds it. A comment is allowed.
-pub fn parse_key(text: &str) -> Result<PublicKey> {
+pub(crate) fn parse_key(text: &str) -> Result<PublicKey> {
     let words: Vec<_> = text.split_whitespace().take(2).collect();
     let key = words.join(" ").parse();
     key.map_err(|error: KeyError| {

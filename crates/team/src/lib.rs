@@ -6,6 +6,7 @@
 //! caller passes a [`Context`].
 //!
 //! Any release may change this crate. Programs use `git-quorum`.
+#![warn(unreachable_pub)]
 #![allow(
     missing_docs,
     reason = "most items are public only for our other crates"
@@ -47,7 +48,6 @@ mod withdrawn_question;
 
 pub use answer::{Answer, Outcome};
 pub use bypass::Bypass;
-pub use charter::warnings::charter_warnings;
 pub use clock::{Clock, SystemClock};
 pub use code::{Code, Exit, Retry};
 pub use context::{Context, Terminal, WriteOptions};
@@ -55,17 +55,17 @@ pub use error::{Error, Result};
 pub use git_quorum_core::consensus::Timers;
 pub use git_quorum_owners::{Effect, Place, Remark};
 pub use git_quorum_repository::time::{parse_date, rfc3339};
-pub use input::{parse_key, parse_name, public_key};
+pub use input::{parse_name, public_key};
 pub use list::{Bounded, SHOWN};
 pub use note::{CharterWarning, Note, describe_lane_event};
 pub use note::{describe_refused_proposal, replace_refused};
 pub use pasted_key::pasted_key;
-pub use runtime::seen_tasks::SeenTasks;
+pub(crate) use runtime::seen_tasks::SeenTasks;
 pub use session::identity::Identity;
 pub use session::identity::own_sign_state;
 pub use session::identity::{check_may_judge, configured_owner};
-pub use session::participant::{Observer, Participant};
+pub use session::participant::Participant;
 pub use session::remote::{GitRemote, Remote};
 pub use session::workspace::{MemberClone, Workspace};
 pub use session::writer::Writer;
-pub use session::{Session, check_whole, choose_remote, find_id, pinned_ledger, usual_remote};
+pub use session::{Session, check_whole, choose_remote, pinned_ledger, usual_remote};

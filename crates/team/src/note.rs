@@ -275,8 +275,6 @@ impl Note {
     }
 
     /// Returns the obstacle that Git named when a part of a sync failed, if any.
-    ///
-    /// These public variants cannot gain a field, so Git's output is available only in their text.
     pub fn file_obstacle(&self) -> Option<FileObstacle> {
         match self {
             Note::NotPassedOn { why, .. } | Note::NotMoved { why, .. } => {

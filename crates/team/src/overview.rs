@@ -247,7 +247,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
 }
 
 /// Reads how far one proposal is. `limit` bounds every list.
-pub fn proposal_status(
+pub(crate) fn proposal_status(
     session: &Session,
     id: EntryId,
     limit: usize,

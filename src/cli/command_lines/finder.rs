@@ -4,7 +4,7 @@
 //! colon.
 
 /// The commands of this program in a text.
-pub fn commands_in(text: &str) -> Vec<String> {
+pub(crate) fn commands_in(text: &str) -> Vec<String> {
     let text = &text.replace("git --git-dir=. ", "git ");
     let mut commands = Vec::new();
     for (start, _) in text.match_indices("git quorum ") {
@@ -31,7 +31,7 @@ fn end_of_clause(text: &str) -> Option<usize> {
 
 /// Returns the arguments of a line that begins with `git quorum`, with examples for its words in
 /// capitals. Returns `None` if a quote stays open.
-pub fn arguments_of(line: &str) -> Option<Vec<String>> {
+pub(crate) fn arguments_of(line: &str) -> Option<Vec<String>> {
     let line = line
         .replace("git --git-dir=. ", "git ")
         .replace(" ...", " --as a --key k --protect main");

@@ -42,7 +42,7 @@ use crate::cli::{CommandResult, Failure, texts};
 /// lines. Accepting removes none of them, so first revert those that must not stay.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("what").required(true).multiple(true).args(["commits", "all", "paths", "starting_point"]))]
-pub struct AcknowledgeArgs {
+pub(crate) struct AcknowledgeArgs {
     /// A commit, a range OLDER..NEWER, which leaves out OLDER, or the id of a decision.
     #[arg(value_name = "COMMIT|RANGE", conflicts_with_all = ["all", "paths"])]
     commits: Vec<String>,
@@ -80,7 +80,7 @@ pub struct AcknowledgeArgs {
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum acknowledge --all",
         "List the open gaps, and sign nothing.",
@@ -103,11 +103,11 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Acknowledged, AcknowledgedMove>();
+pub(crate) const DATA: Data = Data::either::<Acknowledged, AcknowledgedMove>();
 
 const NO_REASON: &str = "Nothing was signed, because no reason was given.";
 
-pub fn run(args: AcknowledgeArgs) -> CommandResult {
+pub(crate) fn run(args: AcknowledgeArgs) -> CommandResult {
     let request = AcknowledgeGaps {
         scope: scope(&args)?,
         name: args.name,

@@ -10,9 +10,9 @@ use crate::cli::{CommandResult, shell};
 ///
 /// It lists the key of every present and former member, for the lanes under refs/quorum/.
 #[derive(Debug, clap::Args)]
-pub struct AllowedSignersArgs {}
+pub(crate) struct AllowedSignersArgs {}
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum allowed-signers > signers", "Write the file."),
     (
         "git -c gpg.ssh.allowedSignersFile=signers verify-commit refs/quorum/LEDGER/lane/alice",
@@ -20,9 +20,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<AllowedSigners>();
+pub(crate) const DATA: Data = Data::of::<AllowedSigners>();
 
-pub fn run(_args: AllowedSignersArgs) -> CommandResult {
+pub(crate) fn run(_args: AllowedSignersArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
     let answer = allowed_signers(&session)?;
     reply(answer, |view| view.allowed_signers.join("\n"), never)

@@ -18,7 +18,7 @@ use crate::cli::texts::question::ids;
 /// Others review it like any proposal. A later answer supersedes the one before, and both are kept.
 /// Reviewer programs never judge an answer, so in a clone of `git quorum start` it needs the owner.
 #[derive(Debug, clap::Args)]
-pub struct AnswerArgs {
+pub(crate) struct AnswerArgs {
     /// The short name of the question, or the first digits of its id.
     question: String,
     /// The answer: one line, at most 200 bytes.
@@ -37,14 +37,14 @@ pub struct AnswerArgs {
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum answer storage SQLite -m 'We need to search.'",
     "Propose an answer. Others review it.",
 )];
 
-pub const DATA: Data = Data::either::<Proposed, AnswerPlan>();
+pub(crate) const DATA: Data = Data::either::<Proposed, AnswerPlan>();
 
-pub fn run(args: AnswerArgs) -> CommandResult {
+pub(crate) fn run(args: AnswerArgs) -> CommandResult {
     let request = ProposeAnswer {
         question: args.question,
         answer: args.answer,

@@ -15,7 +15,7 @@ use crate::cli::table::{Data, Examples};
 /// is 6. The same holds if you have retracted your approval twice, and if a member objects: then
 /// the output shows the objection.
 #[derive(Debug, clap::Args)]
-pub struct ApproveArgs {
+pub(crate) struct ApproveArgs {
     /// The ids of the proposals; the first digits are enough.
     #[arg(value_name = "ID", required = true)]
     ids: Vec<String>,
@@ -25,7 +25,7 @@ pub struct ApproveArgs {
     judgement: JudgementArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum approve 1f3a -m 'It says hello.'",
         "Approve what you have checked, and say why.",
@@ -40,8 +40,8 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Reviewed>();
+pub(crate) const DATA: Data = Data::of::<Reviewed>();
 
-pub fn run(args: ApproveArgs) -> CommandResult {
+pub(crate) fn run(args: ApproveArgs) -> CommandResult {
     judge(&args.ids, args.judgement, Verdict::Approve, args.approval)
 }

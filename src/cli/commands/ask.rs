@@ -19,7 +19,7 @@ use crate::cli::texts::question::ids;
 /// In a clone of `git quorum start`, a question goes to the owner. For a design that reviewers can
 /// judge, use `git quorum decide`.
 #[derive(Debug, clap::Args)]
-pub struct AskArgs {
+pub(crate) struct AskArgs {
     /// A short name, such as storage: letters a to z, digits and hyphens.
     slug: String,
     /// The question: one line, at most 200 bytes.
@@ -41,14 +41,14 @@ pub struct AskArgs {
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum ask storage -m 'Where do we keep recipes?' --option SQLite --option Files --reading Files",
     "Ask before you build. Until it is answered, everybody uses files.",
 )];
 
-pub const DATA: Data = Data::either::<Asked, AskPlan>();
+pub(crate) const DATA: Data = Data::either::<Asked, AskPlan>();
 
-pub fn run(args: AskArgs) -> CommandResult {
+pub(crate) fn run(args: AskArgs) -> CommandResult {
     let question = Ask {
         options: args.option,
         reading: args.reading,

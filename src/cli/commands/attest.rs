@@ -34,7 +34,7 @@ use crate::cli::{CommandResult, other_ledger, shell, texts};
 /// The key must not belong to a member. An attestation says what an auditor has seen. It is not
 /// a vote.
 #[derive(Debug, clap::Args)]
-pub struct AttestArgs {
+pub(crate) struct AttestArgs {
     /// The protected ref, in full or as a branch.
     #[arg(value_name = "REF")]
     name: String,
@@ -57,7 +57,7 @@ pub struct AttestArgs {
     verifier: Option<String>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum attest main --key ../keys/auditor -o main.vsa.json",
         "Sign that main holds what was decided.",
@@ -68,9 +68,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<ForReaders<Attested>, ForReaders<AttestedMerges>>();
+pub(crate) const DATA: Data = Data::either::<ForReaders<Attested>, ForReaders<AttestedMerges>>();
 
-pub fn run(args: AttestArgs) -> CommandResult {
+pub(crate) fn run(args: AttestArgs) -> CommandResult {
     let request = Attest {
         name: args.name,
         key: args.key,

@@ -48,7 +48,7 @@ enum Format {
 /// A date begins and ends in UTC, by the times that members claim. An id means a position in the
 /// history of entries, which nobody can fake.
 #[derive(Debug, clap::Args)]
-pub struct AuditArgs {
+pub(crate) struct AuditArgs {
     /// The start of the period: a date such as 2026-01-31, or the id of an entry.
     #[arg(long, visible_alias = "since", value_name = "DATE|ID")]
     from: Option<String>,
@@ -93,7 +93,7 @@ pub struct AuditArgs {
     all: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum audit --from 2026-01-01 --to 2026-03-31",
         "The changes of one quarter.",
@@ -120,9 +120,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Report>();
+pub(crate) const DATA: Data = Data::of::<Report>();
 
-pub fn run(args: AuditArgs) -> CommandResult {
+pub(crate) fn run(args: AuditArgs) -> CommandResult {
     let context = shell::context();
     let repo = shell::open_repo()?;
     other_ledger::refuse(&repo, &context)?;
@@ -198,7 +198,10 @@ fn contents(view: &Audited, limit: usize, all: bool) -> document::Document {
 }
 
 /// The report as files for people who do not have git-quorum.
-pub fn documents(view: &Audited, charters: &[CharterRecord]) -> Result<Vec<Document>, Error> {
+pub(crate) fn documents(
+    view: &Audited,
+    charters: &[CharterRecord],
+) -> Result<Vec<Document>, Error> {
     let Audited {
         register, forge, ..
     } = view;

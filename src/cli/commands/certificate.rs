@@ -18,7 +18,7 @@ use crate::cli::{CommandResult, shell};
 ///
 /// The signatures are votes. The file does not show who approved, or whether a member overrode.
 #[derive(Debug, clap::Args)]
-pub struct CertificateArgs {
+pub(crate) struct CertificateArgs {
     /// The id of a decided proposal, or of a part of a decided batch; the first digits are enough.
     id: String,
     /// The file. It must not exist yet.
@@ -26,14 +26,14 @@ pub struct CertificateArgs {
     output: PathBuf,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum certificate 1f3a -o release.cert",
     "Save proof that the proposal was decided, and by whom.",
 )];
 
-pub const DATA: Data = Data::of::<Certified>();
+pub(crate) const DATA: Data = Data::of::<Certified>();
 
-pub fn run(args: CertificateArgs) -> CommandResult {
+pub(crate) fn run(args: CertificateArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let answer = write_certificate(repo, &shell::context(), &args.id, &args.output)?;
     reply(answer, written_text, never)

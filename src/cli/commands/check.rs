@@ -86,7 +86,7 @@ use crate::cli::{CommandResult, panel, texts};
     group = clap::ArgGroup::new("result").args(["pass", "fail", "command"]),
     mut_arg("confine", |it| it.conflicts_with_all(["pass", "fail"])),
 )]
-pub struct CheckArgs {
+pub(crate) struct CheckArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     /// The name of the check in the charter.
@@ -141,7 +141,7 @@ pub struct CheckArgs {
     command: Vec<OsString>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum check 1f3a tests",
         "Run the command that the charter names for tests, and report how it ended.",
@@ -156,9 +156,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<ProposalAnswer>();
+pub(crate) const DATA: Data = Data::of::<ProposalAnswer>();
 
-pub fn run(args: CheckArgs) -> CommandResult {
+pub(crate) fn run(args: CheckArgs) -> CommandResult {
     let text = text_input(args.text.clone(), args.file.as_deref())?;
     let context = shell::context();
     let options = args.write.clone().into();

@@ -7,7 +7,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_commas;
 use git_quorum_team::evidence::certificate::{
     CheckCertificate, Checked, CheckedCertificate, CheckedClearance, LIMITS_OF_A_CLEARANCE,
-    check_any_certificate,
+    check_certificate,
 };
 
 use super::check_proof::pin_state;
@@ -23,7 +23,7 @@ use crate::cli::{CommandResult, texts};
 /// The certificate of a pull request proves only that a quorum cleared its change. The output then
 /// begins with "cleared", and its JSON has the field `clearance`.
 #[derive(Debug, clap::Args)]
-pub struct CheckCertificateArgs {
+pub(crate) struct CheckCertificateArgs {
     /// The file, as `git quorum certificate ID -o FILE` writes it.
     file: PathBuf,
     /// The full digest of the charter, from a source that you trust.
@@ -31,19 +31,19 @@ pub struct CheckCertificateArgs {
     charter: Option<String>,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum check-certificate release.cert --charter DIGEST",
     "Check that a quorum of that charter decided it.",
 )];
 
-pub const DATA: Data = Data::either::<CheckedCertificate, CheckedClearance>();
+pub(crate) const DATA: Data = Data::either::<CheckedCertificate, CheckedClearance>();
 
-pub fn run(args: CheckCertificateArgs) -> CommandResult {
+pub(crate) fn run(args: CheckCertificateArgs) -> CommandResult {
     let request = CheckCertificate {
         file: args.file,
         charter: args.charter,
     };
-    reply(check_any_certificate(&request)?, checked_text, refusal)
+    reply(check_certificate(&request)?, checked_text, refusal)
 }
 
 fn checked_text(checked: &Checked) -> String {

@@ -21,7 +21,7 @@ use crate::cli::{CommandResult, texts};
 /// member's name another key. Exit status 0: the member is convicted. 7: nothing is proved, the
 /// file is about another ledger, or UNPINNED.
 #[derive(Debug, clap::Args)]
-pub struct CheckProofArgs {
+pub(crate) struct CheckProofArgs {
     /// The file, as `git quorum faults --prove ID -o FILE` writes it.
     file: PathBuf,
     /// The full id of the ledger, from a source that you trust.
@@ -32,14 +32,14 @@ pub struct CheckProofArgs {
     memory: usize,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum check-proof dave.proof --ledger ID",
     "Check what the file proves about a member of that ledger.",
 )];
 
-pub const DATA: Data = Data::of::<CheckedProof>();
+pub(crate) const DATA: Data = Data::of::<CheckedProof>();
 
-pub fn run(args: CheckProofArgs) -> CommandResult {
+pub(crate) fn run(args: CheckProofArgs) -> CommandResult {
     let request = CheckProof {
         file: args.file,
         ledger: args.ledger,

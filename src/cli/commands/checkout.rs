@@ -12,19 +12,19 @@ use crate::cli::{CommandResult, shell};
 /// not run, because the proposal could have changed them. Commits that would be left on no branch
 /// get a ref under refs/saved/.
 #[derive(Debug, clap::Args)]
-pub struct CheckoutArgs {
+pub(crate) struct CheckoutArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum checkout 1f3a",
     "Read the proposed files in your editor.",
 )];
 
-pub const DATA: Data = Data::of::<Switched>();
+pub(crate) const DATA: Data = Data::of::<Switched>();
 
-pub fn run(args: CheckoutArgs) -> CommandResult {
+pub(crate) fn run(args: CheckoutArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
     let id = session.change(&args.id)?;
     reply(checkout(&session, id)?, text_of, never)

@@ -18,13 +18,13 @@ use crate::cli::{CommandResult, shell};
 /// If the clone has a member, the member's key signs the file. This signature is neither an
 /// approval nor a vote. The time in the file is only a claim.
 #[derive(Debug, clap::Args)]
-pub struct CheckpointArgs {
+pub(crate) struct CheckpointArgs {
     /// The file to write. It must not exist yet.
     #[arg(short = 'o', long, value_name = "FILE")]
     output: PathBuf,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum checkpoint -o seen.json",
         "Save what this clone has seen.",
@@ -35,9 +35,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Checkpointed>();
+pub(crate) const DATA: Data = Data::of::<Checkpointed>();
 
-pub fn run(args: CheckpointArgs) -> CommandResult {
+pub(crate) fn run(args: CheckpointArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let answer = write_checkpoint(repo, &shell::context(), &args.output)?;
     reply(answer, summary, never)

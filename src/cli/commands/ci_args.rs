@@ -6,7 +6,7 @@ use git_quorum_team::Session;
 
 #[derive(Debug, clap::Args)]
 #[group(id = "ci")]
-pub struct CiArgs {
+pub(crate) struct CiArgs {
     /// Let the forge run the check: the file of a workflow that must pass, such as ci.yml. It must
     /// run on each push to 'quorum-ci/**'. Repeat for each.
     #[arg(long = "ci", value_name = "FILE", value_parser = parse_workflow)]
@@ -18,7 +18,7 @@ pub struct CiArgs {
 
 impl CiArgs {
     /// Returns `None` if neither option is given.
-    pub fn names(&self) -> Option<CiNames> {
+    pub(crate) fn names(&self) -> Option<CiNames> {
         let mut names = Vec::new();
         for name in self.workflows.iter().chain(&self.statuses) {
             if !names.contains(name) {
@@ -30,7 +30,7 @@ impl CiArgs {
 }
 
 /// Returns the commits of the protected branches whose workflows a check needs.
-pub fn protected_commits(
+pub(crate) fn protected_commits(
     session: &Session,
     check: &Condition,
 ) -> git_quorum_team::Result<Vec<Oid>> {

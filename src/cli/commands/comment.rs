@@ -10,6 +10,7 @@ use git_quorum_team::changes::reviewing::comment::comment;
 use git_quorum_team::changes::reviewing::remark::Place;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::changes::state::proposal_step::waits_for_others;
 use git_quorum_team::changes::state::status::Duty;
 use git_quorum_team::hints;
 use schemars::JsonSchema;
@@ -30,7 +31,7 @@ use crate::cli::text_input::{parse_text, text_input};
 /// goes to those who reviewed or commented. Needs a ledger of format version 2.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("words").required(true).multiple(true).args(["text", "file", "remark", "remarks"]))]
-pub struct CommentArgs {
+pub(crate) struct CommentArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     /// The comment, at most 16384 bytes.
@@ -48,7 +49,7 @@ pub struct CommentArgs {
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum comment 1f3a -m 'Why not a map?'",
         "Ask the author before you judge.",
@@ -63,7 +64,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Commented>();
+pub(crate) const DATA: Data = Data::of::<Commented>();
 
 /// What came of a comment.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -75,7 +76,7 @@ struct Commented {
     remarks: Vec<CheckedRemark>,
 }
 
-pub fn run(args: CommentArgs) -> CommandResult {
+pub(crate) fn run(args: CommentArgs) -> CommandResult {
     let typed = args.remarks.read(args.file.as_ref())?;
     let mut text = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
@@ -93,7 +94,7 @@ pub fn run(args: CommentArgs) -> CommandResult {
     let member = writer.member();
     let mut in_loop = NextInLoop::default();
     let proposal = &answer.view.proposal;
-    let waits = session.waits_for_others(proposal, member);
+    let waits = waits_for_others(session, proposal, member);
     let is_own = proposal.proposer == *member;
     if waits && is_own && only_proposes(session.charter()?.1, member) {
         answer.next = Some(hints::propose_and_wait());

@@ -31,13 +31,13 @@ use crate::cli::{CommandResult, shell, texts};
 /// Exit status 7: a lane is forked, a protected ref was moved back, or a lane of the other copy is
 /// damaged. The same holds if the other copy shows that members broke the rules.
 #[derive(Debug, clap::Args)]
-pub struct CompareArgs {
+pub(crate) struct CompareArgs {
     /// A configured remote; the path or address of another clone, a bare repository or a bundle; or
     /// a file from `git quorum checkpoint`.
     other: String,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum compare origin",
         "Check that the server shows what this clone knows.",
@@ -52,9 +52,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Comparison>();
+pub(crate) const DATA: Data = Data::of::<Comparison>();
 
-pub fn run(args: CompareArgs) -> CommandResult {
+pub(crate) fn run(args: CompareArgs) -> CommandResult {
     let request = Compare {
         other: args.other,
         folder: shell::absolute(Path::new("."))?,

@@ -43,7 +43,7 @@ const ZSH_HEAD: &str =
 /// It works for `git-quorum`. Together with Git's own completion for the shell, it also works for
 /// `git quorum`. For that, fish on Debian 12 needs the script in config.fish.
 #[derive(Debug, clap::Args)]
-pub struct CompletionsArgs {
+pub(crate) struct CompletionsArgs {
     /// The shell: bash, zsh or fish.
     #[arg(value_enum, hide_possible_values = true)]
     shell: ShellName,
@@ -57,7 +57,7 @@ enum ShellName {
     Fish,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum completions bash > ~/.local/share/bash-completion/completions/git-quorum",
         "For bash, where bash-completion finds it.",
@@ -76,10 +76,10 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::Unspecified;
+pub(crate) const DATA: Data = Data::Unspecified;
 
 /// Prints a script. `command` is the whole command line.
-pub fn run(args: CompletionsArgs, command: &Command) -> CommandResult {
+pub(crate) fn run(args: CompletionsArgs, command: &Command) -> CommandResult {
     let (name, script) = match args.shell {
         ShellName::Bash => ("bash", generate(command, Shell::Bash) + BASH_GLUE),
         // Zsh calls `_git-quorum` for `git quorum` without further help.

@@ -42,7 +42,7 @@ const HOW_TO_WAIT: &str =
 /// drop a decision, use `git quorum withdraw TOPIC -m WHY`.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("chosen").args(["choice", "file"]))]
-pub struct DecideArgs {
+pub(crate) struct DecideArgs {
     /// A short name, such as storage: letters a to z, digits and hyphens. Without a choice, the
     /// command shows all that was decided on it.
     topic: Option<String>,
@@ -76,7 +76,7 @@ pub struct DecideArgs {
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum decide", "What other agents have decided."),
     (
         "git quorum decide storage 'One SQLite file'",
@@ -88,9 +88,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<DesignRecorded, DesignList>();
+pub(crate) const DATA: Data = Data::either::<DesignRecorded, DesignList>();
 
-pub fn run(args: DecideArgs) -> CommandResult {
+pub(crate) fn run(args: DecideArgs) -> CommandResult {
     let topic = args.topic.as_deref().map(parse_topic).transpose()?;
     let options = WriteOptions::from(args.write);
     let choice = match (args.choice, args.file) {

@@ -25,7 +25,7 @@ use crate::cli::{CommandResult, shell};
 ///
 /// To review a change, use `git quorum show`, which also has its messages and its discussion.
 #[derive(Debug, clap::Args)]
-pub struct DiffArgs {
+pub(crate) struct DiffArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     /// Only these files, directories and patterns. As in Git, they start in the current directory.
@@ -48,7 +48,7 @@ pub struct DiffArgs {
     text: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum diff 1f3a", "Read a change before you judge it."),
     ("git quorum diff 1f3a src", "Only what it changes in src."),
     (
@@ -57,9 +57,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<ProposalDiff>();
+pub(crate) const DATA: Data = Data::of::<ProposalDiff>();
 
-pub fn run(args: DiffArgs) -> CommandResult {
+pub(crate) fn run(args: DiffArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
     shell::fetch_if_unknown(&mut session, &args.id)?;
     let pathspecs = Pathspecs {

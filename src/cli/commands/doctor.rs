@@ -38,13 +38,13 @@ use crate::cli::{CommandResult, Failure, confining, panel, presentation, shell};
 /// In pull-request mode, it also tries each read of the forge's API with the panel's token, and
 /// shows whether the forge requires the status "git-quorum".
 #[derive(Debug, clap::Args)]
-pub struct DoctorArgs {
+pub(crate) struct DoctorArgs {
     /// List every test, also those that passed.
     #[arg(long)]
     all: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum doctor",
         "In a clone or on a server: see whether the hooks work, and how to fix them.",
@@ -55,9 +55,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<WithPanel<Diagnosis>>();
+pub(crate) const DATA: Data = Data::of::<WithPanel<Diagnosis>>();
 
-pub fn run(args: DoctorArgs) -> CommandResult {
+pub(crate) fn run(args: DoctorArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let panel = panel::of_clone(&repo);
     if let Some(panel) = &panel

@@ -27,13 +27,13 @@ use crate::cli::{CommandResult, other_ledger, shell};
 ///
 /// A violation is a part of the evidence, and does not change the exit status.
 #[derive(Debug, clap::Args)]
-pub struct ExportArgs {
+pub(crate) struct ExportArgs {
     /// The directory. It must not exist yet, or be empty.
     #[arg(value_name = "DIR")]
     folder: PathBuf,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum export ../evidence",
         "Export who decided what, with all signatures.",
@@ -44,9 +44,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Exported>();
+pub(crate) const DATA: Data = Data::of::<Exported>();
 
-pub fn run(args: ExportArgs) -> CommandResult {
+pub(crate) fn run(args: ExportArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let context = shell::context();
     other_ledger::refuse(&repo, &context)?;

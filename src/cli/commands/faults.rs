@@ -21,7 +21,7 @@ use crate::cli::{CommandResult, shell, texts};
 /// never listed, whatever others do. Lanes that moved back or vanished on a remote are listed too;
 /// they name the remote, not the member. Exit status 7: something was found.
 #[derive(Debug, clap::Args)]
-pub struct FaultsArgs {
+pub(crate) struct FaultsArgs {
     /// Only faults of this member.
     #[arg(long, value_name = "NAME")]
     member: Option<String>,
@@ -40,7 +40,7 @@ pub struct FaultsArgs {
     all: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum faults",
         "Who broke the rules, as far as this clone knows, and by which entries.",
@@ -55,9 +55,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<FaultsView, Proved>();
+pub(crate) const DATA: Data = Data::either::<FaultsView, Proved>();
 
-pub fn run(args: FaultsArgs) -> CommandResult {
+pub(crate) fn run(args: FaultsArgs) -> CommandResult {
     let context = shell::context();
     let repo = shell::open_repo()?;
     if let (Some(fault), Some(file)) = (args.prove, args.output) {

@@ -21,7 +21,7 @@ const MOST: f64 = 1e12;
 /// combinations, for up to ten members. Members err independently, and only the quorum counts: checks
 /// and requirements do not. The default numbers are examples. Write a share as 0.2 or 20%.
 #[derive(Debug, clap::Args)]
-pub struct IncentivesArgs {
+pub(crate) struct IncentivesArgs {
     /// Take --bad, --finds and --spot-checks from the ledger, unless they are given.
     #[arg(long)]
     measured: bool,
@@ -52,7 +52,7 @@ pub struct IncentivesArgs {
     members: Option<usize>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum incentives --measured --harm 30",
         "Your team, if a bad change costs each member as much as 30 reviews.",
@@ -63,9 +63,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Incentives>();
+pub(crate) const DATA: Data = Data::of::<Incentives>();
 
-pub fn run(args: IncentivesArgs) -> CommandResult {
+pub(crate) fn run(args: IncentivesArgs) -> CommandResult {
     let given = GivenNumbers {
         quorum: args.quorum,
         bad: args.bad,

@@ -35,7 +35,7 @@ use crate::cli::{CommandResult, Failure, people, shell};
 ///
 /// With n voting members, f = floor((n-1)/3) may be faulty, and q = floor((n+f)/2)+1 make a quorum.
 #[derive(Debug, clap::Args)]
-pub struct InitArgs {
+pub(crate) struct InitArgs {
     /// A member: NAME=KEY.pub[,kind=human|agent|ci][,vote=no][,role=ROLE]...[,domain=DOMAIN].
     /// Repeat for each. Names match [a-z0-9][a-z0-9-]{0,31}.
     #[arg(
@@ -114,7 +114,7 @@ pub struct InitArgs {
     local: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum init --as alice --key alice --protect main --kind human \\\n    --member alice=alice.pub --member bob=bob.pub \\\n    --member carol=carol.pub --member dave=dave.pub",
         "Four people, of whom one may be faulty, protect main.",
@@ -133,9 +133,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Founded>();
+pub(crate) const DATA: Data = Data::of::<Founded>();
 
-pub fn run(args: InitArgs) -> CommandResult {
+pub(crate) fn run(args: InitArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let charter = whole_charter(&repo, &args)?;
     let mut advice = Vec::new();

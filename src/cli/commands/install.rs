@@ -25,7 +25,7 @@ use crate::cli::{CommandResult, Failure, presentation, shell};
 /// Run it again at any time, and whenever the program or the repository has moved. `git quorum
 /// uninstall` removes the hooks.
 #[derive(Debug, clap::Args)]
-pub struct InstallArgs {
+pub(crate) struct InstallArgs {
     /// Install the server's gate, in a bare repository.
     #[arg(long)]
     server: bool,
@@ -53,7 +53,7 @@ pub struct InstallArgs {
     remote: Option<String>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum install",
         "Install the hooks in this clone, and make `git fetch` fetch the ledger.",
@@ -68,9 +68,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Installed>();
+pub(crate) const DATA: Data = Data::of::<Installed>();
 
-pub fn run(args: InstallArgs) -> CommandResult {
+pub(crate) fn run(args: InstallArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let program = this_program()?;
     let render = if args.into.is_some() {
@@ -179,7 +179,7 @@ fn server_text(installed: &InstalledServer) -> String {
 }
 
 /// What was changed, one line for each change.
-pub fn change_lines(changes: &[String]) -> String {
+pub(crate) fn change_lines(changes: &[String]) -> String {
     if changes.is_empty() {
         return "Nothing had to change.\n".to_owned();
     }

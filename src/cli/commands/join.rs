@@ -23,7 +23,7 @@ use crate::cli::{CommandResult, Failure, presentation};
 /// Pins the ledger id, and remembers the member, the key and the remote of this clone. Without --as
 /// the clone follows the ledger as an observer, which is enough to verify.
 #[derive(Debug, clap::Args)]
-pub struct JoinArgs {
+pub(crate) struct JoinArgs {
     /// The ledger id, as its creator gave it to you. Without it, the ledger that is found is
     /// pinned.
     #[arg(long, value_name = "ID")]
@@ -98,7 +98,7 @@ fn request(options: &WriteOptions, wishes: Wishes, keys: &ApproverKeys) -> Comma
     Ok(reply(answer, |_| text, never)?.with_notes(notes))
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum join --as bob --request",
         "Make a key, and print what to send to the team.",
@@ -117,9 +117,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Joined, JoinRequest>();
+pub(crate) const DATA: Data = Data::either::<Joined, JoinRequest>();
 
-pub fn run(args: JoinArgs) -> CommandResult {
+pub(crate) fn run(args: JoinArgs) -> CommandResult {
     let mut options = WriteOptions::from(args.write);
     options.key = options.key.as_deref().map(shell::absolute).transpose()?;
     if args.request {

@@ -16,7 +16,7 @@ use crate::cli::{CommandResult, shell};
 /// Writes an ed25519 pair in OpenSSH form, as NAME and NAME.pub. Never overwrites a file. The
 /// private key has no passphrase; `ssh-keygen -p -f FILE` adds one.
 #[derive(Debug, clap::Args)]
-pub struct KeygenArgs {
+pub(crate) struct KeygenArgs {
     /// The member's name: lower-case letters, digits and hyphens, at most 32, no hyphen first.
     name: String,
     /// The directory to put the pair into. It must be outside of a working tree, or ignored by Git
@@ -25,14 +25,14 @@ pub struct KeygenArgs {
     dir: Option<PathBuf>,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum keygen alice",
     "Create a pair, and print the paths of its files.",
 )];
 
-pub const DATA: Data = Data::of::<NewKey>();
+pub(crate) const DATA: Data = Data::of::<NewKey>();
 
-pub fn run(args: KeygenArgs) -> CommandResult {
+pub(crate) fn run(args: KeygenArgs) -> CommandResult {
     let name = parse_name(&args.name)?;
     let directory = match args.dir {
         Some(named) => named,

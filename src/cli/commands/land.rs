@@ -17,14 +17,14 @@ use crate::cli::texts::question::ids;
 /// Landing needs no signature. A clone without a member, such as that of a merge bot, can do it if
 /// the server lets it push. A member also casts the votes that are due.
 #[derive(Debug, clap::Args)]
-pub struct LandArgs {
+pub(crate) struct LandArgs {
     /// The decided proposal to land; the first digits are enough.
     id: Option<String>,
     #[command(flatten)]
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum land",
         "Move every protected ref as far as decisions say.",
@@ -39,9 +39,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<LandAnswer>();
+pub(crate) const DATA: Data = Data::of::<LandAnswer>();
 
-pub fn run(args: LandArgs) -> CommandResult {
+pub(crate) fn run(args: LandArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut participant = Participant::open(session, &context, &args.write.into())?;

@@ -26,7 +26,7 @@ const SECTION: &str = "1";
 /// Without --dir the pages go to share/man/man1 beside the directory of this program. `man` looks
 /// there if that directory is on the PATH.
 #[derive(Debug, clap::Args)]
-pub struct ManArgs {
+pub(crate) struct ManArgs {
     /// The command whose page to print, such as propose or charter show [default: git-quorum
     /// itself].
     #[arg(value_name = "COMMAND")]
@@ -45,7 +45,7 @@ struct Page {
     roff: String,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum man --install",
         "So that `git quorum --help` works.",
@@ -56,10 +56,10 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::Unspecified;
+pub(crate) const DATA: Data = Data::Unspecified;
 
 /// Prints or installs pages. `command` is the whole command line.
-pub fn run(args: ManArgs, command: Command, table: Table) -> CommandResult {
+pub(crate) fn run(args: ManArgs, command: Command, table: Table) -> CommandResult {
     let pages =
         pages(command, table).map_err(|e| Failure::of_code(Code::Internal, e.to_string()))?;
     if args.install {
@@ -153,7 +153,7 @@ fn write_failed(path: &Path, e: std::io::Error) -> Failure {
 
 /// Says how to read the help, if `git quorum --help` finds no page. `cargo install` installs none,
 /// and Git handles that option itself. Returns `None` if a program asks, with `--json`.
-pub fn advice() -> Option<String> {
+pub(crate) fn advice() -> Option<String> {
     if shell::is_json() || installed_page().is_some() {
         return None;
     }

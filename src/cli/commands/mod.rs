@@ -66,7 +66,7 @@ use clap::{CommandFactory as _, Parser};
 use super::panel::commands::{dashboard, machines, pause, preview, serve, start};
 use super::table::{Commands as _, command_table};
 use super::{help, style};
-pub use hook::HookArgs;
+pub(crate) use hook::HookArgs;
 pub(super) use watch::wait_for_clone;
 
 impl Command {
@@ -82,7 +82,7 @@ impl Command {
 
 // The help lists the commands of a group in this order.
 command_table! {
-    pub enum Command;
+    pub(crate) enum Command;
 
     Team(team::TeamArgs) "team" in Start;
     Join(join::JoinArgs) "join" in Start;
@@ -165,7 +165,7 @@ command_table! {
 /// server refuses every update of a protected ref that no decision backs.
 #[derive(Debug, Parser)]
 #[command(name = "git-quorum", bin_name = "git quorum", version, propagate_version = true, styles = style::HELP)]
-pub struct Cli {
+pub(crate) struct Cli {
     #[command(flatten)]
     pub global: Global,
     #[command(subcommand)]
@@ -177,7 +177,7 @@ const HEADING: &str = "Options of every command";
 
 /// Options of every command.
 #[derive(Debug, Default, clap::Args)]
-pub struct Global {
+pub(crate) struct Global {
     /// Print one JSON envelope to standard output.
     #[arg(long, global = true, help_heading = HEADING)]
     pub json: bool,
@@ -201,7 +201,7 @@ pub struct Global {
 }
 
 /// The command line with its complete help.
-pub fn command_line() -> clap::Command {
+pub(crate) fn command_line() -> clap::Command {
     help::complete(Cli::command(), Command::TABLE)
 }
 

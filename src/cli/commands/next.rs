@@ -13,7 +13,6 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::attention::{NeedKind, needs_in_ledger};
 use git_quorum_team::changes::forge::branches::ForgeBranchView;
-use git_quorum_team::changes::forge::request::{RequestView, Requests};
 use git_quorum_team::changes::reviewing::feedback::Feedback;
 use git_quorum_team::changes::reviewing::show::charter_difference;
 use git_quorum_team::changes::state::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
@@ -38,7 +37,7 @@ use crate::cli::{CommandResult, Failure, feedback, shell, texts};
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings or the charter of its first task.
-pub const ROOM: usize = 400;
+pub(crate) const ROOM: usize = 400;
 
 /// The longest title in a line, in characters, unless a terminal has room for more.
 const TITLE_CHARS: usize = 30;
@@ -73,7 +72,7 @@ const NEW_TASKS_SHOWN: usize = 6;
 /// In a clone with a panel of its own, the command fetches from the panel first. It also lists what
 /// needs the owner.
 #[derive(Debug, clap::Args)]
-pub struct NextArgs {
+pub(crate) struct NextArgs {
     /// The member [default: quorum.member of this clone].
     #[arg(
         long,
@@ -108,7 +107,7 @@ pub struct NextArgs {
 
 /// What waits for a member, with each next step as a command line.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct Listed {
+pub(crate) struct Listed {
     /// The member.
     member: MemberName,
     /// What the member can do now, in the order in which to do it.
@@ -165,12 +164,9 @@ struct OwnChange {
 
 /// Something that a member can do now, and how.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct ListedTask {
+pub(crate) struct ListedTask {
     #[serde(flatten)]
     task: Task,
-    /// The pull request of the proposal. Absent if it has none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    request: Option<RequestView>,
     /// One line for a shell. Words in capitals are yours to fill in.
     command: String,
     /// The command in a sentence, with what you do before or after it. Absent if it needs no words.
@@ -197,7 +193,7 @@ struct CharterToReview {
 }
 
 impl Listed {
-    pub fn of(agenda: Agenda, outvotable: &BTreeMap<EntryId, Outvotable>) -> Self {
+    pub(crate) fn of(agenda: Agenda, outvotable: &BTreeMap<EntryId, Outvotable>) -> Self {
         let stacked = agenda.stacked.iter().filter_map(|change| {
             let (id, waits_for) = (change.id, change.status.stack.as_ref()?.waits_for);
             Some(ListedStack { id, waits_for })
@@ -238,13 +234,6 @@ impl Listed {
     fn own_text(&self) -> impl Iterator<Item = String> {
         let shown = self.own.iter().take(OWN_SHOWN);
         shown.map(|it| format!("your {} {}", it.change_id.short(), it.waits_for))
-    }
-
-    /// Adds the pull request of each task that has one.
-    pub fn add_requests(&mut self, requests: &Requests) {
-        for listed in &mut self.tasks.shown {
-            listed.request = requests.get(&listed.task.proposal).cloned();
-        }
     }
 
     /// Adds the changes of each charter to review, if they are short enough to show in full.
@@ -295,7 +284,7 @@ impl Listed {
     }
 }
 
-pub fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> ListedTask {
+pub(crate) fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> ListedTask {
     let instructions = task.instructions();
     let outvotable = match task.kind {
         TaskKind::Revise => outvotable.get(&task.proposal).cloned(),
@@ -303,7 +292,6 @@ pub fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> L
     };
     ListedTask {
         task,
-        request: None,
         advice: instructions.advice,
         command: instructions.command,
         warning: instructions
@@ -314,7 +302,7 @@ pub fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> L
     }
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum next", "What you can do now."),
     (
         "git quorum next --wait",
@@ -326,9 +314,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<WithPanel<Listed>>();
+pub(crate) const DATA: Data = Data::of::<WithPanel<Listed>>();
 
-pub fn run(args: NextArgs) -> CommandResult {
+pub(crate) fn run(args: NextArgs) -> CommandResult {
     if args.wait {
         return wait(args);
     }
@@ -361,11 +349,9 @@ pub fn run(args: NextArgs) -> CommandResult {
         (asked, _) => asked,
     };
     let found = next(&session, member.as_deref(), limit)?;
-    let requests = session.requests_of(&found.view)?;
     let outvotable = session.outvotable_among(&found.view.tasks.shown)?;
     let mut answer = found.map(|agenda| Listed::of(agenda, &outvotable));
     answer.view.is_synced = is_on_terminal;
-    answer.view.add_requests(&requests);
     if answer.view.tasks.shown.is_empty() && answer.view.waiting > 0 {
         answer
             .view
@@ -438,7 +424,6 @@ fn wait(args: NextArgs) -> CommandResult {
         feedback: waited.feedback.clone(),
         ..Listed::of(found.view.agenda, &waited.outvotable)
     };
-    listed.add_requests(&waited.requests);
     if listed.tasks.shown.is_empty() {
         listed.add_own(&waited.open);
     }
@@ -525,7 +510,7 @@ fn inbox_text(listed: &Listed) -> String {
 }
 
 /// Since when syncs fail, and why.
-pub fn outage_line(Outage { since, reason }: &Outage) -> String {
+pub(crate) fn outage_line(Outage { since, reason }: &Outage) -> String {
     format!("no sync since {since}: {}", quote::continued(reason))
 }
 
@@ -538,7 +523,7 @@ fn waiting_text(waiting: usize) -> Option<String> {
 }
 
 /// The tasks that fit in `room` characters, how many more there are, and how much waits for others.
-pub fn text(listed: &Listed, room: usize) -> Text {
+pub(crate) fn text(listed: &Listed, room: usize) -> Text {
     const STACKED_SHOWN: usize = 2;
     if listed.stacked.is_empty() {
         return tasks_text(listed, room);
@@ -609,7 +594,7 @@ fn line(listed: &ListedTask, longest_reason: usize) -> String {
 }
 
 /// What a task is, and why it is due.
-pub fn summary(listed: &ListedTask, longest_reason: usize) -> String {
+pub(crate) fn summary(listed: &ListedTask, longest_reason: usize) -> String {
     let untitled = summary_with(listed, longest_reason, "\"\"".to_owned());
     let others = format!("{untitled}: {}", advice(listed)).chars().count();
     let title = quoted_title(&listed.task.title, title_chars(others));
@@ -619,7 +604,7 @@ pub fn summary(listed: &ListedTask, longest_reason: usize) -> String {
 fn summary_with(listed: &ListedTask, longest_reason: usize, mut title: String) -> String {
     let task = &listed.task;
     let mut author = task.proposer.to_string();
-    if let Some(request) = &listed.request {
+    if let Some(request) = &listed.task.request {
         title = format!("#{} {title}", request.number);
         author = request.real_author(&task.proposer);
     }
@@ -656,7 +641,7 @@ fn reason_text(task: &Task, longest: usize) -> String {
 }
 
 /// The command of a task, with what the member does before or after it.
-pub fn advice(listed: &ListedTask) -> String {
+pub(crate) fn advice(listed: &ListedTask) -> String {
     if let Some(outvotable) = &listed.outvotable {
         return outvotable.choice();
     }
@@ -665,7 +650,7 @@ pub fn advice(listed: &ListedTask) -> String {
 }
 
 /// The lines below a task.
-pub fn details(listed: &ListedTask) -> String {
+pub(crate) fn details(listed: &ListedTask) -> String {
     let mut text = String::new();
     if let Some(CharterToReview { changes, approval }) = &listed.charter {
         text += &texts::patch::indented(changes);

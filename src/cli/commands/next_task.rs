@@ -11,14 +11,14 @@ use crate::cli::output::NextLine;
 
 /// Where a member's loop goes on. The default is a command outside of any loop.
 #[derive(Default)]
-pub struct NextInLoop {
+pub(crate) struct NextInLoop {
     hint: Option<Hint>,
     /// The task that the step begins. `None` if the step waits for one.
     pub task: Option<ListedTask>,
 }
 
 impl NextInLoop {
-    pub fn of(session: &Session, member: &MemberName) -> Self {
+    pub(crate) fn of(session: &Session, member: &MemberName) -> Self {
         // Advice must not fail a command that has done its work, and `next` reports the cause.
         Self::read(session, member).unwrap_or_default()
     }
@@ -42,7 +42,7 @@ impl NextInLoop {
     }
 
     /// Ends a reply with the task and its step.
-    pub fn end(self, reply: Reply) -> Reply {
+    pub(crate) fn end(self, reply: Reply) -> Reply {
         let reply = reply.with_next(self.hint);
         let Some(task) = &self.task else {
             return reply;

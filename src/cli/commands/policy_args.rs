@@ -7,7 +7,7 @@ use git_quorum_team::charter::policy::parse_holders;
 use git_quorum_team::charter::workflow::parse_paths;
 
 #[derive(Debug, clap::Args)]
-pub struct PolicyArgs {
+pub(crate) struct PolicyArgs {
     /// With linear, each change lands as one commit [default: linear for `team new`, merges for
     /// `init`].
     #[arg(long, value_name = "linear|merges", value_parser = parse_history)]
@@ -29,7 +29,7 @@ pub struct PolicyArgs {
 
 impl PolicyArgs {
     /// Returns one change for each option that was given.
-    pub fn edits(&self) -> Result<Vec<CharterEdit>> {
+    pub(crate) fn edits(&self) -> Result<Vec<CharterEdit>> {
         let mut edits = Vec::from_iter(self.history.map(CharterEdit::History));
         if !self.lines_except.is_empty() {
             edits.push(CharterEdit::LinesExcept(parse_paths(&self.lines_except)?));

@@ -56,7 +56,7 @@ The panel opens a pull request for your change, and merges it after CI. '#17' wo
 ";
 
 /// The line that leads an agent to this command.
-pub const AGENTS_LINE: &str =
+pub(crate) const AGENTS_LINE: &str =
     "Changes here need approval: run `git quorum prime` first, and follow it.";
 
 /// How many protected refs are named.
@@ -67,7 +67,7 @@ const REFS_SHOWN: usize = 3;
 /// The output has fewer than 1,000 tokens, and fewer than 300 for a member that only proposes. Name
 /// this command in AGENTS.md. It reads only this clone.
 #[derive(Debug, clap::Args)]
-pub struct PrimeArgs {
+pub(crate) struct PrimeArgs {
     /// The member [default: quorum.member of this clone].
     #[arg(
         long,
@@ -99,11 +99,11 @@ struct Primer {
     forge_branches: Vec<ForgeBranchView>,
 }
 
-pub const EXAMPLES: Examples = &[("git quorum prime", "The first command of an agent.")];
+pub(crate) const EXAMPLES: Examples = &[("git quorum prime", "The first command of an agent.")];
 
-pub const DATA: Data = Data::of::<Primer>();
+pub(crate) const DATA: Data = Data::of::<Primer>();
 
-pub fn run(args: PrimeArgs) -> CommandResult {
+pub(crate) fn run(args: PrimeArgs) -> CommandResult {
     let session = shell::open_session_to_read()?;
     let (_, charter) = session.charter()?;
     let mut agenda = None;
@@ -129,10 +129,8 @@ pub fn run(args: PrimeArgs) -> CommandResult {
     }
     let mut due = None;
     if let Some(agenda) = agenda {
-        let requests = session.requests_of(&agenda)?;
         let outvotable = session.outvotable_among(&agenda.tasks.shown)?;
         let listed = due.insert(Listed::of(agenda, &outvotable));
-        listed.add_requests(&requests);
         listed.is_synced = step.is_some();
     }
     let protected = charter.protected().iter().map(ToString::to_string);

@@ -19,6 +19,7 @@ use git_quorum_team::changes::state::origins::Origins;
 use git_quorum_team::changes::state::pending::record_owed;
 use git_quorum_team::changes::state::progress::Stage;
 use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::proposal_step::waits_for_others;
 use git_quorum_team::changes::state::status::Blocker;
 use git_quorum_team::hints;
 use git_quorum_team::runtime::propose_wait::{
@@ -90,7 +91,7 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 /// approved, the panel opens a pull request, waits for CI, and merges it. Such a change cannot be
 /// stacked, and --rewrite, --delete, --ratify and --keep-commits do not apply.
 #[derive(Debug, clap::Args)]
-pub struct ProposeArgs {
+pub(crate) struct ProposeArgs {
     /// The commit to propose.
     #[arg(default_value = "HEAD")]
     commit: String,
@@ -176,7 +177,7 @@ pub struct ProposeArgs {
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum propose",
         "Propose HEAD for the only protected branch, under the subject of its commit.",
@@ -216,14 +217,14 @@ struct ProposedBranch {
     plan: PlanView,
 }
 
-pub const DATA: Data = Data::Schema(|generator| {
+pub(crate) const DATA: Data = Data::Schema(|generator| {
     let signed = generator.subschema_for::<ProposedBranch>();
     let awaited = generator.subschema_for::<WithPanel<Awaited>>();
     let planned = generator.subschema_for::<PlanView>();
     schemars::json_schema!({"anyOf": [signed, awaited, planned]})
 });
 
-pub fn run(args: ProposeArgs) -> CommandResult {
+pub(crate) fn run(args: ProposeArgs) -> CommandResult {
     let has_text = args.description.is_some() || args.file.is_some();
     let text = text_input(args.description, args.file.as_deref())?;
     let target = if args.delete {
@@ -297,7 +298,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     answer.view.proposal = Origins::of(session)?.label(answer.view.proposal);
     record_owed(session, &*context.clock, [&answer.view.proposal]);
     // If every voter only waited for her own change, nobody would review.
-    if session.waits_for_others(&answer.view.proposal, writer.member())
+    if waits_for_others(session, &answer.view.proposal, writer.member())
         && session.charter()?.1.votes(writer.member())
     {
         answer.next = Some(hints::await_tasks(None));
@@ -461,7 +462,7 @@ fn landed_commit_text(session: &Session, proposed: &Proposed) -> Option<String> 
 }
 
 /// A proposal that was made, as text.
-pub fn proposed_text(proposed: &Proposed) -> Text {
+pub(crate) fn proposed_text(proposed: &Proposed) -> Text {
     text_with(proposed, &commit_text(proposed))
 }
 

@@ -13,7 +13,7 @@ use crate::cli::{CommandResult, shell};
 
 /// Show what was asked and answered.
 #[derive(Debug, clap::Args)]
-pub struct QuestionsArgs {
+pub(crate) struct QuestionsArgs {
     /// The short name of one question, or the first digits of its id.
     question: Option<String>,
     /// How to write the answers: text or md. Markdown is meant for an agent's prompt.
@@ -24,7 +24,7 @@ pub struct QuestionsArgs {
     all: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum questions",
         "What was asked, and what was answered.",
@@ -35,9 +35,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<QuestionList>();
+pub(crate) const DATA: Data = Data::of::<QuestionList>();
 
-pub fn run(args: QuestionsArgs) -> CommandResult {
+pub(crate) fn run(args: QuestionsArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
     let limit = if args.all { usize::MAX } else { SHOWN };
     let found = questions(&session, args.question.as_deref(), limit)?;

@@ -22,20 +22,20 @@ use crate::cli::{CommandResult, panel, presentation, shell, texts};
 /// In a clone of `git quorum start`, the command fetches from the panel first. It also shows the
 /// conflict queue, in which changes of the same lines take turns.
 #[derive(Debug, clap::Args)]
-pub struct QueueArgs {
+pub(crate) struct QueueArgs {
     /// List all changes, not only fifty.
     #[arg(long)]
     all: bool,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum queue",
     "What goes into main next, and what waits for what.",
 )];
 
-pub const DATA: Data = Data::of::<Queue>();
+pub(crate) const DATA: Data = Data::of::<Queue>();
 
-pub fn run(args: QueueArgs) -> CommandResult {
+pub(crate) fn run(args: QueueArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
     let panel = panel::of_clone(&session.repo);
     presentation::of(&session.repo)?.catch_up(&mut session, panel.as_deref(), None)?;

@@ -1,6 +1,6 @@
 //! `git quorum reject`: the short form of a rejecting review.
 
-pub use super::approve::DATA;
+pub(crate) use super::approve::DATA;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_team::changes::reviewing::remark::Place;
 
@@ -16,7 +16,7 @@ use crate::cli::table::Examples;
 /// owner, it then signs a veto, also after the decision: a later merge is a gap, unless an owner
 /// approves first. Before the veto, it waits up to 30 seconds for the status on the forge to turn red.
 #[derive(Debug, clap::Args)]
-pub struct RejectArgs {
+pub(crate) struct RejectArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     #[command(flatten)]
@@ -26,7 +26,7 @@ pub struct RejectArgs {
     at: Option<Place>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum reject 1f3a -m 'It panics without arguments.'",
         "Reject it, and say why.",
@@ -37,7 +37,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub fn run(args: RejectArgs) -> CommandResult {
+pub(crate) fn run(args: RejectArgs) -> CommandResult {
     judge(
         &[args.id],
         args.judgement.pointing_at(args.at),

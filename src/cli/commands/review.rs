@@ -51,7 +51,7 @@ use crate::cli::{CommandResult, Failure, Reply, texts};
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("verdict").args(["approve", "reject", "abstain"]))]
 #[command(group = clap::ArgGroup::new("word").requires("id").multiple(true).args(["approve", "reject", "abstain", "run", "with"]))]
-pub struct ReviewArgs {
+pub(crate) struct ReviewArgs {
     /// The proposal's id; the first digits are enough.
     id: Option<String>,
     /// The change is good.
@@ -90,7 +90,7 @@ struct PageArgs {
 
 /// What an approval says beyond its verdict.
 #[derive(Debug, Default, clap::Args)]
-pub struct ApprovalArgs {
+pub(crate) struct ApprovalArgs {
     /// Approve the proposal even if its author has withdrawn or replaced it, a member objects, you
     /// have not seen a rejection, or it has a commit of yours. An objection stays.
     #[arg(long)]
@@ -133,7 +133,7 @@ struct DryRun {
 
 /// What came of a review, and what the member does next.
 #[derive(Debug, Serialize, JsonSchema)]
-pub struct Reviewed {
+pub(crate) struct Reviewed {
     #[serde(flatten)]
     answer: ProposalAnswer,
     /// The same for each further proposal that was named. Absent if there are none.
@@ -149,7 +149,7 @@ pub struct Reviewed {
 
 /// The reasons, the remarks, and who judges.
 #[derive(Debug, clap::Args)]
-pub struct JudgementArgs {
+pub(crate) struct JudgementArgs {
     /// The reasons, at most 16384 bytes.
     #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
     text: Option<String>,
@@ -176,12 +176,12 @@ pub struct JudgementArgs {
 }
 
 impl JudgementArgs {
-    pub fn pointing_at(self, place: Option<Place>) -> Self {
+    pub(crate) fn pointing_at(self, place: Option<Place>) -> Self {
         Self { place, ..self }
     }
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum review",
         "Read all that waits for you in your browser.",
@@ -204,9 +204,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Reviewed, DryRun>();
+pub(crate) const DATA: Data = Data::either::<Reviewed, DryRun>();
 
-pub fn run(args: ReviewArgs) -> CommandResult {
+pub(crate) fn run(args: ReviewArgs) -> CommandResult {
     let has_verdict = args.approve || args.reject || args.abstain || args.judgement.run.is_some();
     let id = match args.id.clone() {
         Some(id) if has_verdict || args.program.with.is_some() => id,
@@ -277,7 +277,7 @@ fn judge_by_program(
 }
 
 /// Signs one verdict for each of these proposals.
-pub fn judge(
+pub(crate) fn judge(
     ids: &[String],
     args: JudgementArgs,
     verdict: Verdict,
@@ -419,6 +419,6 @@ fn parse_command(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-pub fn text_of(answer: &ProposalAnswer) -> Text {
+pub(crate) fn text_of(answer: &ProposalAnswer) -> Text {
     texts::proposal::lines(&answer.proposal)
 }

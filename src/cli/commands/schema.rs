@@ -12,13 +12,13 @@ use crate::cli::{CommandResult, Failure, Reply};
 /// Every command prints one envelope on one line of standard output. Without COMMAND this prints
 /// the schema of the envelope; with COMMAND, the envelope with the `data` of that command.
 #[derive(Debug, clap::Args)]
-pub struct SchemaArgs {
+pub(crate) struct SchemaArgs {
     /// The command, such as `status` or `charter show`.
     #[arg(value_name = "COMMAND")]
     command: Vec<String>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum schema",
         "The envelope that every command prints with --json.",
@@ -29,9 +29,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Map<String, Value>>();
+pub(crate) const DATA: Data = Data::of::<Map<String, Value>>();
 
-pub fn run(args: SchemaArgs, table: Table) -> CommandResult {
+pub(crate) fn run(args: SchemaArgs, table: Table) -> CommandResult {
     let schema = schema_of(&args.command.join(" "), table)?;
     let text = serde_json::to_string_pretty(&schema).unwrap_or_default();
     Reply::new(schema, text)

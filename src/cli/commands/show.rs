@@ -8,6 +8,7 @@ use git_quorum_team::changes::reviewing::change_view::{
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
 use git_quorum_team::changes::reviewing::since::{Since, since};
 use git_quorum_team::changes::reviewing::unchanged_levels::is_unchanged;
+use git_quorum_team::changes::state::proposal_step::waits_for_others;
 use git_quorum_team::{Code, Session, parse_name};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -33,7 +34,7 @@ use crate::cli::{CommandResult, Failure, shell};
 /// approved or rejected this version, it is left out. Your approval names the earlier rejections that
 /// you were shown here.
 #[derive(Debug, clap::Args)]
-pub struct ShowArgs {
+pub(crate) struct ShowArgs {
     /// The id of a proposal, of its commit, or of an entry; the first digits are enough. Several are
     /// shown one after another.
     #[arg(value_name = "ID", required = true)]
@@ -73,7 +74,7 @@ struct Changes {
     others: Vec<ChangeView>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum show 1f3a", "Read a change before you judge it."),
     (
         "git quorum show 1f3a --since 77b2",
@@ -81,9 +82,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Changes, Revision>();
+pub(crate) const DATA: Data = Data::either::<Changes, Revision>();
 
-pub fn run(args: ShowArgs) -> CommandResult {
+pub(crate) fn run(args: ShowArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
     for id in &args.ids {
         shell::fetch_if_unknown(&mut session, id)?;
@@ -149,7 +150,7 @@ fn show_changes(
         .any(|it| it.is_cut);
     let in_loop = match (reader.member, &first.shown.about) {
         (Some(member), Some(about))
-            if !is_cut && session.waits_for_others(&about.proposal, member) =>
+            if !is_cut && waits_for_others(session, &about.proposal, member) =>
         {
             NextInLoop::of(session, member)
         }

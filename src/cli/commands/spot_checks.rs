@@ -1,7 +1,7 @@
 //! `git quorum spot-checks`: sets the share of spot checks, and lists those that are due.
 
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::evidence::spot_checks::{SpotChecks, spot_checks};
+use git_quorum_team::changes::reviewing::spot_checks::{SpotChecks, spot_checks};
 use git_quorum_team::setup::spot_checks::set_spot_checks;
 
 use crate::cli::reply::{never, reply};
@@ -17,7 +17,7 @@ use crate::cli::{CommandResult, shell};
 /// task: reject it if you find a fault, and abstain if not. The share and the seed are settings of
 /// this clone.
 #[derive(Debug, clap::Args)]
-pub struct SpotChecksArgs {
+pub(crate) struct SpotChecksArgs {
     /// The percentage to sample from now on, from 0 to 100 [default: only list what is due].
     #[arg(value_parser = parse_percent)]
     percent: Option<u8>,
@@ -27,7 +27,7 @@ pub struct SpotChecksArgs {
     seed: Option<String>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum spot-checks 10",
         "Review one decided change in ten.",
@@ -35,9 +35,9 @@ pub const EXAMPLES: Examples = &[
     ("git quorum spot-checks 0", "End the spot checks."),
 ];
 
-pub const DATA: Data = Data::of::<SpotChecks>();
+pub(crate) const DATA: Data = Data::of::<SpotChecks>();
 
-pub fn run(args: SpotChecksArgs) -> CommandResult {
+pub(crate) fn run(args: SpotChecksArgs) -> CommandResult {
     let session = shell::open_session_to_read()?;
     let answer = match args.percent {
         Some(percent) => set_spot_checks(&session, percent, args.seed.as_deref())?,

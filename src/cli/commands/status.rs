@@ -43,7 +43,7 @@ use crate::cli::{CommandResult, presentation, shell, texts};
 /// If you run a panel for the clone, its health follows. In a clone of `git quorum start`, the
 /// command fetches from the panel first, and each change has its branch and one line.
 #[derive(Debug, clap::Args)]
-pub struct StatusArgs {
+pub(crate) struct StatusArgs {
     /// A proposal's id; the first digits are enough. Or '#17', or the address of a pull request.
     id: Option<String>,
     /// List all open proposals, refs and statements that do not count, not only fifty of each. Also
@@ -55,7 +55,7 @@ pub struct StatusArgs {
     mine: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum status",
         "The ledger, its protected refs, and what is open.",
@@ -99,10 +99,10 @@ struct WithDormant {
     dormant: Option<NonZeroUsize>,
 }
 
-pub const DATA: Data =
+pub(crate) const DATA: Data =
     Data::either::<WithPanel<WithPending<WithDormant>>, WithPanel<WithPending<ProposalStatus>>>();
 
-pub fn run(args: StatusArgs) -> CommandResult {
+pub(crate) fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
     let mut session = shell::open_session_to_read()?;
     let panel = panel::of_clone(&session.repo);

@@ -18,7 +18,7 @@ use crate::cli::{CommandResult, environment, panel, shell};
 /// Otherwise it ends the service, which runs the panels of all your repositories. While the service
 /// is down, nothing lands there. `git quorum start` in any of them starts it again.
 #[derive(Debug, clap::Args)]
-pub struct StopArgs {
+pub(crate) struct StopArgs {
     /// Remove this repository's hooks, remote and panel, and keep its ledger. Asks the owner.
     #[arg(long, group = "as_owner")]
     remove: bool,
@@ -32,7 +32,7 @@ pub struct StopArgs {
     owner_key: Option<PathBuf>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum stop", "End the service until the next `start`."),
     (
         "git quorum stop --remove",
@@ -44,9 +44,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Stopped>();
+pub(crate) const DATA: Data = Data::of::<Stopped>();
 
-pub fn run(args: StopArgs) -> CommandResult {
+pub(crate) fn run(args: StopArgs) -> CommandResult {
     if args.remove {
         return panel::remove(args.owner_key.as_deref());
     }

@@ -17,7 +17,7 @@ use crate::cli::{CommandResult, shell, texts};
 /// `git quorum init --succeeds WHY` creates the new ledger. Each clone and each gate accepts it for
 /// itself. Without --accept the command only says what would change.
 #[derive(Debug, clap::Args)]
-pub struct SwitchLedgerArgs {
+pub(crate) struct SwitchLedgerArgs {
     /// The id of the new ledger; the first digits are enough. To go back, the id of the old one.
     ledger: String,
     /// Follow that ledger from now on.
@@ -31,7 +31,7 @@ pub struct SwitchLedgerArgs {
     local: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum switch-ledger 1f3a",
         "See who created the new ledger, why, and whom it leaves out.",
@@ -42,9 +42,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Successor>();
+pub(crate) const DATA: Data = Data::of::<Successor>();
 
-pub fn run(args: SwitchLedgerArgs) -> CommandResult {
+pub(crate) fn run(args: SwitchLedgerArgs) -> CommandResult {
     let request = Succeed {
         ledger: args.ledger,
         accept: args.accept,

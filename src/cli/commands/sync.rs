@@ -17,12 +17,12 @@ use crate::cli::{CommandResult, texts};
 /// It is cheap and safe at any time. Run it at the start and at the end of your work. A clone
 /// without a member only fetches.
 #[derive(Debug, clap::Args)]
-pub struct SyncArgs {
+pub(crate) struct SyncArgs {
     #[command(flatten)]
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum sync",
         "Fetch, vote, push, with the remote `origin`.",
@@ -33,9 +33,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Synced>();
+pub(crate) const DATA: Data = Data::of::<Synced>();
 
-pub fn run(args: SyncArgs) -> CommandResult {
+pub(crate) fn run(args: SyncArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut participant = Participant::open(session, &context, &args.write.into())?;
@@ -88,7 +88,7 @@ fn synced_text(synced: &Synced, lost: Vec<Text>, is_alone: bool) -> Text {
 }
 
 /// What a vote waits for, in a sentence.
-pub fn waiting_text(waiting: &WaitingView) -> String {
+pub(crate) fn waiting_text(waiting: &WaitingView) -> String {
     let seconds = waiting.left_ms.div_ceil(1000);
     let what = match &waiting.guide {
         Some(guide) => format!(

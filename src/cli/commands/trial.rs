@@ -30,7 +30,7 @@ use crate::cli::{CommandResult, Failure, shell};
 /// If your machine cannot confine, set quorum.runner to a command that starts its arguments in a
 /// container.
 #[derive(Debug, clap::Args)]
-pub struct TryArgs {
+pub(crate) struct TryArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     #[command(flatten)]
@@ -44,7 +44,7 @@ pub struct TryArgs {
 #[derive(Debug, clap::Args)]
 // `review --with` takes --unconfined too.
 #[group(requires = "run", args = ["clean", "incomplete", "timeout", "confine"])]
-pub struct TrialArgs {
+pub(crate) struct TrialArgs {
     /// Remove the caches of earlier commands first.
     #[arg(long)]
     clean: bool,
@@ -58,7 +58,7 @@ pub struct TrialArgs {
     pub confine: ConfineArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum try 1f3a -- cargo test",
         "Test the files that the branch would have.",
@@ -70,9 +70,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Tried>();
+pub(crate) const DATA: Data = Data::of::<Tried>();
 
-pub fn run(args: TryArgs) -> CommandResult {
+pub(crate) fn run(args: TryArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
     let id = session.change(&args.id)?;
     let trial = args.trial.of(&session, args.run, None)?;
@@ -87,7 +87,7 @@ pub fn run(args: TryArgs) -> CommandResult {
 
 impl TrialArgs {
     /// The trial of a command with these options. `key` is the value of `--key`.
-    pub fn of(
+    pub(crate) fn of(
         &self,
         session: &Session,
         command: Vec<OsString>,
@@ -127,7 +127,7 @@ fn text_of(tried: &Tried) -> String {
 }
 
 /// Says so before any work begins, if a change has landed, is rejected, or has its approvals.
-pub fn say_if_no_review_is_needed(
+pub(crate) fn say_if_no_review_is_needed(
     session: &Session,
     proposal: EntryId,
     member: Option<&MemberName>,

@@ -23,7 +23,7 @@ use crate::cli::{CommandResult, shell};
 /// In a clone without a remote, she must also confirm the removal of the hooks alone.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("scope").args(["server", "all"]))]
-pub struct UninstallArgs {
+pub(crate) struct UninstallArgs {
     /// Remove the server's gate. Protected refs then move like others.
     #[arg(long)]
     server: bool,
@@ -35,14 +35,14 @@ pub struct UninstallArgs {
     yes: bool,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum uninstall",
     "Remove the hooks from this clone, and restore the earlier ones.",
 )];
 
-pub const DATA: Data = Data::of::<Uninstalled>();
+pub(crate) const DATA: Data = Data::of::<Uninstalled>();
 
-pub fn run(args: UninstallArgs) -> CommandResult {
+pub(crate) fn run(args: UninstallArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     if args.all {
         let what = "hooks, the ledger and the settings";

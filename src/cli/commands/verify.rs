@@ -50,7 +50,7 @@ use crate::cli::{CommandResult, other_ledger, shell, texts};
 /// decision whose commits differ from the decided ones, or are missing although the ref has its
 /// value; a missing entry; a gap that no owner has acknowledged; a rewritten branch; or UNPINNED.
 #[derive(Debug, clap::Args)]
-pub struct VerifyArgs {
+pub(crate) struct VerifyArgs {
     /// Protected refs, as main or origin/main [default: all that exist here, and all that the remotes
     /// showed last]. HEAD alone verifies that commit as the value of the protected branch.
     refs: Vec<String>,
@@ -80,7 +80,7 @@ pub struct VerifyArgs {
     wait: Option<u64>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum verify", "Everything that this clone knows."),
     (
         "git quorum verify --backed main --at HEAD --genesis ID",
@@ -92,9 +92,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Verified>();
+pub(crate) const DATA: Data = Data::of::<Verified>();
 
-pub fn run(args: VerifyArgs) -> CommandResult {
+pub(crate) fn run(args: VerifyArgs) -> CommandResult {
     let context = shell::context();
     let repo = shell::open_repo()?;
     other_ledger::refuse(&repo, &context)?;

@@ -29,7 +29,7 @@ use crate::cli::{CommandResult, progress, texts};
 /// If a forge merges the branch, the wait goes on until the merge, and ends earlier on an objection,
 /// a failed check or a conflict. With '#17', it follows each new version of that pull request.
 #[derive(Debug, clap::Args)]
-pub struct WaitArgs {
+pub(crate) struct WaitArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     /// Give up after this many seconds.
@@ -39,14 +39,14 @@ pub struct WaitArgs {
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum wait 1f3a --timeout 600",
     "Wait ten minutes at most, and vote meanwhile.",
 )];
 
-pub const DATA: Data = Data::of::<WithFeedback<Waited>>();
+pub(crate) const DATA: Data = Data::of::<WithFeedback<Waited>>();
 
-pub fn run(args: WaitArgs) -> CommandResult {
+pub(crate) fn run(args: WaitArgs) -> CommandResult {
     let context = shell::context();
     let request = Wait {
         proposal: args.id,

@@ -25,7 +25,7 @@ use crate::cli::text_input::parse_text;
 /// You can also withdraw a design decision. If it is in force, you must give a reason, and it holds
 /// until reviewers have approved the withdrawal.
 #[derive(Debug, clap::Args)]
-pub struct WithdrawArgs {
+pub(crate) struct WithdrawArgs {
     /// The id of the proposal or question; the first digits are enough. Or the short name of the
     /// question, or the topic of a design decision.
     id: String,
@@ -36,7 +36,7 @@ pub struct WithdrawArgs {
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum withdraw 1f3a -m 'No longer needed.'",
         "Withdraw your proposal.",
@@ -48,9 +48,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<ProposalAnswer>();
+pub(crate) const DATA: Data = Data::of::<ProposalAnswer>();
 
-pub fn run(args: WithdrawArgs) -> CommandResult {
+pub(crate) fn run(args: WithdrawArgs) -> CommandResult {
     let reason = args.reason.unwrap_or_default();
     let context = shell::context();
     let session = shell::open_session(&context)?;

@@ -13,7 +13,7 @@ use git_quorum_team::changes::attention::takeover::notice;
 use git_quorum_team::changes::forge::roster::MachineRoster;
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::state::progress::Progress;
-pub use git_quorum_team::runtime::jobs::ci::without_forges as connect_ci;
+pub(crate) use git_quorum_team::runtime::jobs::ci::without_forges as connect_ci;
 use git_quorum_team::{Answer, Code, Error, Result, Session};
 
 use super::interface::{PageReview, Panel, ProgramReview};
@@ -26,56 +26,56 @@ const INSTALL: &str =
     "install it again without --no-default-features: cargo install --locked --path .";
 
 /// The JSON of a panel, which never appears here.
-pub type Health = serde_json::Value;
+pub(crate) type Health = serde_json::Value;
 
-pub fn of_clone(_: &Repo) -> Option<Box<dyn Panel>> {
+pub(crate) fn of_clone(_: &Repo) -> Option<Box<dyn Panel>> {
     None
 }
 
-pub fn has_directory(_: &Repo) -> Result<bool> {
+pub(crate) fn has_directory(_: &Repo) -> Result<bool> {
     Ok(false)
 }
 
-pub fn roster(session: &Session) -> Result<Option<MachineRoster>> {
+pub(crate) fn roster(session: &Session) -> Result<Option<MachineRoster>> {
     let Some(charter) = session.loaded.charter() else {
         return Ok(None);
     };
     Ok(MachineRoster::of(&session.loaded.tally, charter, None))
 }
 
-pub fn takeover(session: &Session) -> Result<Option<Need>> {
+pub(crate) fn takeover(session: &Session) -> Result<Option<Need>> {
     notice(session, &shell::context())
 }
 
-pub fn await_delivery(_: &Repo, _: &Progress) -> Vec<Text> {
+pub(crate) fn await_delivery(_: &Repo, _: &Progress) -> Vec<Text> {
     Vec::new()
 }
 
-pub fn finish_moves() {}
+pub(crate) fn finish_moves() {}
 
-pub fn examine_workflows(_: &Repo, _: &str, _: &CiNames, _: Oid) -> Result<Vec<String>> {
+pub(crate) fn examine_workflows(_: &Repo, _: &str, _: &CiNames, _: Oid) -> Result<Vec<String>> {
     let warning = "This build of git-quorum can neither examine workflows nor wait for them, so a \
                    tester needs the full build.";
     Ok(vec![warning.to_owned()])
 }
 
-pub fn try_ci_token(repo: &Repo, remote: &str, _: &CiNames, _: Oid, _: &Path) -> Result<()> {
+pub(crate) fn try_ci_token(repo: &Repo, remote: &str, _: &CiNames, _: Oid, _: &Path) -> Result<()> {
     connect_ci(repo, remote).map(drop)
 }
 
-pub fn require() -> Result<()> {
+pub(crate) fn require() -> Result<()> {
     Err(refusal())
 }
 
-pub fn prompt(_: ProgramReview<'_>) -> Result<String> {
+pub(crate) fn prompt(_: ProgramReview<'_>) -> Result<String> {
     Err(refusal())
 }
 
-pub fn review(_: ProgramReview<'_>) -> Result<(Answer<ProposalAnswer>, String)> {
+pub(crate) fn review(_: ProgramReview<'_>) -> Result<(Answer<ProposalAnswer>, String)> {
     Err(refusal())
 }
 
-pub fn review_in_page(request: PageReview) -> CommandResult {
+pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
     let id = request
         .proposal
         .as_deref()
@@ -88,16 +88,16 @@ pub fn review_in_page(request: PageReview) -> CommandResult {
     Err(Error::new(Code::Usage, message).hint(hint).into())
 }
 
-pub fn stop_service() -> CommandResult {
+pub(crate) fn stop_service() -> CommandResult {
     let message = format!("No watcher was started here with --background. {MISSING}");
     Err(Error::new(Code::Usage, message).hint(INSTALL).into())
 }
 
-pub fn remove(_: Option<&Path>) -> CommandResult {
+pub(crate) fn remove(_: Option<&Path>) -> CommandResult {
     Err(refusal().into())
 }
 
-pub fn export(_: Option<&Path>, _: &Path) -> CommandResult {
+pub(crate) fn export(_: Option<&Path>, _: &Path) -> CommandResult {
     Err(refusal().into())
 }
 
@@ -105,7 +105,7 @@ fn refusal() -> Error {
     Error::new(Code::Usage, MISSING).hint(INSTALL)
 }
 
-pub mod commands {
+pub(crate) mod commands {
     pub use super::refused::{
         self as dashboard, self as machines, self as pause, self as preview, self as serve,
         self as start,
@@ -113,7 +113,7 @@ pub mod commands {
 }
 
 /// The one command that takes the place of each command of a panel.
-pub mod refused {
+pub(crate) mod refused {
     use clap::error::ErrorKind;
     use clap::{Arg, ArgMatches, Command, Error, value_parser};
 
@@ -124,20 +124,20 @@ pub mod refused {
     /// Takes any arguments, and then fails to parse. So nothing runs, and `--json` counts wherever
     /// it stands, as in every error of the command line.
     #[derive(Debug)]
-    pub enum Refused {}
+    pub(crate) enum Refused {}
 
-    pub type DashboardArgs = Refused;
-    pub type MachinesArgs = Refused;
-    pub type PauseArgs = Refused;
-    pub type PreviewArgs = Refused;
-    pub type ServeArgs = Refused;
-    pub type StartArgs = Refused;
+    pub(crate) type DashboardArgs = Refused;
+    pub(crate) type MachinesArgs = Refused;
+    pub(crate) type PauseArgs = Refused;
+    pub(crate) type PreviewArgs = Refused;
+    pub(crate) type ServeArgs = Refused;
+    pub(crate) type StartArgs = Refused;
 
-    pub const EXAMPLES: Examples = &[];
+    pub(crate) const EXAMPLES: Examples = &[];
 
-    pub const DATA: Data = Data::Unspecified;
+    pub(crate) const DATA: Data = Data::Unspecified;
 
-    pub fn run(args: Refused) -> CommandResult {
+    pub(crate) fn run(args: Refused) -> CommandResult {
         match args {}
     }
 

@@ -17,7 +17,7 @@ const LONGEST: Duration = Duration::from_secs(5);
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Waits for the push of a landed change, and says if the forge still lacks it.
-pub fn await_delivery(repo: &Repo, progress: &Progress) -> Vec<Text> {
+pub(crate) fn await_delivery(repo: &Repo, progress: &Progress) -> Vec<Text> {
     match await_push(repo, progress) {
         None | Some((Delivery::Confirmed, _)) => Vec::new(),
         Some((Delivery::HeldBack, mirror)) => {

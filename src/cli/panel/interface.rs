@@ -17,7 +17,7 @@ use serde_json::Value;
 use crate::cli::style::Text;
 
 /// The panel that this user runs for a clone, as it was when its files were read.
-pub trait Panel: std::fmt::Debug {
+pub(crate) trait Panel: std::fmt::Debug {
     /// Returns the field `panel` of a command's JSON.
     fn to_json(&self) -> serde_json::Result<Value>;
 
@@ -108,7 +108,7 @@ impl Serialize for dyn Panel {
 
 /// What `review --with` asks for.
 #[cfg_attr(not(feature = "panel"), expect(dead_code, reason = "it is refused"))]
-pub struct ProgramReview<'a> {
+pub(crate) struct ProgramReview<'a> {
     /// A preset, or `NAME=COMMAND`.
     pub reviewer: &'a str,
     /// The settings file of a panel that has this reviewer.
@@ -121,7 +121,7 @@ pub struct ProgramReview<'a> {
 
 /// What `review` without a verdict asks for.
 #[cfg_attr(not(feature = "panel"), expect(dead_code, reason = "it is refused"))]
-pub struct PageReview {
+pub(crate) struct PageReview {
     /// The first digits of the proposal's id. `None` for all that wait.
     pub proposal: Option<String>,
     /// Whether to go on when nothing waits any more.

@@ -28,29 +28,29 @@ use crate::cli::shell::{self, now};
 use crate::cli::style::Text;
 
 /// The type whose schema describes the JSON of a panel.
-pub type Health = PanelHealth;
+pub(crate) type Health = PanelHealth;
 
 /// Returns `None` if this user has no panel for the clone, or may not read its files.
-pub fn of_clone(repo: &Repo) -> Option<Box<dyn Panel>> {
+pub(crate) fn of_clone(repo: &Repo) -> Option<Box<dyn Panel>> {
     Some(Box::new(health_of(repo)?))
 }
 
 /// Returns `None` unless the ledger has several machines.
-pub fn roster(session: &Session) -> Result<Option<MachineRoster>> {
+pub(crate) fn roster(session: &Session) -> Result<Option<MachineRoster>> {
     // A user without a home directory has no panel.
     let panel = home().ok().map(|it| it.panel(session.ledger()));
     own_machine::roster(session, panel.as_ref())
 }
 
 /// Returns the notice that `start --again` has replaced the ledger of this clone within a week.
-pub fn takeover(session: &Session) -> Result<Option<Need>> {
+pub(crate) fn takeover(session: &Session) -> Result<Option<Need>> {
     // Without a data directory, this user has no panels.
     notice_in_clone(session, home().ok().as_ref(), &shell::context())
 }
 
 /// Removes the keys of exported panels that another machine has taken over. No service runs for
 /// such a panel, so the everyday commands do that.
-pub fn finish_moves() {
+pub(crate) fn finish_moves() {
     let finished = home().and_then(|home| start::finish_moves(&home, &host(false)?));
     if let Err(error) = finished {
         // The command itself may need no data directory.
@@ -59,7 +59,7 @@ pub fn finish_moves() {
 }
 
 /// Fails in a program that was built without the panel.
-pub fn require() -> Result<()> {
+pub(crate) fn require() -> Result<()> {
     Ok(())
 }
 

@@ -5,19 +5,19 @@
 
 mod interface;
 
-pub use interface::{PageReview, Panel, ProgramReview};
+pub(crate) use interface::{PageReview, Panel, ProgramReview};
 
 #[cfg(not(feature = "panel"))]
 mod absent;
 #[cfg(not(feature = "panel"))]
-pub use absent::{
+pub(crate) use absent::{
     Health, await_delivery, commands, connect_ci, examine_workflows, export, finish_moves,
     has_directory, of_clone, prompt, remove, require, review, review_in_page, roster, stop_service,
     takeover, try_ci_token,
 };
 
 #[cfg(feature = "panel")]
-pub mod commands;
+pub(crate) mod commands;
 #[cfg(feature = "panel")]
 mod doctor;
 #[cfg(feature = "panel")]
@@ -35,9 +35,9 @@ mod review;
 #[cfg(feature = "panel")]
 mod stop;
 #[cfg(feature = "panel")]
-pub mod texts;
+pub(crate) mod texts;
 #[cfg(feature = "panel")]
-pub use self::{
+pub(crate) use self::{
     forge_wait::await_delivery,
     local::{Health, finish_moves, of_clone, require, roster, takeover},
     program_review::{prompt, review},
@@ -45,6 +45,6 @@ pub use self::{
     stop::{export, has_directory, remove, stop_service},
 };
 #[cfg(feature = "panel")]
-pub use git_quorum_panel::team_ci::{
+pub(crate) use git_quorum_panel::team_ci::{
     connect as connect_ci, examine_workflows, try_token as try_ci_token,
 };

@@ -23,7 +23,7 @@ const ATTEMPTS: usize = 3;
 struct Terminal(Arc<Mutex<Option<Zeroizing<String>>>>);
 
 /// Runs an action in the clone of the working directory. With `owner_key`, nobody is asked.
-pub fn at_site(
+pub(crate) fn at_site(
     owner_key: Option<&Path>,
     action: impl FnOnce(&Site<'_>) -> CommandResult,
 ) -> CommandResult {
@@ -53,7 +53,7 @@ pub fn at_site(
 }
 
 /// Shows some lines and a question, and returns the line that the user types.
-pub fn ask_at_terminal(lines: &[String], question: &str) -> Result<String> {
+pub(crate) fn ask_at_terminal(lines: &[String], question: &str) -> Result<String> {
     Terminal::default().ask(lines, question)
 }
 

@@ -10,7 +10,7 @@ use crate::cli::run_options::host;
 use crate::cli::{Failure, shell};
 
 /// Returns what the program would read.
-pub fn prompt(request: ProgramReview<'_>) -> Result<String, Failure> {
+pub(crate) fn prompt(request: ProgramReview<'_>) -> Result<String, Failure> {
     let context = shell::context();
     let reviewer = find(&request, &context, &host(request.is_unconfined)?)?;
     let session = shell::open_session(&context)?;
@@ -18,7 +18,9 @@ pub fn prompt(request: ProgramReview<'_>) -> Result<String, Failure> {
 }
 
 /// Runs the program, and signs its verdict. Also returns the signed text.
-pub fn review(request: ProgramReview<'_>) -> Result<(Answer<ProposalAnswer>, String), Failure> {
+pub(crate) fn review(
+    request: ProgramReview<'_>,
+) -> Result<(Answer<ProposalAnswer>, String), Failure> {
     let context = shell::context();
     let host = host(request.is_unconfined)?;
     let reviewer = find(&request, &context, &host)?;

@@ -17,7 +17,7 @@ use crate::cli::run_options::host;
 use crate::cli::{CommandResult, shell};
 
 /// Ends the service, which runs all panels of this user.
-pub fn stop_service() -> CommandResult {
+pub(crate) fn stop_service() -> CommandResult {
     let service = Service {
         home: &home()?,
         host: &host(false)?,
@@ -26,14 +26,14 @@ pub fn stop_service() -> CommandResult {
 }
 
 /// Undoes `start` in this clone.
-pub fn remove(owner_key: Option<&Path>) -> CommandResult {
+pub(crate) fn remove(owner_key: Option<&Path>) -> CommandResult {
     at_site(owner_key, |site| {
         reply(start::remove(site)?, removed, never)
     })
 }
 
 /// Writes the panel of this clone to a file.
-pub fn export(owner_key: Option<&Path>, file: &Path) -> CommandResult {
+pub(crate) fn export(owner_key: Option<&Path>, file: &Path) -> CommandResult {
     let file = shell::absolute(file)?;
     at_site(owner_key, |site| {
         reply(
@@ -45,7 +45,7 @@ pub fn export(owner_key: Option<&Path>, file: &Path) -> CommandResult {
 }
 
 /// Returns whether this user has the directory of a panel for the clone's ledger, in use or not.
-pub fn has_directory(repo: &Repo) -> Result<bool> {
+pub(crate) fn has_directory(repo: &Repo) -> Result<bool> {
     let home = home()?;
     Ok(pinned_ledger(repo)?.is_some_and(|it| home.panel(it).0.exists()))
 }

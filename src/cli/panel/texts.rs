@@ -19,7 +19,7 @@ const LISTED: usize = 5;
 
 /// Returns the verdict on the panel, its details, and what its reviewers have used.
 /// All times in this file are in seconds since 1970.
-pub fn lines(health: &PanelHealth, now: u64, all: bool) -> Text {
+pub(crate) fn lines(health: &PanelHealth, now: u64, all: bool) -> Text {
     let role = match health.readiness.status {
         HealthStatus::Healthy => Role::Plain,
         HealthStatus::Degraded | HealthStatus::Starting | HealthStatus::Stopped => Role::Pending,
@@ -44,7 +44,7 @@ pub fn lines(health: &PanelHealth, now: u64, all: bool) -> Text {
 
 /// Returns a line for each job, and for each trouble that the verdict does not tell. `all` adds the
 /// reviewers, the checks and the mirror that are fine.
-pub fn details(health: &PanelHealth, now: u64, all: bool) -> Vec<Text> {
+pub(crate) fn details(health: &PanelHealth, now: u64, all: bool) -> Vec<Text> {
     let mut details = jobs(health, now);
     for (name, it) in &health.work.reviewers {
         let is_fine = it.state == ReviewerState::Ready && it.cause.is_none();
@@ -73,7 +73,7 @@ fn indented(line: &str) -> Text {
 }
 
 /// Says what reviewers have used. `which` follows the number of runs.
-pub fn usage(usage: &Usage, which: &str) -> String {
+pub(crate) fn usage(usage: &Usage, which: &str) -> String {
     let mut parts = vec![format!("{} {which}", counted(usage.runs as usize, "run"))];
     match usage.input_tokens.saturating_add(usage.output_tokens) {
         0 => {}
@@ -86,7 +86,7 @@ pub fn usage(usage: &Usage, which: &str) -> String {
 }
 
 /// Says what the runs have cost. `None` if no program has reported that.
-pub fn cost(usage: &Usage) -> Option<String> {
+pub(crate) fn cost(usage: &Usage) -> Option<String> {
     let is_whole = usage.priced_runs >= usage.runs;
     let bound = if is_whole { "" } else { "at least " };
     usage.cost.map(|dollars| match dollars {
@@ -95,7 +95,7 @@ pub fn cost(usage: &Usage) -> Option<String> {
     })
 }
 
-pub fn state(state: &PanelState) -> String {
+pub(crate) fn state(state: &PanelState) -> String {
     match state.obstacle() {
         Some((why, _)) => format!("the panel does not run: {}", quote::line(why)),
         None if *state == PanelState::Running => "the panel runs".to_owned(),
@@ -104,7 +104,7 @@ pub fn state(state: &PanelState) -> String {
 }
 
 /// Returns a line for each job.
-pub fn jobs(health: &PanelHealth, now: u64) -> Vec<String> {
+pub(crate) fn jobs(health: &PanelHealth, now: u64) -> Vec<String> {
     let line = |it: &RunningJob| match it.change {
         Some(change) => format!("{} on {}", job(it, now), change.short()),
         None => format!("{} on the main branch", job(it, now)),
@@ -114,7 +114,7 @@ pub fn jobs(health: &PanelHealth, now: u64) -> Vec<String> {
 
 /// Says what works on a change, or what it waits for in the panel. `None` if the panel has nothing
 /// to say, so that the ledger says it best.
-pub fn work_on(health: &PanelHealth, view: &ProposalView, now: u64) -> Option<String> {
+pub(crate) fn work_on(health: &PanelHealth, view: &ProposalView, now: u64) -> Option<String> {
     if health.state != PanelState::Running {
         return Some(state(&health.state));
     }
@@ -157,7 +157,7 @@ fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> String {
     line
 }
 
-pub fn reviewer_state(state: ReviewerState) -> &'static str {
+pub(crate) fn reviewer_state(state: ReviewerState) -> &'static str {
     match state {
         ReviewerState::Ready => "is ready",
         ReviewerState::Reviewing => "is reading",
@@ -169,7 +169,10 @@ pub fn reviewer_state(state: ReviewerState) -> &'static str {
 }
 
 /// Lists the first requests, each with the words of its commit status.
-pub fn requests<'a>(heading: &str, requests: impl Iterator<Item = &'a OpenRequest>) -> Vec<Text> {
+pub(crate) fn requests<'a>(
+    heading: &str,
+    requests: impl Iterator<Item = &'a OpenRequest>,
+) -> Vec<Text> {
     let Bounded { shown, more } = Bounded::first(Vec::from_iter(requests), LISTED);
     if shown.is_empty() {
         return Vec::new();

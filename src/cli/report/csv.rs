@@ -87,7 +87,7 @@ const RECORD_COLUMNS: [&str; 8] = [
     "known_defects",
 ];
 
-/// The last columns, which follow those of the verdict because released columns keep their places.
+/// The last columns, which follow those of the verdict because earlier columns keep their places.
 const SAMPLE_COLUMNS: [&str; 6] = [
     "approved_at",
     "description",
@@ -115,7 +115,7 @@ enum Cell {
 /// The table, with a head. Lines end as RFC 4180 has them. The gaps follow the decisions, and so do
 /// the merges whose clearances are not listed, and the changes of earlier ledgers. With a sample, it
 /// has only the drawn decisions.
-pub fn table(view: &Audited) -> String {
+pub(crate) fn table(view: &Audited) -> String {
     let Audited {
         register,
         forge,
@@ -197,7 +197,7 @@ pub fn table(view: &Audited) -> String {
 }
 
 /// One row for each commit of each account, or for each one that a drawn decision has brought.
-pub fn commits(commits: &[ListedCommit], view: &Audited) -> String {
+pub(crate) fn commits(commits: &[ListedCommit], view: &Audited) -> String {
     let examination = &view.examination;
     let names = [
         "ref",
@@ -420,7 +420,7 @@ fn forge_cells(
 }
 
 /// The measures of the reviewers, with a head.
-pub fn reviewers(reviewers: &[Reviewer]) -> String {
+pub(crate) fn reviewers(reviewers: &[Reviewer]) -> String {
     let mut table = String::new();
     for reviewer in reviewers {
         let (names, cells): (Vec<_>, Vec<_>) = measures(reviewer).into_iter().unzip();

@@ -7,10 +7,10 @@ use crate::cli::style::{Role, Text};
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::{self, Untrusted};
-pub use git_quorum_team::evidence::findings::kind::Severity;
+pub(crate) use git_quorum_team::evidence::findings::kind::Severity;
 use git_quorum_team::evidence::register::model::Question;
 
-pub struct Document {
+pub(crate) struct Document {
     pub title: String,
     /// Names the period and the ledger.
     pub scope: String,
@@ -22,13 +22,13 @@ pub struct Document {
 }
 
 impl Document {
-    pub fn all_sections(&self) -> impl Iterator<Item = &Section> {
+    pub(crate) fn all_sections(&self) -> impl Iterator<Item = &Section> {
         self.sections.iter().chain(&self.details)
     }
 }
 
 /// The answer, as in "Verified: a quorum approved all 14 changes on main."
-pub struct Verdict {
+pub(crate) struct Verdict {
     pub role: Role,
     pub word: &'static str,
     pub sentence: String,
@@ -36,21 +36,21 @@ pub struct Verdict {
     pub details: Vec<String>,
 }
 
-pub struct Section {
+pub(crate) struct Section {
     pub heading: String,
     pub blocks: Vec<Block>,
 }
 
 impl Section {
     /// Returns `None` if there is nothing to show.
-    pub fn of(heading: impl Into<String>, mut blocks: Vec<Block>) -> Option<Self> {
+    pub(crate) fn of(heading: impl Into<String>, mut blocks: Vec<Block>) -> Option<Self> {
         blocks.retain(|block| !block.is_empty());
         let heading = heading.into();
         (!blocks.is_empty()).then_some(Self { heading, blocks })
     }
 }
 
-pub enum Block {
+pub(crate) enum Block {
     Lines(Vec<String>),
     Items(Vec<Item>),
     Table(Table),
@@ -62,7 +62,7 @@ pub enum Block {
 
 impl Block {
     /// Says that a list was cut. It is empty if `count` is 0.
-    pub fn left_out(count: usize) -> Self {
+    pub(crate) fn left_out(count: usize) -> Self {
         let line = (count > 0).then(|| format!("… and {count} more, which --all lists"));
         Self::Lines(Vec::from_iter(line))
     }
@@ -79,7 +79,7 @@ impl Block {
 }
 
 /// Something that needs attention.
-pub struct Item {
+pub(crate) struct Item {
     pub severity: Severity,
     pub label: &'static str,
     pub subject: Cell,
@@ -87,7 +87,7 @@ pub struct Item {
 }
 
 impl Item {
-    pub fn role(&self) -> Role {
+    pub(crate) fn role(&self) -> Role {
         match self.severity {
             Severity::Breach => Role::Bad,
             Severity::Unknown | Severity::Exception | Severity::Note => Role::Pending,
@@ -95,20 +95,20 @@ impl Item {
     }
 }
 
-pub struct Decisions {
+pub(crate) struct Decisions {
     pub list: Vec<Decision>,
     /// When the charter changed, in RFC 3339.
     pub charter_changes: Vec<String>,
 }
 
 impl Decisions {
-    pub fn text(&self) -> Text {
+    pub(crate) fn text(&self) -> Text {
         Text::lines(self.list.iter().map(Decision::text))
     }
 }
 
 /// A decision with its reviews and votes. The fields before `events` let a format index it.
-pub struct Decision {
+pub(crate) struct Decision {
     pub id: EntryId,
     pub number: usize,
     pub subject: Subject,
@@ -124,12 +124,12 @@ pub struct Decision {
 }
 
 impl Decision {
-    pub fn emphasis(&self) -> Emphasis {
+    pub(crate) fn emphasis(&self) -> Emphasis {
         let of_tags = self.tags.iter().map(|(_, emphasis)| *emphasis);
         of_tags.max().unwrap_or(Emphasis::Plain)
     }
 
-    pub fn text(&self) -> Text {
+    pub(crate) fn text(&self) -> Text {
         let about = format!(
             "  {:#}  {}",
             self.subject,
@@ -146,7 +146,7 @@ impl Decision {
 
 /// How much a decision stands out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Emphasis {
+pub(crate) enum Emphasis {
     Plain,
     /// With an exception that most decisions do not have.
     Unusual,
@@ -155,7 +155,7 @@ pub enum Emphasis {
 }
 
 /// One line about a proposal.
-pub struct Event {
+pub(crate) struct Event {
     pub words: Cell,
     pub is_bad: bool,
     /// What a member wrote, in any number of lines.
@@ -163,7 +163,7 @@ pub struct Event {
 }
 
 impl Event {
-    pub fn new(words: impl Into<Cell>) -> Self {
+    pub(crate) fn new(words: impl Into<Cell>) -> Self {
         Self {
             words: words.into(),
             is_bad: false,
@@ -172,32 +172,32 @@ impl Event {
     }
 
     /// Says that a question finds the proposal.
-    pub fn remark(question: Question) -> Self {
+    pub(crate) fn remark(question: Question) -> Self {
         Self::new(format!("{}: {}", question.code(), question.meaning()))
     }
 
-    pub fn bad(words: String) -> Self {
+    pub(crate) fn bad(words: String) -> Self {
         Self {
             is_bad: true,
             ..Self::new(words)
         }
     }
 
-    pub fn text(&self) -> Text {
+    pub(crate) fn text(&self) -> Text {
         let role = if self.is_bad { Role::Bad } else { Role::Plain };
         Text::of(role, format!("    {}", quote::line(&self.words.text)))
             .with(Role::Plain, Untrusted(&self.quote).barred())
     }
 }
 
-pub struct Table {
+pub(crate) struct Table {
     pub head: Vec<&'static str>,
     pub rows: Vec<Row>,
 }
 
 impl Table {
     /// Leaves out the columns that are empty in every row.
-    pub fn new(head: &[&'static str], mut rows: Vec<Row>) -> Self {
+    pub(crate) fn new(head: &[&'static str], mut rows: Vec<Row>) -> Self {
         let mut head = head.to_vec();
         for column in (0..head.len()).rev() {
             if rows
@@ -214,7 +214,7 @@ impl Table {
     }
 
     /// Leaves out a column if it has the same text as the `original` in every row.
-    pub fn without_repetition(mut self, name: &str, original: &str) -> Self {
+    pub(crate) fn without_repetition(mut self, name: &str, original: &str) -> Self {
         let position = |name: &str| self.head.iter().position(|it| *it == name);
         let Some((column, original)) = position(name).zip(position(original)) else {
             return self;
@@ -233,26 +233,26 @@ impl Table {
     }
 }
 
-pub struct Row {
+pub(crate) struct Row {
     pub cells: Vec<Cell>,
     /// Lines below the cells.
     pub notes: Vec<String>,
 }
 
 impl Row {
-    pub fn new(cells: impl IntoIterator<Item = impl Into<Cell>>) -> Self {
+    pub(crate) fn new(cells: impl IntoIterator<Item = impl Into<Cell>>) -> Self {
         Self {
             cells: cells.into_iter().map(Into::into).collect(),
             notes: Vec::new(),
         }
     }
 
-    pub fn with_notes(self, notes: Vec<String>) -> Self {
+    pub(crate) fn with_notes(self, notes: Vec<String>) -> Self {
         Self { notes, ..self }
     }
 }
 
-pub struct Cell {
+pub(crate) struct Cell {
     pub text: String,
     pub link: Option<Link>,
 }
@@ -263,7 +263,7 @@ impl From<String> for Cell {
     }
 }
 
-pub enum Link {
+pub(crate) enum Link {
     /// A plain http or https address.
     Web(String),
     /// The reviews and votes of a proposal, if the format has them.

@@ -9,7 +9,7 @@ const SPECIAL: [char; 15] = [
     '\\', '`', '*', '_', '[', ']', '<', '>', '|', '~', '&', '#', '!', '@', '$',
 ];
 
-pub fn page(document: &Document) -> String {
+pub(crate) fn page(document: &Document) -> String {
     let verdict = &document.verdict;
     let mut parts = vec![
         format!("# {}\n", escaped(&document.title)),

@@ -2,12 +2,12 @@
 //! [`terminal`], [`markdown`] and [`html`] only lay out. `verify` prints the beginning of the same
 //! report.
 
-pub mod csv;
-pub mod document;
-pub mod html;
-pub mod markdown;
-pub mod parts;
-pub mod terminal;
+pub(crate) mod csv;
+pub(crate) mod document;
+pub(crate) mod html;
+pub(crate) mod markdown;
+pub(crate) mod parts;
+pub(crate) mod terminal;
 
 #[cfg(test)]
 mod tests;

@@ -2,7 +2,6 @@
 
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{columns, within_columns};
-use git_quorum_team::excerpt::start_of;
 
 use super::document::{Block, Cell, Document, Item, Section, Table, Verdict};
 use crate::cli::style::{Role, Text};
@@ -10,7 +9,7 @@ use crate::cli::style::{Role, Text};
 /// How wide a few long cells can make their column.
 const WIDEST_COLUMN: usize = 52;
 
-pub fn page(document: &Document) -> Text {
+pub(crate) fn page(document: &Document) -> Text {
     let scope = format!("{}. {}", document.title, document.scope);
     let head = [
         verdict(&document.verdict),
@@ -19,14 +18,14 @@ pub fn page(document: &Document) -> Text {
     Text::lines(head.into_iter().chain(document.all_sections().map(section)))
 }
 
-pub fn verdict(verdict: &Verdict) -> Text {
+pub(crate) fn verdict(verdict: &Verdict) -> Text {
     Text::of(verdict.role, format!("{}: ", verdict.word))
         .with(Role::Plain, quote::line(&verdict.sentence))
         .with(Role::Plain, indented(&verdict.details, ""))
 }
 
 /// Begins with an empty line.
-pub fn section(section: &Section) -> Text {
+pub(crate) fn section(section: &Section) -> Text {
     let mut text = Text::from("\n").with(Role::Hint, quote::line(&section.heading));
     for block in &section.blocks {
         match block {
@@ -41,7 +40,7 @@ pub fn section(section: &Section) -> Text {
 }
 
 /// Puts each text on a new line.
-pub fn indented(lines: &[String], indent: &str) -> String {
+pub(crate) fn indented(lines: &[String], indent: &str) -> String {
     lines
         .iter()
         .map(|line| format!("\n{indent}{}", quote::line(line)))

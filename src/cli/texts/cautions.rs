@@ -11,14 +11,14 @@ use super::patch;
 use crate::cli::style::Role;
 
 /// A sentence of this program, and what it quotes of others.
-pub struct Caution {
+pub(crate) struct Caution {
     pub role: Role,
     pub sentence: String,
     pub quotation: Quotation,
 }
 
 /// Untrusted text.
-pub enum Quotation {
+pub(crate) enum Quotation {
     None,
     /// Names or lines, one on each line.
     Items(String),
@@ -46,7 +46,7 @@ impl Caution {
     not(feature = "panel"),
     expect(dead_code, reason = "only pages use it")
 )]
-pub fn all_cautions(view: &ChangeView, patch: Option<&PatchView>) -> Vec<Caution> {
+pub(crate) fn all_cautions(view: &ChangeView, patch: Option<&PatchView>) -> Vec<Caution> {
     let mut all = of_proposal(view);
     if let Some(material) = &view.material {
         all.extend(of_material(material));
@@ -60,7 +60,7 @@ pub fn all_cautions(view: &ChangeView, patch: Option<&PatchView>) -> Vec<Caution
 }
 
 /// What a proposal does to its ref, and what it rests on.
-pub fn of_proposal(view: &ChangeView) -> Vec<Caution> {
+pub(crate) fn of_proposal(view: &ChangeView) -> Vec<Caution> {
     let entry = &view.shown.entry;
     let mut all = Vec::new();
     let content = entry.statements.iter().find_map(Statement::content);
@@ -88,7 +88,7 @@ pub fn of_proposal(view: &ChangeView) -> Vec<Caution> {
 }
 
 /// The warnings and the computed facts.
-pub fn of_material(material: &ReviewMaterial) -> Vec<Caution> {
+pub(crate) fn of_material(material: &ReviewMaterial) -> Vec<Caution> {
     let mut all = Vec::new();
     if let Some(why) = &material.unreadable {
         let sentence = format!("this view is incomplete: {}", quote::continued(why));
@@ -109,7 +109,7 @@ pub fn of_material(material: &ReviewMaterial) -> Vec<Caution> {
 }
 
 /// What the commits add and the result lacks.
-pub fn of_history(material: &ReviewMaterial) -> Vec<Caution> {
+pub(crate) fn of_history(material: &ReviewMaterial) -> Vec<Caution> {
     let history = &material.history_only;
     if history.is_empty() {
         return Vec::new();
@@ -129,7 +129,7 @@ pub fn of_history(material: &ReviewMaterial) -> Vec<Caution> {
 }
 
 /// What a shortened patch leaves out.
-pub fn of_comparison(material: &ReviewMaterial) -> Vec<Caution> {
+pub(crate) fn of_comparison(material: &ReviewMaterial) -> Vec<Caution> {
     let mut all = of_changes_below(material);
     for file in &material.not_repeated {
         let sentence = format!(

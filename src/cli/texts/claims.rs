@@ -6,12 +6,12 @@ use git_quorum_repository::wording::with_and;
 use git_quorum_team::session::witnesses::Claim;
 
 /// Returns the people, without the sources.
-pub fn people(names: &[Claim]) -> Vec<&str> {
+pub(crate) fn people(names: &[Claim]) -> Vec<&str> {
     names.iter().map(|it| it.text.as_str()).collect()
 }
 
 /// Names each person once, and keeps all sources.
-pub fn joined<'a>(names: impl IntoIterator<Item = &'a Claim>) -> String {
+pub(crate) fn joined<'a>(names: impl IntoIterator<Item = &'a Claim>) -> String {
     let claims = Vec::from_iter(BTreeSet::from_iter(names));
     with_and(
         claims

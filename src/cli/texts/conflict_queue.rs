@@ -7,12 +7,12 @@ use git_quorum_team::changes::state::proposal::ProposalView;
 
 /// What the author of a change in the conflict queue must know. An agent may have read nothing else
 /// about it.
-pub const DO_NOT_MERGE: &str = "do not merge or rebase yet; keep waiting, and you are told if and \
+pub(crate) const DO_NOT_MERGE: &str = "do not merge or rebase yet; keep waiting, and you are told if and \
                                 when to resolve a conflict";
 
 /// Says where a change stands, in words that follow "it". `None` if it is not in the conflict
 /// queue.
-pub fn place(view: &ProposalView) -> Option<String> {
+pub(crate) fn place(view: &ProposalView) -> Option<String> {
     Some(match view.status.line? {
         QueuePlace::Turn => "has its turn: its author resolves a conflict".to_owned(),
         QueuePlace::Ready => {

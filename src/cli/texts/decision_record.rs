@@ -22,7 +22,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.
-pub fn lines(facts: &ProposalFacts) -> Text {
+pub(crate) fn lines(facts: &ProposalFacts) -> Text {
     let (role, state) = if facts.decision.is_some() {
         (Role::Good, "decided")
     } else {
@@ -42,7 +42,7 @@ pub fn lines(facts: &ProposalFacts) -> Text {
 
 /// Whether each review and report names its time.
 #[derive(Clone, Copy)]
-pub enum Times {
+pub(crate) enum Times {
     Hidden,
     Shown,
 }
@@ -57,7 +57,7 @@ impl Times {
 }
 
 /// What members did with a proposal, from its first version to the votes.
-pub fn events(facts: &ProposalFacts, times: Times) -> Vec<Event> {
+pub(crate) fn events(facts: &ProposalFacts, times: Times) -> Vec<Event> {
     let by = signer(&facts.proposer);
     let mut events = vec![Event::new(format!("proposed by {by}, {}", facts.proposed))];
     if let Some(member) = &facts.renewed_by {
@@ -92,12 +92,12 @@ pub fn events(facts: &ProposalFacts, times: Times) -> Vec<Event> {
 }
 
 /// What a tool merged, in one further line for each change.
-pub fn merge_lines(merges: &[MergeFact]) -> String {
+pub(crate) fn merge_lines(merges: &[MergeFact]) -> String {
     texts::patch::indented(&Vec::from_iter(merges.iter().map(merge_words)))
 }
 
 /// What a tool merged, who approved the change, and which checks passed on the result.
-pub fn merge_words(fact: &MergeFact) -> String {
+pub(crate) fn merge_words(fact: &MergeFact) -> String {
     let mut parts = Vec::new();
     if !fact.files.shown.is_empty() {
         parts.push(format!("a tool merged lines of {}", files(&fact.files)));
@@ -137,7 +137,7 @@ fn files(files: &Bounded<String>) -> String {
 }
 
 /// The cherry-pick of a change. `None` if it has none.
-pub fn cherry_pick_words(facts: &ProposalFacts) -> Option<String> {
+pub(crate) fn cherry_pick_words(facts: &ProposalFacts) -> Option<String> {
     let commit = facts.cherry_pick?.short();
     Some(format!(
         "cherry-picked as {commit}, whose Git author is only a claim"
@@ -146,14 +146,14 @@ pub fn cherry_pick_words(facts: &ProposalFacts) -> Option<String> {
 
 /// The overrides, overrulings and standing objections of a change. The caller quotes them, because
 /// they end with the words of members.
-pub fn exception_words(facts: &ProposalFacts) -> Vec<String> {
+pub(crate) fn exception_words(facts: &ProposalFacts) -> Vec<String> {
     let overrides = facts.overrides.iter().map(override_words);
     let overrulings = facts.overrulings.iter().map(overruling_words);
     let objections = facts.objections.iter().map(objection_words);
     overrides.chain(overrulings).chain(objections).collect()
 }
 
-pub fn override_words(fact: &AmendmentFact) -> String {
+pub(crate) fn override_words(fact: &AmendmentFact) -> String {
     let mut text = format!("OVERRIDE by {}", fact.member);
     if !fact.over.is_empty() {
         text += &format!(", over the rejection by {}", with_commas(&fact.over));
@@ -161,7 +161,7 @@ pub fn override_words(fact: &AmendmentFact) -> String {
     text + &timing_and_reason(fact.known_to_votes, &fact.reason)
 }
 
-pub fn overruling_words(fact: &AmendmentFact) -> String {
+pub(crate) fn overruling_words(fact: &AmendmentFact) -> String {
     let rest = timing_and_reason(fact.known_to_votes, &fact.reason);
     format!(
         "{} OVERRULED {}{rest}",
@@ -170,7 +170,7 @@ pub fn overruling_words(fact: &AmendmentFact) -> String {
     )
 }
 
-pub fn objection_words(fact: &ObjectionFact) -> String {
+pub(crate) fn objection_words(fact: &ObjectionFact) -> String {
     let rest = timing_and_reason(fact.known_to_votes, &fact.reason);
     format!(
         "OBJECTION STANDS: {} rejected {}{rest}",
@@ -190,7 +190,7 @@ fn timing_and_reason(is_known_to_votes: bool, reason: &str) -> String {
 }
 
 /// Says that a decision rests on an override, and who approved only afterwards. Empty otherwise.
-pub fn grounds_clause(decision: &DecisionFact) -> String {
+pub(crate) fn grounds_clause(decision: &DecisionFact) -> String {
     let mut text = override_clause(&decision.overridden_by);
     if !decision.approved_later.is_empty() {
         text += &format!(
@@ -202,7 +202,7 @@ pub fn grounds_clause(decision: &DecisionFact) -> String {
 }
 
 /// A member with its kind and its fault domain, if the domain has another name.
-pub fn signer(signer: &Signer) -> String {
+pub(crate) fn signer(signer: &Signer) -> String {
     let kind = signer.kind.map(kind_name);
     let domain = signer.domain.as_ref().filter(|d| **d != signer.name);
     match (kind, domain) {
@@ -213,7 +213,7 @@ pub fn signer(signer: &Signer) -> String {
 }
 
 /// Members in a row.
-pub fn signers<'a>(signers: impl IntoIterator<Item = &'a Signer>) -> String {
+pub(crate) fn signers<'a>(signers: impl IntoIterator<Item = &'a Signer>) -> String {
     with_commas(signers.into_iter().map(|signer| &signer.name))
 }
 
@@ -273,7 +273,7 @@ fn condition_words(facts: &ProposalFacts, condition: &ConditionReport) -> String
 }
 
 /// Returns the verb for a report that satisfies its check. Only a run can have "passed".
-pub fn pass_verb(fact: &CheckFact) -> &'static str {
+pub(crate) fn pass_verb(fact: &CheckFact) -> &'static str {
     if NoCi::of(&fact.evidence).is_some() {
         "needed no run"
     } else if MaintainerAct::all_in(&fact.evidence).is_empty() {
@@ -284,7 +284,7 @@ pub fn pass_verb(fact: &CheckFact) -> &'static str {
 }
 
 /// What weakens a pass, as words that follow "passed". Empty if nothing does.
-pub fn check_marks(fact: &CheckFact) -> &'static str {
+pub(crate) fn check_marks(fact: &CheckFact) -> &'static str {
     match (fact.by_hand, fact.by_author) {
         (true, true) => " (BY HAND, from an author)",
         (true, false) => " (BY HAND)",

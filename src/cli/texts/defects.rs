@@ -10,7 +10,7 @@ use git_quorum_team::evidence::records::defects::{KnownDefect, LineNow, by_line}
 use super::claims;
 
 /// Describes each defect with the texts of all its reviewers, and then says who let them in.
-pub fn lines(defects: &[KnownDefect]) -> Vec<String> {
+pub(crate) fn lines(defects: &[KnownDefect]) -> Vec<String> {
     let mut lines = Vec::new();
     for of_change in defects.chunk_by(|a, b| a.change_id == b.change_id) {
         for findings in by_line(of_change) {
@@ -57,7 +57,7 @@ fn reviewers(findings: &[&KnownDefect]) -> String {
 }
 
 /// Returns the file and the line of a defect, and says where that line is now.
-pub fn place(defect: &KnownDefect) -> String {
+pub(crate) fn place(defect: &KnownDefect) -> String {
     let file = quote::path(&defect.finding.file);
     match (defect.finding.line, defect.now) {
         (None, _) => file,
@@ -70,7 +70,7 @@ pub fn place(defect: &KnownDefect) -> String {
 }
 
 /// Says who let a defect in, and why.
-pub fn standing(defect: &KnownDefect) -> String {
+pub(crate) fn standing(defect: &KnownDefect) -> String {
     standing_of(defect, &[defect])
 }
 
@@ -91,7 +91,7 @@ fn standing_of(defect: &KnownDefect, same: &[&KnownDefect]) -> String {
 }
 
 /// Ends a sentence, and adds the reason that somebody gave.
-pub fn with_reason(text: &str, reason: &str) -> String {
+pub(crate) fn with_reason(text: &str, reason: &str) -> String {
     let text = text.trim_end_matches('.');
     quote::line(&match reason {
         "" => format!("{text}."),

@@ -8,7 +8,7 @@ use git_quorum_team::questions::design_list::DesignDecisionView;
 
 use crate::cli::style::Text;
 
-pub fn state(state: DesignState) -> &'static str {
+pub(crate) fn state(state: DesignState) -> &'static str {
     match state {
         DesignState::Pending => "pending",
         DesignState::InForce => "in force",
@@ -19,7 +19,7 @@ pub fn state(state: DesignState) -> &'static str {
 }
 
 /// Names an agent by its branch, because all agents of a panel's clone are one member.
-pub fn author(member: &MemberName, branch: Option<&str>) -> String {
+pub(crate) fn author(member: &MemberName, branch: Option<&str>) -> String {
     match branch {
         Some(branch) => format!("by branch {}", quote::line(branch)),
         None => format!("by {member}"),
@@ -27,7 +27,7 @@ pub fn author(member: &MemberName, branch: Option<&str>) -> String {
 }
 
 /// Returns the topic, the author, the state and the text.
-pub fn decision(view: &DesignDecisionView) -> String {
+pub(crate) fn decision(view: &DesignDecisionView) -> String {
     let (first_line, rest) = view.text.split_once('\n').unwrap_or((&view.text, ""));
     let mut text = format!(
         "{} ({}, {}): {}{}",
@@ -49,7 +49,7 @@ pub fn decision(view: &DesignDecisionView) -> String {
 }
 
 /// Returns an indented item for each design decision, and says how to read what is left out.
-pub fn list(decisions: &Bounded<DesignDecisionView>) -> Vec<Text> {
+pub(crate) fn list(decisions: &Bounded<DesignDecisionView>) -> Vec<Text> {
     let mut lines = Vec::new();
     for view in &decisions.shown {
         lines.push(Text::from(format!("  {}", decision(view))));

@@ -11,7 +11,7 @@ use git_quorum_team::excerpt::start_of;
 use git_quorum_team::session::witnesses::is_witness_name;
 
 /// The ids of an entry, its author and its time.
-pub fn head(entry: &EntryView) -> String {
+pub(crate) fn head(entry: &EntryView) -> String {
     format!(
         "entry {}\ncommit {}\n{} number {}, {}",
         entry.id, entry.commit, entry.member, entry.seq, entry.time
@@ -19,7 +19,7 @@ pub fn head(entry: &EntryView) -> String {
 }
 
 /// An entry: a head, and a line for each statement.
-pub fn lines(entry: &EntryView) -> String {
+pub(crate) fn lines(entry: &EntryView) -> String {
     let mut text = head(entry);
     for (number, statement) in entry.statements.iter().enumerate() {
         let mut discounts = entry.discounted.iter();
@@ -36,7 +36,7 @@ pub fn lines(entry: &EntryView) -> String {
 }
 
 /// What an entry says, in one line.
-pub fn summary(entry: &EntryView) -> String {
+pub(crate) fn summary(entry: &EntryView) -> String {
     let texts = entry
         .statements
         .iter()
@@ -54,7 +54,7 @@ pub fn summary(entry: &EntryView) -> String {
 }
 
 /// A statement. The first line says what it does; more lines hold its text.
-pub fn statement_text(member: &MemberName, statement: &Statement) -> String {
+pub(crate) fn statement_text(member: &MemberName, statement: &Statement) -> String {
     match statement {
         Statement::Propose(s) => {
             format!("proposes {}: {}", s.name, Untrusted(&s.title).last_field())
@@ -196,7 +196,7 @@ fn acknowledgement_text(statement: &Acknowledge) -> String {
 }
 
 /// Evidence, one item a line.
-pub fn evidence(items: &[String]) -> String {
+pub(crate) fn evidence(items: &[String]) -> String {
     let mut text = String::new();
     for item in items {
         // Programs write evidence as `key: value`.
@@ -216,7 +216,7 @@ pub fn evidence(items: &[String]) -> String {
 }
 
 /// Completes "reports that the check".
-pub fn check_result(report: &CheckReport) -> &'static str {
+pub(crate) fn check_result(report: &CheckReport) -> &'static str {
     if !report.passed {
         "fails"
     } else if NoCi::of(&report.evidence).is_some() {

@@ -7,7 +7,7 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_team::runtime::events::{Event, EventKind};
 
 /// Breaks if a line could not be printed because nobody reads any more.
-pub fn goes_on(printed: std::io::Result<()>) -> ControlFlow<()> {
+pub(crate) fn goes_on(printed: std::io::Result<()>) -> ControlFlow<()> {
     match printed {
         // A log on a full disk loses a line. The member must go on voting.
         Err(error) if !matches!(error.kind(), StorageFull | QuotaExceeded) => {
@@ -18,7 +18,7 @@ pub fn goes_on(printed: std::io::Result<()>) -> ControlFlow<()> {
 }
 
 /// An event in a line.
-pub fn event_text(event: &Event) -> String {
+pub(crate) fn event_text(event: &Event) -> String {
     let id = event.change_id.map_or(String::new(), |id| id.short());
     let title = format!("{id} {}", Untrusted(&event.title).quoted());
     let by = match &event.member {

@@ -7,7 +7,7 @@ use git_quorum_team::evidence::fault_view::FaultView;
 use crate::cli::style::{Role, Text};
 
 /// The first faults in a line each, and how to see more of them.
-pub fn lines(faults: &Bounded<FaultView>) -> Vec<Text> {
+pub(crate) fn lines(faults: &Bounded<FaultView>) -> Vec<Text> {
     let mut lines: Vec<_> = faults.shown.iter().map(line).collect();
     lines.extend(Text::left_out(faults.more, "more"));
     if !faults.shown.is_empty() {
@@ -18,7 +18,7 @@ pub fn lines(faults: &Bounded<FaultView>) -> Vec<Text> {
 }
 
 /// A fault in a line.
-pub fn line(view: &FaultView) -> Text {
+pub(crate) fn line(view: &FaultView) -> Text {
     let fault = &view.fault;
     let kind = format!("  {} ({})", fault_kind(fault.kind), fault_rule(fault));
     Text::of(Role::Bad, "fault ")
@@ -28,7 +28,7 @@ pub fn line(view: &FaultView) -> Text {
 }
 
 /// The votes that prove a fault, in a line each.
-pub fn votes(view: &FaultView) -> impl Iterator<Item = Text> + '_ {
+pub(crate) fn votes(view: &FaultView) -> impl Iterator<Item = Text> + '_ {
     view.fault.votes.iter().map(|vote| {
         let (entry, statement, commit) = (vote.entry, vote.statement, vote.commit);
         format!("    entry {entry}, statement {statement}, commit {commit}").into()

@@ -4,10 +4,10 @@ use git_quorum_repository::analysis::flow::{FlowStep, StepKind};
 use git_quorum_repository::wording::{describe_run, with_commas};
 
 /// The detail of a step that needs others than the author.
-pub const NOT_AUTHOR: &str = "the author's fault domain does not count";
+pub(crate) const NOT_AUTHOR: &str = "the author's fault domain does not count";
 
 /// Returns who takes a step, and what they do.
-pub fn deed(step: &FlowStep) -> String {
+pub(crate) fn deed(step: &FlowStep) -> String {
     let members = with_commas(&step.by);
     let who = if step.needed == step.by.len() {
         members
@@ -26,7 +26,7 @@ pub fn deed(step: &FlowStep) -> String {
 }
 
 /// Returns what else the charter says about a step, one fact a line.
-pub fn details(step: &FlowStep) -> Vec<String> {
+pub(crate) fn details(step: &FlowStep) -> Vec<String> {
     let mut facts = Vec::new();
     if !step.after.is_empty() {
         facts.push(format!("after {}", with_commas(&step.after)));
@@ -36,7 +36,7 @@ pub fn details(step: &FlowStep) -> Vec<String> {
 }
 
 /// Returns the details of a step, apart from its order.
-pub fn terms(step: &FlowStep) -> Vec<String> {
+pub(crate) fn terms(step: &FlowStep) -> Vec<String> {
     let mut facts = Vec::new();
     match step.kind {
         StepKind::Check | StepKind::Requirement => facts.push(format!("for {}", step.scope)),

@@ -150,7 +150,7 @@ pub(super) fn add_earlier_change(
 }
 
 /// Returns the rejections of an earlier change and its discussion, in their order.
-pub fn earlier_texts(change: &EarlierChange, is_full: bool) -> Vec<&SignedText> {
+pub(crate) fn earlier_texts(change: &EarlierChange, is_full: bool) -> Vec<&SignedText> {
     let mut texts = Vec::from_iter(change.rejections.iter().map(|it| &it.reasons));
     // The discussion of other work would only distract.
     if change.applies || is_full {
@@ -161,7 +161,7 @@ pub fn earlier_texts(change: &EarlierChange, is_full: bool) -> Vec<&SignedText> 
 }
 
 /// Returns what follows the name of the member who wrote one of these texts.
-pub fn earlier_verb(change: &EarlierChange, text: &SignedText) -> (Role, String) {
+pub(crate) fn earlier_verb(change: &EarlierChange, text: &SignedText) -> (Role, String) {
     let mut rejections = change.rejections.iter();
     let held = rejections.find(|it| text.verdict.is_some() && it.reasons.entry == text.entry);
     let (role, what) = match (text.verdict, held.map(|it| it.approved_later)) {
@@ -184,7 +184,7 @@ pub fn earlier_verb(change: &EarlierChange, text: &SignedText) -> (Role, String)
 }
 
 /// Says what ties an earlier change to the one that is shown.
-pub fn relation(change: &EarlierChange) -> String {
+pub(crate) fn relation(change: &EarlierChange) -> String {
     let id = change.change_id.short();
     match (change.link, change.applies) {
         (Link::SameChange, true) => format!("the same change was rejected before, as {id}"),

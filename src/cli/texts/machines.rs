@@ -5,10 +5,10 @@ use git_quorum_team::changes::forge::roster::{MachineRoster, MachineView};
 
 use crate::cli::style::{Role, Text};
 
-pub const NO_QUORUM: &str = "Too few machines are left for a quorum, so requests wait.";
+pub(crate) const NO_QUORUM: &str = "Too few machines are left for a quorum, so requests wait.";
 
 /// Returns a summary, and then a line for each machine.
-pub fn lines(roster: &MachineRoster, now: u64) -> Text {
+pub(crate) fn lines(roster: &MachineRoster, now: u64) -> Text {
     let mut summary = Text::from(tolerance(roster));
     for sentence in absences(roster, now) {
         summary = summary.with(Role::Bad, format!(" {sentence}"));
@@ -24,7 +24,7 @@ pub fn lines(roster: &MachineRoster, now: u64) -> Text {
 }
 
 /// Says how many machines there are, and how many may fail.
-pub fn tolerance(roster: &MachineRoster) -> String {
+pub(crate) fn tolerance(roster: &MachineRoster) -> String {
     let all = counted(roster.all.len(), "machine");
     let spare = match roster.may_be_down {
         0 => "none".to_owned(),
@@ -39,7 +39,7 @@ pub fn tolerance(roster: &MachineRoster) -> String {
 }
 
 /// Returns a sentence for each machine that is down, and one more if work has stopped.
-pub fn absences(roster: &MachineRoster, now: u64) -> Vec<String> {
+pub(crate) fn absences(roster: &MachineRoster, now: u64) -> Vec<String> {
     let mut sentences = Vec::from_iter(roster.down().map(|it| match it.last_signed {
         _ if !it.is_absent => format!(
             "{} has missed a request, and has reviewed none since.",
@@ -55,7 +55,7 @@ pub fn absences(roster: &MachineRoster, now: u64) -> Vec<String> {
 }
 
 /// Says when a machine last signed, and whether it speaks.
-pub fn details(roster: &MachineRoster, machine: &MachineView, now: u64) -> String {
+pub(crate) fn details(roster: &MachineRoster, machine: &MachineView, now: u64) -> String {
     let mut text = match machine.last_signed {
         Some(time) => format!("last signed {} ago", age(time, now)),
         None => "has not signed yet".to_owned(),
@@ -67,7 +67,7 @@ pub fn details(roster: &MachineRoster, machine: &MachineView, now: u64) -> Strin
 }
 
 /// Uses no clock, so that one ledger always gives the same report.
-pub fn for_auditors(roster: &MachineRoster) -> String {
+pub(crate) fn for_auditors(roster: &MachineRoster) -> String {
     format!(
         "The charter in force has {} They are {}. The ledger cannot show whether one of them has \
          an owner's key, with which it could clear anything.",

@@ -9,7 +9,7 @@ use git_quorum_team::evidence::merges::commits::{GapView, MergeView, RequestFact
 use git_quorum_team::evidence::wording::phrases::{NAMED, acknowledgement};
 
 /// Says how many changes are backed, and what is wrong with the others.
-pub fn summary(branch: &BranchView) -> String {
+pub(crate) fn summary(branch: &BranchView) -> String {
     let mut sentences = vec![counts(&branch.counts)];
     for found in &branch.causes {
         let commits = counted(found.count, "commit");
@@ -28,7 +28,7 @@ pub fn summary(branch: &BranchView) -> String {
 }
 
 /// Says how many changes are backed, merged differently and acknowledged. Has no full stop.
-pub fn counts(counts: &Counts) -> String {
+pub(crate) fn counts(counts: &Counts) -> String {
     let changes = counts.backed + counts.merged_differently + counts.gaps;
     let mut text = match changes {
         0 => return "nothing was merged since the start".to_owned(),
@@ -52,7 +52,7 @@ pub fn counts(counts: &Counts) -> String {
 }
 
 /// Says which value was verified, and how many merges are on the checked tree.
-pub fn details(branch: &BranchView) -> Vec<String> {
+pub(crate) fn details(branch: &BranchView) -> Vec<String> {
     let mut lines = scope(branch);
     if branch.counts.backed > 0 {
         lines.push(format!(
@@ -94,7 +94,7 @@ fn by_number(count: usize, one: &'static str, several: &'static str) -> &'static
 }
 
 /// Returns the end of a sentence about `count` commits.
-pub fn cause(cause: GapCause, count: usize) -> String {
+pub(crate) fn cause(cause: GapCause, count: usize) -> String {
     let was = by_number(count, "was", "were");
     let has = by_number(count, "has", "have");
     match cause {
@@ -112,12 +112,12 @@ pub fn cause(cause: GapCause, count: usize) -> String {
 }
 
 /// Names a request and its author.
-pub fn request_name(request: &RequestFact) -> String {
+pub(crate) fn request_name(request: &RequestFact) -> String {
     format!("#{} by {}", request.number, quote::line(&request.author))
 }
 
 /// Names a request, its author and its address.
-pub fn request(request: &RequestFact) -> String {
+pub(crate) fn request(request: &RequestFact) -> String {
     match &request.url {
         Some(url) => format!("{} {url}", request_name(request)),
         None => request_name(request),
@@ -125,7 +125,7 @@ pub fn request(request: &RequestFact) -> String {
 }
 
 /// Says whether a merge is backed, and if it `is_checked`, on which tree its checks ran.
-pub fn merge_result(merge: &MergeView, is_checked: bool) -> String {
+pub(crate) fn merge_result(merge: &MergeView, is_checked: bool) -> String {
     let mut text = match merge.follow_up {
         Some(id) => format!("merged differently, cleared afterwards as {}", id.short()),
         None if !is_checked => "backed".to_owned(),
@@ -143,7 +143,7 @@ pub fn merge_result(merge: &MergeView, is_checked: bool) -> String {
 }
 
 /// Names a gap and its cause, with its request if one is known.
-pub fn gap_sentence(gap: &GapView) -> String {
+pub(crate) fn gap_sentence(gap: &GapView) -> String {
     let text = format!("{} {}", gap.commit.short(), cause(gap.cause, 1));
     match &gap.request {
         Some(found) => format!("{text}: {}", request(found)),
@@ -152,7 +152,7 @@ pub fn gap_sentence(gap: &GapView) -> String {
 }
 
 /// Returns a line each for the commit of a gap, its files and its acknowledgement.
-pub fn gap_details(gap: &GapView) -> Vec<String> {
+pub(crate) fn gap_details(gap: &GapView) -> Vec<String> {
     let content = &gap.content;
     let mut lines = Vec::new();
     if let Some(commit) = content
@@ -177,7 +177,7 @@ pub fn gap_details(gap: &GapView) -> Vec<String> {
 }
 
 /// The same without the commit.
-pub fn gap_effects(gap: &GapView) -> Vec<String> {
+pub(crate) fn gap_effects(gap: &GapView) -> Vec<String> {
     let content = &gap.content;
     let mut lines = Vec::new();
     let files = &content.files;

@@ -14,7 +14,7 @@ const TITLE_CHARS: usize = 60;
 
 /// Something that needs the owner, and how she settles it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct ListedNeed {
+pub(crate) struct ListedNeed {
     #[serde(flatten)]
     need: Need,
     /// The command that settles it, and then the other choices.
@@ -54,12 +54,12 @@ impl From<Need> for ListedNeed {
 }
 
 impl ListedNeed {
-    pub fn is_notice(&self) -> bool {
+    pub(crate) fn is_notice(&self) -> bool {
         self.need.is_notice()
     }
 }
 
-pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
+pub(crate) fn lines(needs: &Bounded<ListedNeed>) -> Text {
     let mut lines = vec![if needs.shown.iter().all(ListedNeed::is_notice) {
         Text::from("notices for the owner:")
     } else {
@@ -70,7 +70,7 @@ pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
     Text::lines(lines)
 }
 
-pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
+pub(crate) fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
     let start = start_of(&need.title, TITLE_CHARS);
     // Only the title of a proposal is a member's.
     let quoted = Untrusted(&start).quoted();

@@ -30,7 +30,7 @@ pub(super) struct Page {
 }
 
 impl Page {
-    pub fn new(start: Text, extent: Extent, cited_lines: &[CitedLine]) -> Self {
+    pub(crate) fn new(start: Text, extent: Extent, cited_lines: &[CitedLine]) -> Self {
         Self {
             text: start,
             is_full: extent == Extent::Full,
@@ -42,17 +42,17 @@ impl Page {
     }
 
     /// Begins a section. One that gets no lines leaves no trace.
-    pub fn section(&mut self) {
+    pub(crate) fn section(&mut self) {
         self.needs_gap = true;
     }
 
     /// Adds a line of this program.
-    pub fn line(&mut self, role: Role, line: impl Into<String>) {
+    pub(crate) fn line(&mut self, role: Role, line: impl Into<String>) {
         self.lines(Text::from("\n    ").with(role, line));
     }
 
     /// Adds lines that each begin with a line break.
-    pub fn lines(&mut self, lines: impl Into<Text>) {
+    pub(crate) fn lines(&mut self, lines: impl Into<Text>) {
         let lines = lines.into();
         if lines.is_empty() {
             return;
@@ -64,7 +64,7 @@ impl Page {
     }
 
     /// Adds lines that are quoted already. The short form takes `limit` characters of them.
-    pub fn quoted(&mut self, quoted: &str, limit: usize) {
+    pub(crate) fn quoted(&mut self, quoted: &str, limit: usize) {
         if !self.cuts || quoted.chars().count() <= limit {
             self.lines(quoted);
         } else {
@@ -74,7 +74,7 @@ impl Page {
     }
 
     /// Adds the line at which a text of an entry points, if there is one.
-    pub fn cited_line(&mut self, entry: EntryId, text: &str) {
+    pub(crate) fn cited_line(&mut self, entry: EntryId, text: &str) {
         if let Some(cited) = self
             .cited_lines
             .iter()
@@ -89,7 +89,7 @@ impl Page {
     }
 
     /// Adds the part of a log that explains its failure, and the way to the rest.
-    pub fn log(&mut self, log: &FailureLog, signer: &MemberName) {
+    pub(crate) fn log(&mut self, log: &FailureLog, signer: &MemberName) {
         if let Some(excerpt) = &log.excerpt {
             self.lines(Untrusted(excerpt).barred());
         }
@@ -98,7 +98,7 @@ impl Page {
 
     /// Quotes the text of a failure. The short form has its first line and its last ones, because
     /// the text may end with the end of a log.
-    pub fn start_and_end(&mut self, text: &str) -> String {
+    pub(crate) fn start_and_end(&mut self, text: &str) -> String {
         let whole = Untrusted(text).barred();
         let Some((first, rest)) = text.split_once('\n') else {
             return whole;

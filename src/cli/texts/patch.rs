@@ -14,7 +14,7 @@ const USUAL_MODE: &str = "100644";
 
 /// The lines of a patch, each behind a bar, in Git's colours. Then every file that the patch lacks.
 /// A person also gets the number by which a remark names each line.
-pub fn lines(patch: &str, stat: &[FileStat]) -> Text {
+pub(crate) fn lines(patch: &str, stat: &[FileStat]) -> Text {
     let mut text = Text::default();
     let mut numbers = shell::is_read_on_terminal().then(LineNumbers::default);
     let mut is_in_header = false;
@@ -85,18 +85,18 @@ impl LineNumbers {
 }
 
 /// The line at which a member points. It follows her words, and is the author's text.
-pub fn cited_line(number: u64, is_removed: bool, source: &str) -> String {
+pub(crate) fn cited_line(number: u64, is_removed: bool, source: &str) -> String {
     let kind = if is_removed { "old line" } else { "line" };
     format!("\n    {kind} {number} reads\n    | {}", visible(source))
 }
 
 /// The same for a removed line whose number the text before it names.
-pub fn removed_line(source: &str) -> String {
+pub(crate) fn removed_line(source: &str) -> String {
     format!("\n    the old line reads\n    | {}", visible(source))
 }
 
 /// Each file in a line, and their sum.
-pub fn stat_lines(stat: &[FileStat]) -> String {
+pub(crate) fn stat_lines(stat: &[FileStat]) -> String {
     if stat.is_empty() {
         return String::new();
     }
@@ -110,7 +110,7 @@ pub fn stat_lines(stat: &[FileStat]) -> String {
 }
 
 /// The warnings about lines that a patch lacks, for standard error.
-pub fn warnings(stat: &[FileStat]) -> Vec<String> {
+pub(crate) fn warnings(stat: &[FileStat]) -> Vec<String> {
     let mut warnings = Vec::new();
     let cut = left_out(stat).count();
     if cut > 0 {
@@ -131,7 +131,7 @@ pub fn warnings(stat: &[FileStat]) -> Vec<String> {
 }
 
 /// What a reviewer must know beside the patch, one fact a line.
-pub fn background(background: &Background) -> Vec<String> {
+pub(crate) fn background(background: &Background) -> Vec<String> {
     let mut facts = background.warnings();
     if let Some(doubted) = background.doubted.filter(|it| it.is_in_patch) {
         facts.push(format!(
@@ -164,7 +164,7 @@ pub fn background(background: &Background) -> Vec<String> {
 }
 
 /// Facts in lines of their own, below the first line of an output.
-pub fn indented(facts: &[String]) -> String {
+pub(crate) fn indented(facts: &[String]) -> String {
     facts.iter().map(|fact| format!("\n    {fact}")).collect()
 }
 
@@ -192,12 +192,12 @@ fn left_out(stat: &[FileStat]) -> impl Iterator<Item = &FileStat> {
     stat.iter().filter(|file| file.shown != Coverage::Whole)
 }
 
-pub fn file_line(file: &FileStat) -> String {
+pub(crate) fn file_line(file: &FileStat) -> String {
     format!("{} ({})", file.label, file_facts(file))
 }
 
 /// How many lines of a file change, and what else does.
-pub fn file_facts(file: &FileStat) -> String {
+pub(crate) fn file_facts(file: &FileStat) -> String {
     let mut facts = vec![format!("+{} -{}", file.added, file.removed)];
     if file.is_binary {
         facts.push("binary".to_owned());

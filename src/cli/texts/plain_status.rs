@@ -14,7 +14,11 @@ use crate::cli::panel::Panel;
 use crate::cli::style::Text;
 
 /// Returns the value of each branch, and two lines for each change that has not landed.
-pub fn lines(session: &Session, view: &Overview, panel: Option<&dyn Panel>) -> Result<Vec<Text>> {
+pub(crate) fn lines(
+    session: &Session,
+    view: &Overview,
+    panel: Option<&dyn Panel>,
+) -> Result<Vec<Text>> {
     let tally = &session.loaded.tally;
     let mut lines = Vec::new();
     for (name, value) in session.protected_branches()? {

@@ -30,7 +30,7 @@ const NOTES_SHOWN: usize = 5;
 const LEFT_OUT_SHOWN: usize = 3;
 
 /// `delivery` says what the forge still lacks of a landed change.
-pub fn awaited(awaited: &Awaited, panel: Option<&dyn Panel>, delivery: Vec<Text>) -> Text {
+pub(crate) fn awaited(awaited: &Awaited, panel: Option<&dyn Panel>, delivery: Vec<Text>) -> Text {
     let role = match awaited.progress.stage {
         Stage::Landed => Role::Good,
         Stage::Pending | Stage::NeedsPerson => Role::Pending,
@@ -62,7 +62,7 @@ pub fn awaited(awaited: &Awaited, panel: Option<&dyn Panel>, delivery: Vec<Text>
 }
 
 /// Says how far a change has come, in a line for each fact.
-pub fn summary(progress: &Progress, panel: Option<&dyn Panel>) -> String {
+pub(crate) fn summary(progress: &Progress, panel: Option<&dyn Panel>) -> String {
     let mut lines = Vec::new();
     let mut view = &progress.proposal;
     if let Some(lower) = &progress.built_on {

@@ -21,12 +21,12 @@ use crate::cli::style::{Role, Text};
 const PARTS_NAMED: usize = 8;
 
 /// A proposal: id, state, subject and title; approvals and what is missing below.
-pub fn lines(proposal: &ProposalView) -> Text {
+pub(crate) fn lines(proposal: &ProposalView) -> Text {
     lines_with(proposal, &format!("  {}", title(proposal)))
 }
 
 /// Returns the title of a change. A batch is named by its parts.
-pub fn title(proposal: &ProposalView) -> String {
+pub(crate) fn title(proposal: &ProposalView) -> String {
     if proposal.parts.is_empty() {
         return Untrusted(&proposal.title).last_field();
     }
@@ -39,7 +39,7 @@ pub fn title(proposal: &ProposalView) -> String {
 }
 
 /// Says who made a proposal. A member does not make a batch by hand.
-pub fn maker(proposal: &ProposalView) -> String {
+pub(crate) fn maker(proposal: &ProposalView) -> String {
     if proposal.parts.is_empty() {
         format!("by {}", proposal.author())
     } else {
@@ -60,14 +60,14 @@ fn own_approvals(proposal: &ProposalView) -> Vec<String> {
 
 /// Returns who has approved a proposal. Leaves out a member that counts only by its override,
 /// because texts name that apart.
-pub fn approvers(proposal: &ProposalView) -> impl Iterator<Item = &MemberName> {
+pub(crate) fn approvers(proposal: &ProposalView) -> impl Iterator<Item = &MemberName> {
     let status = &proposal.status;
     let names = status.approved_by.iter();
     names.filter(|it| proposal.approvals.contains(it) || !status.overridden_by.contains(it))
 }
 
 /// Like [`lines`], but the first line ends with `end` instead of the title.
-pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
+pub(crate) fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     let ProposalView {
         approvals,
         rejections,
@@ -148,7 +148,7 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
 }
 
 /// Who objects and why, and what else than a new review by that member ends the objection.
-pub fn objection_line(objection: &ObjectionView) -> String {
+pub(crate) fn objection_line(objection: &ObjectionView) -> String {
     let ObjectionView {
         member,
         reason,
@@ -181,7 +181,7 @@ pub fn objection_line(objection: &ObjectionView) -> String {
 }
 
 /// The id and the state of a proposal, as the start of a line.
-pub fn heading(proposal: &ProposalView) -> Text {
+pub(crate) fn heading(proposal: &ProposalView) -> Text {
     let state = match (proposal.state, proposal.status.blocker) {
         (ProposalState::Superseded, Some(Blocker::Conflict)) => "conflicts",
         (_, Some(Blocker::Conflict)) if proposal.status.is_for_forge => "conflicts",
@@ -206,7 +206,7 @@ pub fn heading(proposal: &ProposalView) -> Text {
 }
 
 /// What a proposal waits for, and from whom. `None` if it waits for no member.
-pub fn waits_for(proposal: &ProposalView) -> Option<String> {
+pub(crate) fn waits_for(proposal: &ProposalView) -> Option<String> {
     let status = &proposal.status;
     if let Some(new) = status.replaced_by {
         return Some(format!("replaced by {}", new.short()));
@@ -250,7 +250,7 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
 }
 
 /// Says what a proposal lacks and who can give it, as in "needs 1 more approval, from a or b".
-pub fn needs(proposal: &ProposalView) -> String {
+pub(crate) fn needs(proposal: &ProposalView) -> String {
     let missing = &proposal.missing;
     match proposal.status.lacks.0 {
         Need::Approvals => needs_approvals(proposal),
@@ -312,17 +312,17 @@ fn needs_approvals(proposal: &ProposalView) -> String {
 }
 
 /// The value of a ref. `None` means that the ref does not exist.
-pub fn ref_value(oid: Option<Oid>) -> String {
+pub(crate) fn ref_value(oid: Option<Oid>) -> String {
     oid.map_or("nothing".to_owned(), |oid| oid.to_string())
 }
 
 /// The requirements and checks that a change touches, one a line.
-pub fn conditions(conditions: &[ConditionReport]) -> String {
+pub(crate) fn conditions(conditions: &[ConditionReport]) -> String {
     let lines = conditions.iter().map(condition_words);
     lines.map(|line| format!("\n    {line}")).collect()
 }
 
-pub fn condition_words(condition: &ConditionReport) -> String {
+pub(crate) fn condition_words(condition: &ConditionReport) -> String {
     let kind = match condition.kind {
         ConditionKind::Quorum => "quorum",
         ConditionKind::Requirement => "requirement",
@@ -349,7 +349,7 @@ pub fn condition_words(condition: &ConditionReport) -> String {
 }
 
 /// The votes of a slot, round by round. Votes for a proposal other than `own` name that one.
-pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
+pub(crate) fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
     let mut text = String::new();
     if rounds.more > 0 {
         text.push_str(&format!("\n    {}", counted(rounds.more, "earlier round")));
@@ -375,13 +375,13 @@ pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
 }
 
 /// Open proposals, and how to see those that are left out.
-pub fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
+pub(crate) fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
     with_stacks(proposals, &mut Vec::new())
 }
 
 /// Returns the lines of some changes, each followed by those that are stacked on it. Takes those out
 /// of `stacked`, in which each change comes after its lower change.
-pub fn with_stacks(
+pub(crate) fn with_stacks(
     proposals: &Bounded<ProposalView>,
     stacked: &mut Vec<&ProposalView>,
 ) -> Vec<Text> {
@@ -409,7 +409,7 @@ pub fn with_stacks(
 /// The user's rejected, stale and superseded proposals, in a line each: which, why, and what to do.
 ///
 /// If agents share the member, what to do depends on the worktree, and only `next` knows it.
-pub fn lost(session: &Session, lost: &Bounded<LostProposal>) -> Result<Vec<Text>> {
+pub(crate) fn lost(session: &Session, lost: &Bounded<LostProposal>) -> Result<Vec<Text>> {
     let is_shared = session.is_author_of_panel();
     let mut texts = Vec::new();
     for one in &lost.shown {
@@ -423,7 +423,7 @@ pub fn lost(session: &Session, lost: &Bounded<LostProposal>) -> Result<Vec<Text>
 }
 
 /// Counts the dormant changes that a list leaves out.
-pub fn dormant(count: NonZeroUsize) -> Text {
+pub(crate) fn dormant(count: NonZeroUsize) -> Text {
     let changes = counted(count.get(), "old change");
     let line = format!("not listed: {changes} without a decision; see: git quorum status --all");
     Text::of(Role::Faint, line)

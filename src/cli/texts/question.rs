@@ -5,12 +5,12 @@ use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::with_commas;
 use git_quorum_team::questions::list::CitedAnswer;
 
-pub fn ids(ids: &[EntryId]) -> String {
+pub(crate) fn ids(ids: &[EntryId]) -> String {
     with_commas(ids.iter().map(EntryId::short))
 }
 
 /// Returns the line of `status` about open questions. `None` if there are none.
-pub fn unanswered(count: usize) -> Option<String> {
+pub(crate) fn unanswered(count: usize) -> Option<String> {
     match count {
         0 => None,
         1 => Some("1 question has no answer: git quorum questions".to_owned()),
@@ -21,7 +21,7 @@ pub fn unanswered(count: usize) -> Option<String> {
 }
 
 /// The answers that a proposal rests on, one a line.
-pub fn cited(answers: &[CitedAnswer]) -> String {
+pub(crate) fn cited(answers: &[CitedAnswer]) -> String {
     answers.iter().map(cited_line).collect()
 }
 

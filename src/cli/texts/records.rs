@@ -16,14 +16,14 @@ use git_quorum_team::evidence::wording::phrases::earlier_verdict;
 use super::defects::with_reason;
 use super::{claims, merges};
 
-pub const NOT_RECORDED: &str = "not recorded";
+pub(crate) const NOT_RECORDED: &str = "not recorded";
 
 const VOUCHED_BY_AUTHOR: &str = "only the author vouched for this key";
 
 const GIT_AUTHOR: &str = "also a Git author";
 
 /// Names the authors, with the branch and the co-authors that the proposer claims.
-pub fn author(record: &ChangeRecord) -> String {
+pub(crate) fn author(record: &ChangeRecord) -> String {
     let mut claims = Vec::from_iter(
         record
             .branch
@@ -43,7 +43,7 @@ pub fn author(record: &ChangeRecord) -> String {
 }
 
 /// Names the authors without their claims.
-pub fn authors(record: &ChangeRecord) -> String {
+pub(crate) fn authors(record: &ChangeRecord) -> String {
     members_that_wrote(record, record.author.clone())
 }
 
@@ -53,21 +53,21 @@ fn members_that_wrote(record: &ChangeRecord, proposer: String) -> String {
 }
 
 /// Returns the names of the authors that a record's commits claim, other than those of its authors.
-pub fn git_authors(record: &ChangeRecord) -> Vec<String> {
+pub(crate) fn git_authors(record: &ChangeRecord) -> Vec<String> {
     let authors = record.git_authors.iter();
     let names = BTreeSet::from_iter(authors.filter_map(|it| other_author(record, it)));
     names.into_iter().collect()
 }
 
 /// Returns the name in the author line of a commit, unless it is that of one of a record's authors.
-pub fn other_author(record: &ChangeRecord, author: &str) -> Option<String> {
+pub(crate) fn other_author(record: &ChangeRecord, author: &str) -> Option<String> {
     let name = name_in(author)?;
     let is_further_author = record.further_authors.iter().any(|it| it.as_str() == name);
     (name != record.author && author != record.author && !is_further_author).then_some(name)
 }
 
 /// Returns the name in the author line of a commit.
-pub fn name_in(author: &str) -> Option<String> {
+pub(crate) fn name_in(author: &str) -> Option<String> {
     author.split('<').next().map(enclosed)
 }
 
@@ -85,12 +85,12 @@ fn enclosed(text: &str) -> String {
 }
 
 /// Returns whether a change was decided under a charter that asked for no check of it.
-pub fn needed_no_tests(record: &ChangeRecord) -> bool {
+pub(crate) fn needed_no_tests(record: &ChangeRecord) -> bool {
     record.decision.is_some() && record.checks.is_empty()
 }
 
 /// Names the models and the people who approved.
-pub fn approvers(record: &ChangeRecord) -> Vec<String> {
+pub(crate) fn approvers(record: &ChangeRecord) -> Vec<String> {
     let models = record
         .approvers
         .models
@@ -113,7 +113,7 @@ pub fn approvers(record: &ChangeRecord) -> Vec<String> {
 }
 
 /// Names the people other than the author who approved. `None` if there are none.
-pub fn other_people(record: &ChangeRecord) -> Option<String> {
+pub(crate) fn other_people(record: &ChangeRecord) -> Option<String> {
     let names = record.other_people.iter().map(|it| match it.basis {
         _ if it.is_vouched_by_author => format!("{} ({VOUCHED_BY_AUTHOR})", it.name),
         _ if it.is_git_author => format!("{} ({GIT_AUTHOR})", it.name),
@@ -125,7 +125,7 @@ pub fn other_people(record: &ChangeRecord) -> Option<String> {
 }
 
 /// Says who had to approve a change. `None` without a proposal.
-pub fn required_approvers(record: &ChangeRecord) -> Option<String> {
+pub(crate) fn required_approvers(record: &ChangeRecord) -> Option<String> {
     let quorum = record.quorum?;
     Some(match &record.approval_rule {
         Some(rule) => rule.text.clone(),
@@ -134,7 +134,7 @@ pub fn required_approvers(record: &ChangeRecord) -> Option<String> {
 }
 
 /// Returns the acts of owners and maintainers without which a change would have lacked approvals.
-pub fn stand_ins(record: &ChangeRecord) -> Vec<&ChangeException> {
+pub(crate) fn stand_ins(record: &ChangeRecord) -> Vec<&ChangeException> {
     let (Some(quorum), None) = (record.quorum, record.gap()) else {
         return Vec::new();
     };
@@ -163,20 +163,20 @@ fn late(is_late: bool) -> &'static str {
     if is_late { " (late)" } else { "" }
 }
 
-pub fn model(approval: &ModelApproval) -> String {
+pub(crate) fn model(approval: &ModelApproval) -> String {
     match &approval.model {
         Some(model) => format!("{} ({})", approval.member, enclosed(model)),
         None => approval.member.to_string(),
     }
 }
 
-pub fn person(approval: &PersonApproval) -> String {
+pub(crate) fn person(approval: &PersonApproval) -> String {
     let basis = approval.basis.words();
     format!("{} ({basis})", approval.name)
 }
 
 /// Says how each check ended, and which command it ran if the charter has another one now.
-pub fn checks(record: &ChangeRecord) -> Vec<String> {
+pub(crate) fn checks(record: &ChangeRecord) -> Vec<String> {
     let texts = record.checks.iter().map(|it| match &it.former_command {
         Some(command) if it.command_without_consent.is_none() => {
             let command = Untrusted(command).quoted();
@@ -188,7 +188,7 @@ pub fn checks(record: &ChangeRecord) -> Vec<String> {
 }
 
 /// Says how a check ended.
-pub fn check(check: &CheckRecord) -> String {
+pub(crate) fn check(check: &CheckRecord) -> String {
     let outcome = check.outcome.words();
     let mut words = format!("{} {outcome}", check.name);
     if check.failures > 0 {
@@ -209,7 +209,7 @@ pub fn check(check: &CheckRecord) -> String {
 }
 
 /// Says who rejected a change and why, unless the `shown` defects say that.
-pub fn rejections(record: &ChangeRecord, shown: &[KnownDefect]) -> Vec<String> {
+pub(crate) fn rejections(record: &ChangeRecord, shown: &[KnownDefect]) -> Vec<String> {
     let mut by_reason: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for rejection in &record.rejections {
         if own_defects(record, shown).all(|it| it.member != rejection.member) {
@@ -265,7 +265,7 @@ fn reasons_in(review: &str) -> Vec<String> {
 /// Returns the exceptions that need attention and the rejections, unless the `shown` defects say
 /// the same. Several machines can record one act, which gets one line. No line repeats the
 /// `heading` above it.
-pub fn irregularities(
+pub(crate) fn irregularities(
     record: &ChangeRecord,
     shown: &[KnownDefect],
     heading: Option<&str>,
@@ -327,7 +327,7 @@ fn act(
 
 /// Spells out the rejections of other proposals that bear on a change. Of a version that the author
 /// has replaced, or that its rejecter has approved since, it only names the members.
-pub fn earlier_rejections(record: &ChangeRecord) -> Vec<String> {
+pub(crate) fn earlier_rejections(record: &ChangeRecord) -> Vec<String> {
     let (answered, others): (Vec<_>, Vec<_>) = record
         .earlier_verdicts
         .iter()
@@ -341,7 +341,7 @@ pub fn earlier_rejections(record: &ChangeRecord) -> Vec<String> {
 }
 
 /// Returns what is worth knowing about a change, and blames nobody.
-pub fn plain_facts(record: &ChangeRecord) -> Vec<String> {
+pub(crate) fn plain_facts(record: &ChangeRecord) -> Vec<String> {
     let facts = record
         .exceptions
         .iter()
@@ -367,7 +367,7 @@ pub fn plain_facts(record: &ChangeRecord) -> Vec<String> {
 }
 
 /// Says who is responsible for an exception.
-pub fn responsibility(record: &ChangeRecord, exception: &ChangeException) -> String {
+pub(crate) fn responsibility(record: &ChangeRecord, exception: &ChangeException) -> String {
     let who = if !exception.responsible.is_empty() {
         with_and(&exception.responsible)
     } else if exception.kind.follows_from_rules() || exception.weight == Weight::Outvoted {

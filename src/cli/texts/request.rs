@@ -11,7 +11,7 @@ use git_quorum_team::runtime::events::{Event, EventKind};
 use crate::cli::style::{Role, Text};
 
 /// Returns an indented line with the pull request of a proposal. It is empty without a request.
-pub fn line(view: &ProposalView) -> String {
+pub(crate) fn line(view: &ProposalView) -> String {
     match &view.status.request {
         Some(request) => format!("\n    {}", request.link()),
         None => String::new(),
@@ -20,7 +20,7 @@ pub fn line(view: &ProposalView) -> String {
 
 /// Returns what a forge proposal waits for, as words that follow "it". Returns `None` if the missing
 /// reviews, checks or votes say it best, and for other proposals.
-pub fn waits_for(view: &ProposalView) -> Option<String> {
+pub(crate) fn waits_for(view: &ProposalView) -> Option<String> {
     if !view.status.is_for_forge {
         return None;
     }
@@ -42,7 +42,7 @@ pub fn waits_for(view: &ProposalView) -> Option<String> {
 
 /// The same as [`waits_for`] for an author who follows the change. An objection then has other
 /// words, and the checks are named.
-pub fn pending(view: &ProposalView) -> Option<String> {
+pub(crate) fn pending(view: &ProposalView) -> Option<String> {
     match view.status.blocker? {
         Blocker::Objection => None,
         Blocker::Checks if view.status.request.is_some() => {
@@ -55,7 +55,7 @@ pub fn pending(view: &ProposalView) -> Option<String> {
 }
 
 /// Returns an event in a line, which begins with the number of its pull request if it has one.
-pub fn event_text(event: &Event, request: Option<&RequestView>) -> String {
+pub(crate) fn event_text(event: &Event, request: Option<&RequestView>) -> String {
     let Some(request) = request else {
         return super::event::event_text(event);
     };
@@ -77,7 +77,7 @@ pub fn event_text(event: &Event, request: Option<&RequestView>) -> String {
 }
 
 /// Returns a line for each branch that has gaps or was rewritten.
-pub fn troubles(branches: &[ForgeBranchView]) -> Vec<Text> {
+pub(crate) fn troubles(branches: &[ForgeBranchView]) -> Vec<Text> {
     let mut lines = Vec::new();
     for branch in branches {
         if let Some(trouble) = branch.trouble() {
@@ -89,7 +89,7 @@ pub fn troubles(branches: &[ForgeBranchView]) -> Vec<Text> {
 }
 
 /// Returns [`troubles`], and a line for each branch that is not fully checked yet.
-pub fn branch_lines(branches: &[ForgeBranchView]) -> Vec<Text> {
+pub(crate) fn branch_lines(branches: &[ForgeBranchView]) -> Vec<Text> {
     let mut lines = troubles(branches);
     for branch in branches {
         let name = branch.short_name();

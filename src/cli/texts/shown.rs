@@ -28,7 +28,7 @@ use super::{entry, patch, proposal, question};
 use crate::cli::style::{Role, Text};
 
 /// An entry, or the proposal that it makes. `patch` is the one to show.
-pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) -> Text {
+pub(crate) fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) -> Text {
     let is_full = extent == Extent::Full;
     let entry = &view.shown.entry;
     let Some(about) = &view.shown.about else {
@@ -84,7 +84,7 @@ pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: Extent) 
 }
 
 /// The same for a move that nobody proposed. Each line begins with a line break.
-pub fn move_text(name: &RefName, material: &ReviewMaterial, extent: Extent) -> Text {
+pub(crate) fn move_text(name: &RefName, material: &ReviewMaterial, extent: Extent) -> Text {
     let mut page = Page::new(Text::default(), extent, &[]);
     page.section();
     add_commits(&mut page, material, None);

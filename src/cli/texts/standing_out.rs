@@ -5,7 +5,7 @@ use git_quorum_team::changes::state::standing_out::{Habit, StandsOut};
 
 use crate::cli::style::Text;
 
-pub fn line(found: &StandsOut) -> Text {
+pub(crate) fn line(found: &StandsOut) -> Text {
     let facts = found.counts.iter().map(|(habit, &count)| match habit {
         Habit::Unreviewed => format!("{count} open proposals that nobody has reviewed"),
         Habit::SlowTests => format!("{} whose tests hold others up", counted(count, "change")),

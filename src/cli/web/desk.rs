@@ -19,7 +19,7 @@ use super::drafts::{Draft, Drafts};
 /// The size of the largest draft, in bytes.
 const DRAFT_BYTES: u64 = 1 << 20;
 
-pub struct Desk {
+pub(crate) struct Desk {
     pub member: MemberName,
     /// Whether the command goes on when nothing waits any more.
     pub stays_open: bool,
@@ -29,14 +29,14 @@ pub struct Desk {
 }
 
 /// Finished drafts, as they were when the page asked for their signatures.
-pub struct Submission {
+pub(crate) struct Submission {
     pub drafts: BTreeMap<EntryId, Draft>,
     pub reply: Sender<Outcome>,
 }
 
 /// What came of a submission.
 #[derive(Debug, Default, Serialize)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// The changes whose reviews were signed.
     pub signed: Vec<EntryId>,
     pub message: String,
@@ -48,14 +48,14 @@ pub struct Outcome {
 
 /// A line for the author of a rejected change.
 #[derive(Debug, Serialize)]
-pub struct Handover {
+pub(crate) struct Handover {
     /// Says who should get the line, and where that member works.
     pub whom: String,
     pub line: String,
 }
 
 impl Desk {
-    pub fn new(
+    pub(crate) fn new(
         member: MemberName,
         stays_open: bool,
         drafts: Drafts,
@@ -69,22 +69,22 @@ impl Desk {
         }
     }
 
-    pub fn drafts(&self) -> MutexGuard<'_, Drafts> {
+    pub(crate) fn drafts(&self) -> MutexGuard<'_, Drafts> {
         self.drafts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     // A page also opens if the file cannot be read. Its first attempt to save then says why.
 
-    pub fn draft(&self, change: EntryId) -> Option<Draft> {
+    pub(crate) fn draft(&self, change: EntryId) -> Option<Draft> {
         self.drafts().all().ok()?.remove(&change)
     }
 
-    pub fn read_files(&self) -> Vec<Digest> {
+    pub(crate) fn read_files(&self) -> Vec<Digest> {
         self.drafts().read_files().unwrap_or_default()
     }
 
     /// Returns the changes whose drafts have a verdict.
-    pub fn finished_drafts(&self) -> Vec<EntryId> {
+    pub(crate) fn finished_drafts(&self) -> Vec<EntryId> {
         Vec::from_iter(self.finished().unwrap_or_default().into_keys())
     }
 
@@ -95,7 +95,7 @@ impl Desk {
     }
 
     /// Answers a POST request. `path` is what follows the address of the desk.
-    pub fn respond(&self, path: &str, request: &mut Request) -> Response {
+    pub(crate) fn respond(&self, path: &str, request: &mut Request) -> Response {
         let done = match path.split_once('/') {
             Some(("draft", change)) => parsed(change, request)
                 .and_then(|(change, draft)| saved(self.drafts().save(change, draft))),

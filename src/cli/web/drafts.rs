@@ -20,7 +20,7 @@ const MARKS: usize = 2000;
 
 /// An unsigned review.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Draft {
+pub(crate) struct Draft {
     /// The version that the page has shown. The review is about exactly that one.
     pub version: EntryId,
     /// `None` until she has finished.
@@ -31,14 +31,14 @@ pub struct Draft {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Choice {
+pub(crate) enum Choice {
     Approve,
     Reject,
     Comment,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DraftRemark {
+pub(crate) struct DraftRemark {
     #[serde(flatten)]
     pub remark: Remark,
     /// Its first line as the page has shown it. The page finds it by that after a renewal.
@@ -47,7 +47,7 @@ pub struct DraftRemark {
 }
 
 impl Choice {
-    pub fn verdict(self) -> Option<Verdict> {
+    pub(crate) fn verdict(self) -> Option<Verdict> {
         match self {
             Self::Approve => Some(Verdict::Approve),
             Self::Reject => Some(Verdict::Reject),
@@ -55,7 +55,7 @@ impl Choice {
         }
     }
 
-    pub fn verb(self) -> &'static str {
+    pub(crate) fn verb(self) -> &'static str {
         match self {
             Self::Approve => "Approve",
             Self::Reject => "Reject",
@@ -70,7 +70,7 @@ impl Draft {
     }
 
     /// Describes it in a list of changes.
-    pub fn in_short(&self) -> String {
+    pub(crate) fn in_short(&self) -> String {
         let remarks = counted(self.remarks.len(), "remark");
         match self.choice {
             Some(choice) => format!("Not signed: {} it, {remarks}", choice.verb().to_lowercase()),
@@ -88,27 +88,27 @@ struct Stored {
 }
 
 /// The file. Each call reads it again, because she may run two commands at once.
-pub struct Drafts {
+pub(crate) struct Drafts {
     path: PathBuf,
 }
 
 impl Drafts {
     /// Fails if the file is damaged, so that no later draft overwrites what is left of it.
-    pub fn at(path: PathBuf) -> Result<Self> {
+    pub(crate) fn at(path: PathBuf) -> Result<Self> {
         let drafts = Self { path };
         drafts.load()?;
         Ok(drafts)
     }
 
-    pub fn all(&self) -> Result<BTreeMap<EntryId, Draft>> {
+    pub(crate) fn all(&self) -> Result<BTreeMap<EntryId, Draft>> {
         Ok(self.load()?.drafts)
     }
 
-    pub fn read_files(&self) -> Result<Vec<Digest>> {
+    pub(crate) fn read_files(&self) -> Result<Vec<Digest>> {
         Ok(self.load()?.read)
     }
 
-    pub fn save(&self, change: EntryId, draft: Draft) -> Result<()> {
+    pub(crate) fn save(&self, change: EntryId, draft: Draft) -> Result<()> {
         let mut stored = self.load()?;
         stored.drafts.remove(&change);
         if stored.drafts.len() >= DRAFTS {
@@ -122,7 +122,7 @@ impl Drafts {
     }
 
     /// Removes a draft that was signed, unless she has gone on writing meanwhile.
-    pub fn remove(&self, change: EntryId, signed: &Draft) -> Result<()> {
+    pub(crate) fn remove(&self, change: EntryId, signed: &Draft) -> Result<()> {
         let mut stored = self.load()?;
         stored
             .drafts
@@ -130,7 +130,7 @@ impl Drafts {
         self.store(&stored)
     }
 
-    pub fn mark(&self, file: Digest, is_read: bool) -> Result<()> {
+    pub(crate) fn mark(&self, file: Digest, is_read: bool) -> Result<()> {
         let mut stored = self.load()?;
         stored.read.retain(|it| *it != file);
         if is_read {

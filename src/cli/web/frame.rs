@@ -9,7 +9,7 @@ use super::parts::{line, notice};
 use super::route::Links;
 
 /// The name, type and content of each file that pages load.
-pub const ASSETS: [(&str, &str, &str); 8] = [
+pub(crate) const ASSETS: [(&str, &str, &str); 8] = [
     (
         "syntax.js",
         "text/javascript",
@@ -37,7 +37,7 @@ pub const ASSETS: [(&str, &str, &str); 8] = [
 ];
 
 /// The part of a page that is its own.
-pub struct Document {
+pub(crate) struct Document {
     pub title: String,
     /// How many things need the owner. The tab shows that.
     pub needs: usize,
@@ -47,7 +47,7 @@ pub struct Document {
 }
 
 /// The ledger that a page is about.
-pub struct Place<'a> {
+pub(crate) struct Place<'a> {
     pub name: &'a str,
     pub links: Links,
     /// Seconds since 1970.
@@ -58,7 +58,7 @@ pub struct Place<'a> {
     pub known_patch: Option<&'a str>,
 }
 
-pub struct Frame<'a> {
+pub(crate) struct Frame<'a> {
     pub base: &'a str,
     /// Why fetching fails.
     pub outage: Option<&'a str>,
@@ -67,7 +67,7 @@ pub struct Frame<'a> {
 }
 
 impl Document {
-    pub fn new(title: impl Into<String>, main: Markup) -> Self {
+    pub(crate) fn new(title: impl Into<String>, main: Markup) -> Self {
         Self {
             title: title.into(),
             needs: 0,
@@ -78,7 +78,12 @@ impl Document {
 }
 
 impl Frame<'_> {
-    pub fn respond(&self, status: u16, place: Option<&Place<'_>>, document: Document) -> Response {
+    pub(crate) fn respond(
+        &self,
+        status: u16,
+        place: Option<&Place<'_>>,
+        document: Document,
+    ) -> Response {
         let base = self.base;
         let events = place.map_or(format!("{base}/events"), |it| it.links.events());
         let icon = if document.needs > 0 { "needs" } else { "calm" };

@@ -19,7 +19,7 @@ const LINGER: Duration = Duration::from_secs(3);
 
 /// What requests, streams and the owner of a site share.
 #[derive(Default)]
-pub struct Live {
+pub(crate) struct Live {
     state: Mutex<State>,
     page_opened: Condvar,
 }
@@ -32,7 +32,7 @@ struct State {
 
 /// What pages depend on beside ledgers and panels.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Shown {
+pub(crate) struct Shown {
     pub sources: Vec<Source>,
     /// Why fetching fails.
     pub outage: Option<String>,
@@ -50,36 +50,36 @@ impl Live {
     }
 
     /// Replaces the ledgers. Open pages follow.
-    pub fn set_ledgers(&self, sources: Vec<Source>) {
+    pub(crate) fn set_ledgers(&self, sources: Vec<Source>) {
         self.state().shown.sources = sources;
     }
 
     /// Says on the pages why fetching fails. `None` means that it works.
-    pub fn set_outage(&self, reason: Option<String>) {
+    pub(crate) fn set_outage(&self, reason: Option<String>) {
         self.state().shown.outage = reason;
     }
 
     /// Records that a page is open, and returns what it shows.
-    pub fn visit(&self) -> Shown {
+    pub(crate) fn visit(&self) -> Shown {
         let mut state = self.state();
         state.last_seen = Some(Instant::now());
         self.page_opened.notify_all();
         state.shown.clone()
     }
 
-    pub fn has_open_page(&self) -> bool {
+    pub(crate) fn has_open_page(&self) -> bool {
         self.state().has_open_page()
     }
 
     /// Blocks until a page is open.
-    pub fn wait_for_page(&self) {
+    pub(crate) fn wait_for_page(&self) {
         let is_closed = |state: &mut State| !state.has_open_page();
         drop(self.page_opened.wait_while(self.state(), is_closed));
     }
 
     /// Sends an event whenever the ledger with this key changes, or any ledger if there is no key.
     /// Returns when the page has gone.
-    pub fn stream(&self, key: Option<&str>, to: &mut dyn Write) -> io::Result<()> {
+    pub(crate) fn stream(&self, key: Option<&str>, to: &mut dyn Write) -> io::Result<()> {
         const NEWS: &[u8] = b"retry: 1000\ndata: news\n\n";
         loop {
             let shown = self.visit();

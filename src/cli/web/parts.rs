@@ -13,7 +13,7 @@ use crate::cli::style::Role;
 
 /// How a state feels. A colour and a shape show it, and words always stand beside them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Tone {
+pub(crate) enum Tone {
     Good,
     Bad,
     Attention,
@@ -36,7 +36,7 @@ impl From<Role> for Tone {
 }
 
 impl Tone {
-    pub fn class(self) -> &'static str {
+    pub(crate) fn class(self) -> &'static str {
         match self {
             Self::Good => "good",
             Self::Bad => "bad",
@@ -48,7 +48,7 @@ impl Tone {
         }
     }
 
-    pub fn icon(self) -> Markup {
+    pub(crate) fn icon(self) -> Markup {
         let path = match self {
             Self::Good => "M3.5 8.5l3 3 6-7",
             Self::Bad => "M4 4l8 8M12 4l-8 8",
@@ -65,12 +65,12 @@ impl Tone {
 }
 
 /// Shows untrusted text in a line. It can neither hide anything nor turn its neighbours around.
-pub fn line(text: &str) -> Markup {
+pub(crate) fn line(text: &str) -> Markup {
     html! { bdi { (quote::line(text)) } }
 }
 
 /// The same as [`line`], and sets what stands between two backticks as code.
-pub fn sentence(text: &str) -> Markup {
+pub(crate) fn sentence(text: &str) -> Markup {
     html! { bdi { (with_code(&quote::line(text))) } }
 }
 
@@ -87,12 +87,12 @@ fn with_code(text: &str) -> Markup {
 }
 
 /// Shows the name of a ref, and that of a branch in short.
-pub fn branch(name: &str) -> Markup {
+pub(crate) fn branch(name: &str) -> Markup {
     line(RefName::shorten(name))
 }
 
 /// Shows the number of a pull request, as a link if it has an address.
-pub fn request(request: Option<&RequestView>) -> Markup {
+pub(crate) fn request(request: Option<&RequestView>) -> Markup {
     html! {
         @if let Some(request) = request {
             @match &request.url {
@@ -106,7 +106,7 @@ pub fn request(request: Option<&RequestView>) -> Markup {
 
 /// Shows who wrote a change. Only the branch tells the agents of a clone apart, but any member can
 /// name any branch, so the signer stays beside it.
-pub fn author(
+pub(crate) fn author(
     proposer: &MemberName,
     request: Option<&RequestView>,
     branch: Option<&str>,
@@ -119,12 +119,12 @@ pub fn author(
 }
 
 /// Shows untrusted text with its line breaks.
-pub fn prose(text: &str) -> Markup {
+pub(crate) fn prose(text: &str) -> Markup {
     html! { @if !text.trim().is_empty() { p.prose { (clean(text.trim())) } } }
 }
 
 /// The same as [`prose`], and sets as code what stands between backticks, or between lines of three.
-pub fn paragraphs(text: &str) -> Markup {
+pub(crate) fn paragraphs(text: &str) -> Markup {
     let cleaned = clean(text.trim());
     let lines = Vec::from_iter(cleaned.lines());
     let blocks = Vec::from_iter(lines.split(|it| *it == "```"));
@@ -142,17 +142,17 @@ pub fn paragraphs(text: &str) -> Markup {
 }
 
 /// Shows what a program printed.
-pub fn output(text: &str) -> Markup {
+pub(crate) fn output(text: &str) -> Markup {
     html! { pre.output { (clean(&text.replace("\r\n", "\n"))) } }
 }
 
 /// Shows a warning above a page.
-pub fn notice(text: &str) -> Markup {
+pub(crate) fn notice(text: &str) -> Markup {
     html! { div.notice { (Tone::Attention.icon()) (prose(text)) } }
 }
 
 /// Shows a command with a button that copies it.
-pub fn command(text: &str) -> Markup {
+pub(crate) fn command(text: &str) -> Markup {
     html! {
         div.command {
             code { (quote::line(text)) }
@@ -162,7 +162,7 @@ pub fn command(text: &str) -> Markup {
 }
 
 /// Shows a hint: its words, then its command. Words that warn of a loss stand out.
-pub fn hint(hint: &Hint) -> Markup {
+pub(crate) fn hint(hint: &Hint) -> Markup {
     let line = hint.command.as_deref();
     // A command in the middle of a sentence stays there.
     let words = hint.text.strip_suffix(line.unwrap_or_default());
@@ -176,7 +176,7 @@ pub fn hint(hint: &Hint) -> Markup {
 }
 
 /// Shows how long ago a time was. Both are in seconds since 1970.
-pub fn ago(time: u64, now: u64) -> Markup {
+pub(crate) fn ago(time: u64, now: u64) -> Markup {
     let exact = rfc3339(time);
     html! {
         time datetime=(exact) title=(exact) {
@@ -189,6 +189,6 @@ pub fn ago(time: u64, now: u64) -> Markup {
 }
 
 /// Returns a time of a view in seconds since 1970. `rfc3339` has written it, so it parses.
-pub fn seconds(time: &str) -> u64 {
+pub(crate) fn seconds(time: &str) -> u64 {
     parse_date(time).map_or(0, |(first, _)| first)
 }

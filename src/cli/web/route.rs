@@ -6,11 +6,11 @@ use git_quorum_panel::service::dashboard::change::Comparison;
 use git_quorum_panel::service::dashboard::transcript::Kind;
 
 /// The first segment of the paths that take POST requests.
-pub const DESK: &str = "desk";
+pub(crate) const DESK: &str = "desk";
 
 /// What a path asks for. Its texts are untrusted, and are only ever compared.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Route<'a> {
+pub(crate) enum Route<'a> {
     /// The list of ledgers, or the only one.
     Home,
     /// The news of all ledgers, or of the one with this key.
@@ -23,7 +23,7 @@ pub enum Route<'a> {
 
 /// A page about one ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Page<'a> {
+pub(crate) enum Page<'a> {
     Board,
     /// A page of the history, from 0.
     History(u16),
@@ -43,7 +43,7 @@ pub enum Page<'a> {
 
 impl<'a> Route<'a> {
     /// Parses a path below the base of the site. Returns `None` if nothing is there.
-    pub fn parse(path: &'a str) -> Option<Self> {
+    pub(crate) fn parse(path: &'a str) -> Option<Self> {
         let segments = Vec::from_iter(path.split('/').filter(|it| !it.is_empty()));
         Some(match *segments.as_slice() {
             [] => Self::Home,
@@ -70,13 +70,13 @@ impl<'a> Route<'a> {
 }
 
 /// Makes the addresses of one ledger's pages.
-pub struct Links {
+pub(crate) struct Links {
     base: String,
     board: String,
 }
 
 impl Links {
-    pub fn new(base: &str, key: &str) -> Self {
+    pub(crate) fn new(base: &str, key: &str) -> Self {
         Self {
             base: base.to_owned(),
             board: format!("{base}/{key}"),
@@ -84,39 +84,39 @@ impl Links {
     }
 
     /// Returns where a reviewer's page sends its drafts.
-    pub fn desk(&self) -> String {
+    pub(crate) fn desk(&self) -> String {
         format!("{}/{DESK}", self.base)
     }
 
-    pub fn files(&self, version: EntryId) -> String {
+    pub(crate) fn files(&self, version: EntryId) -> String {
         format!("{}/files/{version}", self.board)
     }
 
-    pub fn board(&self) -> &str {
+    pub(crate) fn board(&self) -> &str {
         &self.board
     }
 
-    pub fn events(&self) -> String {
+    pub(crate) fn events(&self) -> String {
         format!("{}/events", self.board)
     }
 
-    pub fn history(&self, number: u16) -> String {
+    pub(crate) fn history(&self, number: u16) -> String {
         format!("{}/landed/{number}", self.board)
     }
 
-    pub fn design(&self, number: u16) -> String {
+    pub(crate) fn design(&self, number: u16) -> String {
         format!("{}/design/{number}", self.board)
     }
 
-    pub fn branch_log(&self, check: &MemberName) -> String {
+    pub(crate) fn branch_log(&self, check: &MemberName) -> String {
         format!("{}/log/{check}", self.board)
     }
 
-    pub fn change(&self, id: EntryId) -> String {
+    pub(crate) fn change(&self, id: EntryId) -> String {
         format!("{}/change/{}", self.board, id.short())
     }
 
-    pub fn transcript(&self, change: EntryId, name: &MemberName, kind: Kind) -> String {
+    pub(crate) fn transcript(&self, change: EntryId, name: &MemberName, kind: Kind) -> String {
         format!("{}/{name}/{}", self.change(change), kind.as_str())
     }
 }

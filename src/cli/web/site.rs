@@ -45,7 +45,7 @@ pub(crate) fn bind(port: u16, command: &str) -> Result<Server> {
 
 impl Site {
     /// Creates a site without ledgers. `base` begins the path of every page, such as `/TOKEN`.
-    pub fn new(base: &str) -> Self {
+    pub(crate) fn new(base: &str) -> Self {
         Self {
             base: base.trim_end_matches('/').to_owned(),
             live: Arc::default(),
@@ -64,7 +64,7 @@ impl Site {
     }
 
     /// Answers the requests that have the token, until the process is asked to end.
-    pub fn serve(self: Arc<Self>, server: Server, token: Token) -> Result<()> {
+    pub(crate) fn serve(self: Arc<Self>, server: Server, token: Token) -> Result<()> {
         let handler = move |mut request: Request| {
             let (shown, rest) = request.split_path();
             if let Some(response) = self.ticket.as_ref().and_then(|it| it.redeem(shown)) {
@@ -86,13 +86,13 @@ impl Site {
     }
 
     /// Starts a thread that fetches whenever a page is open.
-    pub fn fetch_while_open(&self, repo: Repo, interval: Duration) {
+    pub(crate) fn fetch_while_open(&self, repo: Repo, interval: Duration) {
         let live = self.live.clone();
         std::thread::spawn(move || keep_fresh(&live, &repo, interval));
     }
 
     /// Answers a request whose token the caller has checked. `path` is what follows the base.
-    pub fn respond(&self, path: &str, request: &Request) -> Response {
+    pub(crate) fn respond(&self, path: &str, request: &Request) -> Response {
         if !matches!(request.method(), "GET" | "HEAD") {
             return Response::text(405, "The dashboard only shows. It changes nothing.");
         }

@@ -22,7 +22,7 @@ pub(crate) struct Source {
 
 impl Source {
     /// Returns the ledger of a clone, under the name of its directory.
-    pub fn of(repo: &Repo, panel_directory: Option<PathBuf>) -> Self {
+    pub(crate) fn of(repo: &Repo, panel_directory: Option<PathBuf>) -> Self {
         let name = repo.work_dir().file_name().unwrap_or_default();
         Self {
             name: name.to_string_lossy().into_owned(),
@@ -32,7 +32,7 @@ impl Source {
     }
 
     /// Returns the part of an address that names the ledger. Names are neither unique nor harmless.
-    pub fn key(&self) -> String {
+    pub(crate) fn key(&self) -> String {
         Digest::of(self.clone.as_os_str().as_encoded_bytes()).short()
     }
 

@@ -16,7 +16,7 @@ const USED: &str = "This address works only once, and only for two minutes. Open
     git-quorum has printed in your terminal. If your browser has only just started, another program \
     may have used it: then press Ctrl-C there, and run the command again.";
 
-pub struct Ticket {
+pub(crate) struct Ticket {
     token: Token,
     issued: Instant,
     /// The path of the page. `None` once it was handed out.
@@ -24,7 +24,7 @@ pub struct Ticket {
 }
 
 impl Ticket {
-    pub fn new(target: String) -> Result<Self> {
+    pub(crate) fn new(target: String) -> Result<Self> {
         Ok(Self {
             token: Token::random()?,
             issued: Instant::now(),
@@ -32,7 +32,7 @@ impl Ticket {
         })
     }
 
-    pub fn url(&self, port: u16) -> String {
+    pub(crate) fn url(&self, port: u16) -> String {
         self.token.url(port)
     }
 

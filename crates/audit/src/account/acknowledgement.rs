@@ -59,7 +59,7 @@ impl Acknowledgement {
     }
 
     /// Returns `None` unless they are enough.
-    pub fn acceptance(&self, tally: &Tally) -> Option<Acceptance> {
+    pub(crate) fn acceptance(&self, tally: &Tally) -> Option<Acceptance> {
         let reasons = BTreeSet::from_iter(self.reasons.values().map(String::as_str));
         Some(Acceptance::new(
             tally,
@@ -82,7 +82,7 @@ pub struct UnapprovedMove<'a> {
 
 impl UnapprovedMove<'_> {
     /// Counts the notices that name this move, each with its reason.
-    pub fn acknowledged_by(&self, mut notices: Vec<(&Entry, String)>) -> Acknowledgement {
+    pub(crate) fn acknowledged_by(&self, mut notices: Vec<(&Entry, String)>) -> Acknowledgement {
         notices.sort_by_key(|(entry, _)| entry.time);
         let mut later = None;
         for (id, node) in self.tally.dag().lineage(self.tally.charter_in_force()) {

@@ -23,7 +23,7 @@ pub struct Book<'a> {
 }
 
 impl Book<'_> {
-    pub fn handover(&self, name: &RefName) -> Option<&LastDecision> {
+    pub(crate) fn handover(&self, name: &RefName) -> Option<&LastDecision> {
         self.succession
             .as_ref()?
             .decided
@@ -85,11 +85,11 @@ pub(super) struct Span<'a> {
 }
 
 impl Span<'_> {
-    pub fn is_protected(&self) -> bool {
+    pub(crate) fn is_protected(&self) -> bool {
         matches!(self.mode, Mode::Direct | Mode::Forge(_))
     }
 
-    pub fn starts_at_commit(&self) -> bool {
+    pub(crate) fn starts_at_commit(&self) -> bool {
         matches!(self.mode, Mode::Forge(_))
             || self.start.as_ref().is_some_and(|it| it.value.is_some())
     }

@@ -75,7 +75,7 @@ pub struct Cause {
 pub type Causes = HashMap<Oid, Cause>;
 
 impl Cause {
-    pub const UNKNOWN: Self = Self::new(CommitStatus::Unknown, Way::Undecided, None);
+    pub(crate) const UNKNOWN: Self = Self::new(CommitStatus::Unknown, Way::Undecided, None);
 
     pub const fn new(status: CommitStatus, way: Way, decision: Option<EntryId>) -> Self {
         Self {

@@ -34,7 +34,7 @@ pub(super) struct Moves<'a> {
 }
 
 impl<'a> Moves<'a> {
-    pub fn to(value: Oid, decisions: Decisions<'a>) -> Self {
+    pub(crate) fn to(value: Oid, decisions: Decisions<'a>) -> Self {
         Self {
             earlier: decisions.peekable(),
             value: Some(value),

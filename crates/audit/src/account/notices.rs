@@ -52,7 +52,7 @@ impl AcceptedMove {
     }
 
     /// Returns the notices of a ledger, sorted by member and then by their order in its lane.
-    pub fn signed_in(tally: &Tally) -> Vec<(&Entry, Self)> {
+    pub(crate) fn signed_in(tally: &Tally) -> Vec<(&Entry, Self)> {
         notices_of_kind(tally, NoticeKind::AcceptsMove)
     }
 }
@@ -72,7 +72,7 @@ impl AcceptedDecision {
     }
 
     /// Returns the notices of a ledger, sorted by member and then by their order in its lane.
-    pub fn signed_in(tally: &Tally) -> Vec<(&Entry, Self)> {
+    pub(crate) fn signed_in(tally: &Tally) -> Vec<(&Entry, Self)> {
         notices_of_kind(tally, NoticeKind::AcceptsDecision)
     }
 }

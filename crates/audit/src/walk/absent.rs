@@ -19,12 +19,12 @@ pub(super) enum Absent {
 
 impl Absent {
     /// Notes that an old ledger lacks entries.
-    pub fn entries_of(objects: &Objects, ledger: EntryId) -> Result<Self, RepoError> {
+    pub(crate) fn entries_of(objects: &Objects, ledger: EntryId) -> Result<Self, RepoError> {
         Ok(Self::Entries(ledger, refs_of(objects, ledger)?))
     }
 
     /// Returns whether it is worth looking again.
-    pub fn may_have_arrived(&self, objects: &Objects) -> bool {
+    pub(crate) fn may_have_arrived(&self, objects: &Objects) -> bool {
         match self {
             Self::Object(oid) => matches!(objects.read(*oid), Ok(Some(_))),
             // If the refs cannot be listed, the next walk reports why.
@@ -51,7 +51,7 @@ pub(super) struct Reach<'a> {
 }
 
 impl<'a> Reach<'a> {
-    pub fn of(objects: &'a Objects, value: Option<Oid>) -> Self {
+    pub(crate) fn of(objects: &'a Objects, value: Option<Oid>) -> Self {
         Self {
             objects,
             value,
@@ -65,7 +65,7 @@ impl<'a> Reach<'a> {
     ///
     /// # Errors
     /// The same error, if the branch itself is damaged. That must not look like a false proposal.
-    pub fn excuse(&self, error: RepoError, to: Option<Oid>) -> Result<Absent, RepoError> {
+    pub(crate) fn excuse(&self, error: RepoError, to: Option<Oid>) -> Result<Absent, RepoError> {
         let (Some(oid), Some(value)) = (error.unreadable_object(), self.value) else {
             return Err(error);
         };

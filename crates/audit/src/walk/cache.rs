@@ -114,11 +114,6 @@ impl WalkCache {
         file.write(&stored);
         Ok(stored.summary)
     }
-
-    /// Returns the last walk of a branch, without looking for news.
-    pub fn last_walk(&self, name: &RefName) -> Option<&Walk> {
-        self.walks.get(name)
-    }
 }
 
 /// Returns the summary of a walk. Reads only a small file, unless the value has changed or new

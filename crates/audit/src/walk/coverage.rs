@@ -50,7 +50,7 @@ pub(super) fn describe(tally: &Tally, signed: Signed<'_, Acknowledge>) -> Acknow
 impl Coverage {
     /// Finds the covers of the gaps at these positions. Keeps the earlier findings unless the
     /// acknowledgements have changed.
-    pub fn update(
+    pub(crate) fn update(
         &mut self,
         objects: &Objects,
         line: &Line,
@@ -79,7 +79,7 @@ impl Coverage {
     }
 
     /// Returns the acknowledgement that covers a gap.
-    pub fn cover_of(&self, commit: Oid) -> Option<&Acknowledgement> {
+    pub(crate) fn cover_of(&self, commit: Oid) -> Option<&Acknowledgement> {
         self.acknowledgements.get((*self.covers.get(&commit)?)?)
     }
 }

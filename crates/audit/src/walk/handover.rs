@@ -26,7 +26,7 @@ pub(super) struct Handover {
 impl Handover {
     /// Returns `None` unless the period begins with the genesis of a successor, and that has an
     /// item for the branch.
-    pub fn of(
+    pub(crate) fn of(
         tally: &Tally,
         objects: &Objects,
         period: &Period,
@@ -51,12 +51,12 @@ impl Handover {
     }
 
     /// Returns the position of the handover.
-    pub fn position(&self, line: &Line) -> Option<usize> {
+    pub(crate) fn position(&self, line: &Line) -> Option<usize> {
         line.position(self.value?)
     }
 
     /// Reads the inherited entries from the repository. Returns `None` if they are missing.
-    pub fn read_entries(&self, objects: &Objects) -> Result<Option<Tally>, RepoError> {
+    pub(crate) fn read_entries(&self, objects: &Objects) -> Result<Option<Tally>, RepoError> {
         // A repository has one snapshot, which belongs to the ledger that it follows.
         match load(objects.repo(), self.ledger, Trust::Nothing) {
             Ok(old) => inherited_entries(&old.tally, objects, self.last),
@@ -82,7 +82,7 @@ pub(super) struct Inherited {
 
 impl Inherited {
     /// Notes the position of each commit that the inherited entries name.
-    pub fn add_positions(&mut self, old: &Tally, line: &Line) {
+    pub(crate) fn add_positions(&mut self, old: &Tally, line: &Line) {
         for signed in old.forge_statements_from(0) {
             let commits = match signed.statement {
                 ForgeStatement::Tip(tip) => [Some(tip.commit), None],
@@ -97,7 +97,7 @@ impl Inherited {
     }
 
     /// Adds what the old ledger shows to the losses of its successor.
-    pub fn add_losses_to(&self, losses: &mut Losses) {
+    pub(crate) fn add_losses_to(&self, losses: &mut Losses) {
         if losses.starting_points.is_empty() {
             if self.position.is_none() {
                 losses.add_cause(RewriteCause::HandoverLost, &[]);

@@ -49,7 +49,7 @@ pub(super) struct Removed {
 
 impl Line {
     /// Returns the line of a deleted branch.
-    pub fn empty(start: Oid) -> Self {
+    pub(crate) fn empty(start: Oid) -> Self {
         Self {
             start,
             has_start: false,
@@ -59,7 +59,11 @@ impl Line {
     }
 
     /// Moves the line to another value of the branch. Reads only the commits that are new.
-    pub fn move_to(&mut self, objects: &Objects, value: Option<Oid>) -> Result<Removed, RepoError> {
+    pub(crate) fn move_to(
+        &mut self,
+        objects: &Objects,
+        value: Option<Oid>,
+    ) -> Result<Removed, RepoError> {
         let mut added = Vec::new();
         let mut next = value;
         while let Some(commit) = next
@@ -95,7 +99,7 @@ impl Line {
         Ok(removed)
     }
 
-    pub fn position(&self, commit: Oid) -> Option<usize> {
+    pub(crate) fn position(&self, commit: Oid) -> Option<usize> {
         if commit == self.start {
             return self.has_start.then_some(0);
         }
@@ -103,12 +107,12 @@ impl Line {
     }
 
     /// Returns the positions of two commits if both have one, and the first comes first.
-    pub fn range(&self, before: Oid, after: Oid) -> Option<(usize, usize)> {
+    pub(crate) fn range(&self, before: Oid, after: Oid) -> Option<(usize, usize)> {
         let range = (self.position(before)?, self.position(after)?);
         (range.0 < range.1).then_some(range)
     }
 
-    pub fn commit_at(&self, position: usize) -> Option<Oid> {
+    pub(crate) fn commit_at(&self, position: usize) -> Option<Oid> {
         match position.checked_sub(1) {
             Some(index) => self.commits.get(index).copied(),
             None => self.has_start.then_some(self.start),
@@ -116,26 +120,26 @@ impl Line {
     }
 
     /// Returns the commits from position 1 on.
-    pub fn commits(&self) -> &[Oid] {
+    pub(crate) fn commits(&self) -> &[Oid] {
         &self.commits
     }
 
     /// Returns the commits after position `before`, up to and including position `after`.
-    pub fn between(&self, before: usize, after: usize) -> &[Oid] {
+    pub(crate) fn between(&self, before: usize, after: usize) -> &[Oid] {
         self.commits.get(before..after).unwrap_or_default()
     }
 
     /// Returns the highest position, or 0 if no commit follows `start`.
-    pub fn last(&self) -> usize {
+    pub(crate) fn last(&self) -> usize {
         self.commits.len()
     }
 
-    pub fn has_start(&self) -> bool {
+    pub(crate) fn has_start(&self) -> bool {
         self.has_start
     }
 
     /// Returns the value of the branch. Returns `None` if it is deleted.
-    pub fn value(&self) -> Option<Oid> {
+    pub(crate) fn value(&self) -> Option<Oid> {
         self.commit_at(self.last())
     }
 }
@@ -150,7 +154,7 @@ pub(super) struct PositionsRead {
 
 impl PositionsRead {
     /// Notes that the finding rests on the position of a commit, or on its having none.
-    pub fn add(&mut self, line: &Line, commit: Oid) {
+    pub(crate) fn add(&mut self, line: &Line, commit: Oid) {
         match line.position(commit) {
             Some(position) => self.highest = self.highest.max(Some(position)),
             None if self.unplaced.last() == Some(&commit) => {}
@@ -159,13 +163,13 @@ impl PositionsRead {
     }
 
     /// Adds the positions that another finding rests on.
-    pub fn extend(&mut self, other: Self) {
+    pub(crate) fn extend(&mut self, other: Self) {
         self.highest = self.highest.max(other.highest);
         self.unplaced.extend(other.unplaced);
     }
 
     /// Returns whether a move of the line has given or taken one of these positions.
-    pub fn have_changed(&self, line: &Line, removed: &Removed) -> bool {
+    pub(crate) fn have_changed(&self, line: &Line, removed: &Removed) -> bool {
         (removed.lowest.is_some() && removed.lowest <= self.highest)
             || self.unplaced.iter().any(|it| line.position(*it).is_some())
     }

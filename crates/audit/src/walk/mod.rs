@@ -23,7 +23,7 @@ mod vetoes;
 pub use cache::{WalkCache, cached_summary};
 pub use earlier::{EarlierWalk, earlier_walks};
 pub use model::{
-    Acknowledgement, CommitResult, Counts, LostTip, Merge, Obstacle, ReceiptCode, Rewrite,
-    RewriteCause, StartingPoint, Summary, WalkedCommit,
+    Acknowledgement, CommitResult, Counts, LostTip, Merge, Obstacle, ReceiptCode, RewriteCause,
+    Summary, WalkedCommit,
 };
 pub use outcome::{Walk, walk};

@@ -244,7 +244,7 @@ pub struct Summary {
 
 impl Summary {
     /// The most open gaps and the most merges that a summary lists.
-    pub const LISTED: usize = 100;
+    pub(crate) const LISTED: usize = 100;
 
     /// Returns whether the branch has no open gap and is not rewritten.
     pub fn passes(&self) -> bool {

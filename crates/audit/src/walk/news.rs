@@ -30,7 +30,7 @@ pub(super) struct News {
 }
 
 impl EntriesRead {
-    pub fn of(tally: &Tally) -> Self {
+    pub(crate) fn of(tally: &Tally) -> Self {
         let dag = tally.dag();
         let mut last: Vec<_> = dag.childless().map(|it| dag.entry(it).id).collect();
         last.sort();
@@ -42,7 +42,7 @@ impl EntriesRead {
 
     /// Returns what the tally has in addition. Returns `None` if everything must be checked again,
     /// because the tally lacks one of these entries or has another charter in force.
-    pub fn news(&self, tally: &Tally, period: &Period, value: Option<Oid>) -> Option<News> {
+    pub(crate) fn news(&self, tally: &Tally, period: &Period, value: Option<Oid>) -> Option<News> {
         if tally.charter_in_force() != self.charter {
             return None;
         }
@@ -64,7 +64,7 @@ impl EntriesRead {
 }
 
 impl News {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.proposals.is_empty() && self.tip_commits.is_empty() && !self.has_owners_statement
     }
 

@@ -51,7 +51,7 @@ pub(super) struct CheckedProposal {
 }
 
 impl CheckedProposal {
-    pub fn find(&self, receipt: &Receipt) -> Option<&CheckedReceipt> {
+    pub(crate) fn find(&self, receipt: &Receipt) -> Option<&CheckedReceipt> {
         let found = self.receipts.binary_search_by(|it| it.receipt.cmp(receipt));
         self.receipts.get(found.ok()?)
     }
@@ -78,7 +78,7 @@ struct Timely<'a> {
 
 impl<'a> Checker<'a> {
     /// Checks all receipts of a proposal. Repeats no merge that `earlier` has made.
-    pub fn check(
+    pub(crate) fn check(
         &self,
         id: EntryId,
         earlier: &CheckedProposal,

@@ -22,7 +22,7 @@ pub(super) struct Losses {
 impl Losses {
     /// Finds the losses that one ledger shows. `unplaced` has the commits of tips that have no
     /// position, and `read` the acknowledgements that the walk reads.
-    pub fn find(
+    pub(crate) fn find(
         tally: &Tally,
         period: &Period,
         line: &Line,
@@ -62,7 +62,7 @@ impl Losses {
     }
 
     /// Adds a reason why the branch is rewritten, and the tips that show it.
-    pub fn add_cause(&mut self, cause: RewriteCause, lost_tips: &[LostTip]) {
+    pub(crate) fn add_cause(&mut self, cause: RewriteCause, lost_tips: &[LostTip]) {
         let rewrite = self.rewrite.get_or_insert(Rewrite {
             causes: Vec::new(),
             lost_tips: Vec::new(),

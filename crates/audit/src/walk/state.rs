@@ -52,7 +52,7 @@ pub(super) struct State {
 
 impl State {
     /// Returns the state from which a first walk starts.
-    pub fn new(period: &Period) -> Self {
+    pub(crate) fn new(period: &Period) -> Self {
         Self {
             entries: None,
             line: Line::empty(period.start),
@@ -69,7 +69,11 @@ impl State {
 
     /// Walks the branch from this value. Returns `false` if nothing had to be checked again. After
     /// an error, the state must be dropped.
-    pub fn update(&mut self, sources: Sources<'_>, value: Option<Oid>) -> Result<bool, RepoError> {
+    pub(crate) fn update(
+        &mut self,
+        sources: Sources<'_>,
+        value: Option<Oid>,
+    ) -> Result<bool, RepoError> {
         let Sources {
             tally,
             objects,
@@ -123,13 +127,13 @@ impl State {
     }
 
     /// Returns everything that the walk looked for and did not find.
-    pub fn absent(&self) -> impl Iterator<Item = &Absent> {
+    pub(crate) fn absent(&self) -> impl Iterator<Item = &Absent> {
         let own = self.proposals.values().flat_map(|it| &it.absent);
         own.chain(self.inherited.iter().flat_map(|it| &it.absent))
     }
 
     /// Returns the acknowledgement that covers a gap.
-    pub fn cover_of(&self, commit: Oid) -> Option<&Acknowledgement> {
+    pub(crate) fn cover_of(&self, commit: Oid) -> Option<&Acknowledgement> {
         let inherited = self.inherited.iter().flat_map(|it| &it.coverages);
         inherited
             .chain([&self.coverage])

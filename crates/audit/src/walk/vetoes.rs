@@ -34,7 +34,7 @@ pub(super) struct Vetoes {
 }
 
 impl Vetoes {
-    pub fn of(tally: &Tally, period: &Period, line: &Line) -> Self {
+    pub(crate) fn of(tally: &Tally, period: &Period, line: &Line) -> Self {
         let mut vetoes = Self::default();
         for signed in tally.vetoes(period) {
             let veto = Veto {
@@ -57,7 +57,7 @@ impl Vetoes {
     }
 
     /// Returns the vetoes that apply to a merge of a proposal that ends at position `after`.
-    pub fn applying(&self, tally: &Tally, id: EntryId, after: usize) -> Vec<Place> {
+    pub(crate) fn applying(&self, tally: &Tally, id: EntryId, after: usize) -> Vec<Place> {
         let request = tally.named_request(id);
         let of_request = request.and_then(|it| self.by_request.get(&it.number));
         self.of_change(tally, id)
@@ -68,7 +68,7 @@ impl Vetoes {
     }
 
     /// Returns the vetoes that stop the follow-up of a merge that ends at position `after`.
-    pub fn stopping(&self, tally: &Tally, follow_up: EntryId, after: usize) -> Vec<Place> {
+    pub(crate) fn stopping(&self, tally: &Tally, follow_up: EntryId, after: usize) -> Vec<Place> {
         let from = |id| tally.ref_change(id).map(|change| change.from);
         let mut stopping = Vec::new();
         for veto in self.of_change(tally, follow_up) {

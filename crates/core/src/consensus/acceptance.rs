@@ -164,7 +164,7 @@ impl Tally {
 impl<'a> Conditions<'a> {
     /// Leaves out approvals and passed checks that were retracted, and respects objections. Tools
     /// do so, rules of validity do not.
-    pub fn that_stand(self) -> Self {
+    pub(crate) fn that_stand(self) -> Self {
         Self {
             must_stand: true,
             ..self
@@ -223,12 +223,12 @@ impl<'a> Conditions<'a> {
 
     /// Returns whether the proposal is accepted by statements that are known to the statement at
     /// `at`. If `at` is `None`, all statements are known.
-    pub fn are_met(&self, at: Option<Place>) -> bool {
+    pub(crate) fn are_met(&self, at: Option<Place>) -> bool {
         self.are_met_without(None, at)
     }
 
     /// Returns whether everybody has approved the proposal who must. Leaves out checks.
-    pub fn are_approvals_met(&self) -> bool {
+    pub(crate) fn are_approvals_met(&self) -> bool {
         self.are_met_without(Some(ConditionKind::Check), None)
     }
 
@@ -309,7 +309,7 @@ impl<'a> Conditions<'a> {
     /// A proposal names the requirements and checks that it touches. It does so for the charter
     /// under which it was made. If another charter has others, or has them for other paths, the
     /// names say nothing. So nobody can evade a new requirement with an old proposal.
-    pub fn can_be_met(&self) -> bool {
+    pub(crate) fn can_be_met(&self) -> bool {
         if !self.is_batch() {
             return self.has_same_scopes();
         }
@@ -329,7 +329,7 @@ impl<'a> Conditions<'a> {
 
     /// Returns the members whose approvals are known, and count for the quorum or the approval rule.
     /// Those of a batch are those of the part that has the least.
-    pub fn approvers(&self, at: Option<Place>) -> BTreeSet<&'a MemberName> {
+    pub(crate) fn approvers(&self, at: Option<Place>) -> BTreeSet<&'a MemberName> {
         if self.is_batch() {
             let parts = self.parts().unwrap_or_default();
             let of_parts = parts.iter().map(|part| part.approvers(at));
@@ -355,7 +355,7 @@ impl<'a> Conditions<'a> {
     }
 
     /// Returns whether the member's approval counts for the quorum, or for the approval rule.
-    pub fn counts_for_threshold(&self, member: &Member) -> bool {
+    pub(crate) fn counts_for_threshold(&self, member: &Member) -> bool {
         self.threshold().accepts(member, self.author_as_of(member))
     }
 
@@ -367,7 +367,7 @@ impl<'a> Conditions<'a> {
     }
 
     /// Returns whether the member's approval counts for a requirement that the proposal touches.
-    pub fn counts_for_requirement(&self, member: &Member) -> bool {
+    pub(crate) fn counts_for_requirement(&self, member: &Member) -> bool {
         let mut touched = self.known_touched().into_iter();
         touched.any(|touched| {
             touched.kind == ConditionKind::Requirement && self.is_holder(touched, member)
@@ -387,7 +387,7 @@ impl<'a> Conditions<'a> {
     }
 
     /// Returns whether the charter has a check of this name on which the member may report.
-    pub fn may_report(&self, member: &Member, check: &CheckName) -> bool {
+    pub(crate) fn may_report(&self, member: &Member, check: &CheckName) -> bool {
         let mut checks = self.electorate.rules().checks.iter();
         checks.any(|condition| condition.name == *check && condition.accepts(member, self.author))
     }

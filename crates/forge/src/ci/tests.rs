@@ -270,28 +270,6 @@ fn an_expected_job_counts_and_names_its_run() {
 }
 
 #[test]
-fn the_suggestion_has_what_ran_on_every_head() {
-    let statuses = [
-        status(OURS, Success),
-        status("jenkins", Success),
-        job(1, "ci / a (push)", Success),
-    ];
-    let first = [
-        run(1, "ci.yml", Success),
-        run(2, "docs.yml", Success),
-        run(3, "bot.yml", Success),
-    ];
-    let second = [
-        run(1, "ci.yml", Failure),
-        run(3, "bot.yml", Success),
-        on_push(run(4, "bot.yml", Skipped)),
-    ];
-    let heads = [head(&first, &statuses), head(&second, &statuses)];
-    assert_eq!(suggest(&heads, OURS), ["ci.yml", "jenkins"]);
-    assert_eq!(suggest(&[], OURS), names(&[]));
-}
-
-#[test]
 fn a_cancelled_or_skipped_run_gives_way_to_another_of_its_workflow() {
     for state in [Success, Failure, Pending] {
         let real = run(2, "ci.yml", state);

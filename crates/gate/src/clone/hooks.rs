@@ -284,13 +284,8 @@ fn for_a_clone(
 }
 
 /// Refuses a merge commit on a protected branch before Git makes it: nobody can have decided on a
-/// commit that does not exist yet.
-pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
-    judge_merge_of(repo, &[])
-}
-
-/// The same as [`judge_merge`], where the commits that are merged are known.
-pub fn judge_merge_of(repo: &Repo, merged: &[Oid]) -> Result<(), Refusal> {
+/// commit that does not exist yet. `merged` has the commits that are merged, if they are known.
+pub fn judge_merge(repo: &Repo, merged: &[Oid]) -> Result<(), Refusal> {
     let Some(branch) = repo.head().map_err(unreadable)? else {
         return Ok(());
     };

@@ -38,7 +38,7 @@ pub(super) struct Recognized {
 
 impl Merge {
     /// Describes a merge that has no commit yet.
-    pub fn before_commit(repo: &Repo, other: Oid) -> Option<Self> {
+    pub(crate) fn before_commit(repo: &Repo, other: Oid) -> Option<Self> {
         Some(Self {
             objects: repo.objects().ok()?,
             branch: repo.head().ok()??.parse().ok()?,
@@ -50,7 +50,7 @@ impl Merge {
 
     /// Describes a fast-forward to `commit`, or the merge or squash that has made it. `None` unless
     /// it moves the checked-out branch `name` forward.
-    pub fn ending_in(repo: &Repo, name: &str, commit: Oid) -> Option<Self> {
+    pub(crate) fn ending_in(repo: &Repo, name: &str, commit: Oid) -> Option<Self> {
         let mut merge = Self::before_commit(repo, commit)?;
         if merge.branch.as_str() != name || !merge.contains(commit, merge.head) {
             return None;
@@ -65,7 +65,7 @@ impl Merge {
     }
 
     /// Returns `None` if nobody has proposed what is merged.
-    pub fn recognize(&self, scene: &Scene<'_>) -> Option<Recognized> {
+    pub(crate) fn recognize(&self, scene: &Scene<'_>) -> Option<Recognized> {
         let tally = scene.tally;
         let mut proposals = Vec::from_iter(tally.proposals());
         proposals.retain(|it| it.slot.subject.ref_name() == Some(&self.branch));
@@ -164,7 +164,7 @@ impl Merge {
 impl Recognized {
     /// Returns the refusal, whose one command undoes the merge and goes on to the decision. `undo`
     /// adds the first part.
-    pub fn after(self, undo: impl FnOnce(Refusal) -> Refusal) -> Refusal {
+    pub(crate) fn after(self, undo: impl FnOnce(Refusal) -> Refusal) -> Refusal {
         let mut refusal = undo(self.refusal);
         if let (Some(NextCommand::Here(command)), Some(then)) =
             (&mut refusal.next, self.fast_forward)

@@ -23,10 +23,9 @@ mod state;
 mod transaction;
 
 pub use forge::POLL_HEADER;
-pub use hooks::judge_merge_of;
+pub use hooks::judge_merge;
 pub(super) use hooks::leaves_as_is;
 pub use hooks::prepare_judgement;
-pub use hooks::{PushTarget, judge_merge, judge_push, judge_transaction};
-pub use protected_list::lines_of;
-pub use rule::allows;
+pub use hooks::{PushTarget, judge_push, judge_transaction};
+pub(crate) use protected_list::lines_of;
 pub use transaction::{NewValue, StrangeLine, Update, pushes, updates};

@@ -22,7 +22,7 @@ fn directory(repo: &Repo) -> PathBuf {
 }
 
 /// Formats patterns as the text of the list.
-pub fn lines_of(patterns: &[RefPattern]) -> String {
+pub(crate) fn lines_of(patterns: &[RefPattern]) -> String {
     patterns
         .iter()
         .map(|pattern| format!("{pattern}\n"))

@@ -26,7 +26,7 @@ pub(super) enum Stopped {
 
 impl Stopped {
     /// Reads the value of `GIT_REFLOG_ACTION`.
-    pub fn of(repo: &Repo, action: &str) -> Self {
+    pub(crate) fn of(repo: &Repo, action: &str) -> Self {
         // The rebase of a pull makes new commits.
         if (action.starts_with("merge") || action.starts_with("pull")) && !is_rebasing(repo) {
             Self::Merge

@@ -7,7 +7,12 @@ use git_quorum_core::id::Oid;
 /// Whether a protected ref of a clone may move from `current` to `new`.
 ///
 /// `chain` is the ref's decisions, and `seen` are the values that the remote was seen to hold.
-pub fn allows(chain: &[RefMove], seen: &[Oid], current: Option<Oid>, new: Option<Oid>) -> bool {
+pub(crate) fn allows(
+    chain: &[RefMove],
+    seen: &[Oid],
+    current: Option<Oid>,
+    new: Option<Oid>,
+) -> bool {
     if new == current {
         return true;
     }

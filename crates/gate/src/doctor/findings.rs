@@ -132,12 +132,24 @@ impl Findings {
     }
 
     /// The same as [`Self::judge`], for a protection that is needed.
-    pub fn need(&mut self, check: &'static str, holds: bool, wording: Wording<'_>, mend: &str) {
+    pub(crate) fn need(
+        &mut self,
+        check: &'static str,
+        holds: bool,
+        wording: Wording<'_>,
+        mend: &str,
+    ) {
         self.judge(check, Weight::Needed, holds, wording, mend);
     }
 
     /// The same as [`Self::judge`], for a protection that is advised.
-    pub fn want(&mut self, check: &'static str, holds: bool, wording: Wording<'_>, mend: &str) {
+    pub(crate) fn want(
+        &mut self,
+        check: &'static str,
+        holds: bool,
+        wording: Wording<'_>,
+        mend: &str,
+    ) {
         self.judge(check, Weight::Advised, holds, wording, mend);
     }
 

@@ -69,7 +69,7 @@ impl Forge {
     }
 
     /// Whether every version of the forge lets Git run the hooks in the repository's own directory.
-    pub fn uses_own_hooks(self) -> bool {
+    pub(crate) fn uses_own_hooks(self) -> bool {
         matches!(self, Self::Gitea | Self::Gogs)
     }
 }

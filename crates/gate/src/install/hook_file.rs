@@ -29,7 +29,7 @@ pub(super) struct HookFile {
 
 impl HookFile {
     /// The hook in the repository's own hooks directory.
-    pub fn new(layout: &InstallLayout, event: &'static str) -> Self {
+    pub(crate) fn new(layout: &InstallLayout, event: &'static str) -> Self {
         Self {
             event,
             hooks: layout.own_hooks(),
@@ -39,7 +39,7 @@ impl HookFile {
     }
 
     /// The hook in our own directory.
-    pub fn in_ours(layout: &InstallLayout, event: &'static str) -> Self {
+    pub(crate) fn in_ours(layout: &InstallLayout, event: &'static str) -> Self {
         Self {
             hooks: layout.hooks(),
             ..Self::new(layout, event)
@@ -47,7 +47,7 @@ impl HookFile {
     }
 
     /// Where Git looks for the hook.
-    pub fn hook(&self) -> PathBuf {
+    pub(crate) fn hook(&self) -> PathBuf {
         self.hooks.join(self.event)
     }
 
@@ -57,7 +57,7 @@ impl HookFile {
     }
 
     /// Where managers move a hook that they still run.
-    pub fn legacy(&self) -> PathBuf {
+    pub(crate) fn legacy(&self) -> PathBuf {
         self.beside("legacy")
     }
 
@@ -72,18 +72,18 @@ impl HookFile {
     }
 
     /// Whether somebody else's hook is in the place where Git looks.
-    pub fn is_foreign(&self) -> bool {
+    pub(crate) fn is_foreign(&self) -> bool {
         !matches!(look(&self.hook()), HookKind::Nothing | HookKind::Ours)
     }
 
     /// Whether the file is empty, as one of our scripts may be after a crash.
-    pub fn is_emptied(&self) -> bool {
+    pub(crate) fn is_emptied(&self) -> bool {
         self.hook().metadata().is_ok_and(|it| it.len() == 0)
     }
 
     /// Whether somebody else's hook, if there is one, can run after ours under its own name. Under
     /// another name, a hook that chooses its checks by its name would accept everything.
-    pub fn can_be_chained(&self) -> bool {
+    pub(crate) fn can_be_chained(&self) -> bool {
         !self.is_badly_chained() && look(&self.hook()) != HookKind::Other
     }
 
@@ -93,12 +93,12 @@ impl HookFile {
     }
 
     /// Whether somebody else's hook needs the place, so that our script cannot be installed.
-    pub fn is_taken(&self) -> bool {
+    pub(crate) fn is_taken(&self) -> bool {
         look(&self.hook()) == HookKind::Other && !self.manager_runs_ours()
     }
 
     /// Returns the hook that we moved, if it may no longer do its work because of that.
-    pub fn silenced(&self) -> Option<PathBuf> {
+    pub(crate) fn silenced(&self) -> Option<PathBuf> {
         let original = self.original();
         if self.is_badly_chained() && is_executable(&original) {
             return Some(original);
@@ -107,7 +107,7 @@ impl HookFile {
     }
 
     /// Refuses if our script and somebody else's hook cannot both run.
-    pub fn require_chainable(&self) -> Result<(), InstallError> {
+    pub(crate) fn require_chainable(&self) -> Result<(), InstallError> {
         if let Some(original) = self.silenced() {
             return Err(InstallError::ForeignHook(original));
         }
@@ -119,7 +119,7 @@ impl HookFile {
 
     /// Installs a script like [`Self::put`], unless somebody else's hook needs the place. If an
     /// earlier release has moved such a hook, it gets its place back.
-    pub fn put_unless_taken(
+    pub(crate) fn put_unless_taken(
         &self,
         template: &str,
         program: &Path,
@@ -135,7 +135,7 @@ impl HookFile {
     }
 
     /// Refuses if somebody else's hook has the place, and so did another one that we have moved.
-    pub fn check_room(&self) -> Result<(), InstallError> {
+    pub(crate) fn check_room(&self) -> Result<(), InstallError> {
         let original = self.original();
         // The manager that has displaced our script would have moved the original there without us.
         let has_other_place =
@@ -152,12 +152,12 @@ impl HookFile {
     }
 
     /// Whether somebody else's hook runs for this event, in its place or after ours.
-    pub fn runs_foreign_hook(&self) -> bool {
+    pub(crate) fn runs_foreign_hook(&self) -> bool {
         is_executable(&self.original()) || (self.is_foreign() && is_executable(&self.hook()))
     }
 
     /// Returns where our script is. `None` if Git does not run it.
-    pub fn active_script(&self) -> Option<PathBuf> {
+    pub(crate) fn active_script(&self) -> Option<PathBuf> {
         let runs = |path: &Path| script::is_ours(path) && is_executable(path);
         let hook = self.hook();
         if runs(&hook) {
@@ -171,14 +171,14 @@ impl HookFile {
     }
 
     /// Whether a manager has taken our place, and runs our script from where it moved it.
-    pub fn manager_runs_ours(&self) -> bool {
+    pub(crate) fn manager_runs_ours(&self) -> bool {
         let hook = self.hook();
         let start = script::start_of(&hook);
         is_executable(&hook) && contains(&start, RUNS_LEGACY) && script::is_ours(&self.legacy())
     }
 
     /// Installs a script of ours that calls `program`, and then the hook that was here before.
-    pub fn put(
+    pub(crate) fn put(
         &self,
         template: &str,
         program: &Path,
@@ -254,7 +254,7 @@ impl HookFile {
     }
 
     /// Removes our script, restores the original, and removes the script that runs the original.
-    pub fn restore(&self, changes: &mut Vec<String>) -> Result<(), InstallError> {
+    pub(crate) fn restore(&self, changes: &mut Vec<String>) -> Result<(), InstallError> {
         self.take_away(changes)?;
         if script::is_ours(&self.chained) && script::remove(&self.chained)? {
             changes.push(format!("removed {}", self.chained.display()));
@@ -263,7 +263,7 @@ impl HookFile {
     }
 
     /// Removes our script, wherever it is, and restores the original in its place.
-    pub fn take_away(&self, changes: &mut Vec<String>) -> Result<(), InstallError> {
+    pub(crate) fn take_away(&self, changes: &mut Vec<String>) -> Result<(), InstallError> {
         let original = self.original();
         self.drop_copy_of_original()?;
         let places = std::iter::once(self.hook()).chain(self.displaced());

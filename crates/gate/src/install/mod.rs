@@ -28,13 +28,10 @@ pub use clone::{CloneOptions, InstalledClone, install_clone};
 pub use error::InstallError;
 pub use foreign_hooks::ForeignHooks;
 pub use forge::Forge;
-pub use manner::Manner;
-pub use script::lost_program;
+pub(crate) use script::lost_program;
 pub use server::incomplete_gate_file;
-pub use server::{
-    GateForm, InstalledServer, ServerOptions, install_gate, install_server, uninstall_server,
-};
-pub use single_hook::SingleHook;
+pub use server::{GateForm, InstalledServer, ServerOptions, install_gate, uninstall_server};
+pub(crate) use single_hook::SingleHook;
 pub use uninstall::{Uninstalled, uninstall_clone};
 pub use upgrade::complete_refspecs;
 pub(crate) use upgrade::lacking_refspecs;

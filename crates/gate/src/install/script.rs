@@ -53,7 +53,7 @@ pub(super) fn variable(path: &Path, assignment: &str) -> Option<String> {
 /// Returns the program that a script of ours calls, if the system cannot run that program.
 ///
 /// `None` if the program is there, or if the file is no script of ours.
-pub fn lost_program(path: &Path) -> Option<PathBuf> {
+pub(crate) fn lost_program(path: &Path) -> Option<PathBuf> {
     let program = path_variable(path, "git_quorum")?;
     if is_executable(&program) {
         return None;
@@ -93,7 +93,7 @@ pub(super) struct Filling<'a> {
 
 impl<'a> Filling<'a> {
     /// For a script after which no hook runs.
-    pub fn new(program: &'a Path, sharing: Sharing) -> Self {
+    pub(crate) fn new(program: &'a Path, sharing: Sharing) -> Self {
         Self {
             program,
             chained: None,

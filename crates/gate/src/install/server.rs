@@ -160,7 +160,7 @@ fn check_for_single_hook(
 }
 
 /// Installs the gate with `proc-receive`.
-pub fn install_server(
+pub(crate) fn install_server(
     repo: &Repo,
     options: &ServerOptions,
 ) -> Result<InstalledServer, InstallError> {

@@ -19,7 +19,7 @@ const TRANSACTION_HOOK: &str = "hooks/reference-transaction";
 
 /// A gate in `pre-receive` alone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct SingleHook {
+pub(crate) struct SingleHook {
     /// The pinned ledger.
     pub ledger: EntryId,
     /// The forge that runs the hook. `None` if Git runs it.
@@ -30,7 +30,7 @@ pub struct SingleHook {
 
 impl SingleHook {
     /// Returns the gate of this kind that is installed in a git directory.
-    pub fn find(git_dir: &Path) -> Option<Self> {
+    pub(crate) fn find(git_dir: &Path) -> Option<Self> {
         let of_forges = Forge::ALL.iter().map(|forge| forge.hook());
         let mut places = of_forges.chain(["hooks/pre-receive"]);
         places.find_map(|place| Self::read(&git_dir.join(place)))
@@ -45,7 +45,7 @@ impl SingleHook {
     }
 
     /// Returns the path of the script.
-    pub fn path(&self, git_dir: &Path) -> PathBuf {
+    pub(crate) fn path(&self, git_dir: &Path) -> PathBuf {
         git_dir.join(self.forge.map_or("hooks/pre-receive", Forge::hook))
     }
 

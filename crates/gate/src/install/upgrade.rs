@@ -9,7 +9,7 @@ use super::block::refspec;
 
 /// Returns the refspecs that a remote lacks for the ledger's version. The list is empty unless
 /// `git fetch` brings `lane/` by our refspec.
-pub fn lacking_refspecs(
+pub(crate) fn lacking_refspecs(
     repo: &Repo,
     tally: &Tally,
     remote: &str,

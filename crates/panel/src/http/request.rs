@@ -26,12 +26,12 @@ pub struct Request {
 
 impl Request {
     /// Returns the permission to delay the response. `None` if too many requests wait already.
-    pub fn permit_to_hold(&self) -> Option<SemaphorePermit<'_>> {
+    pub(crate) fn permit_to_hold(&self) -> Option<SemaphorePermit<'_>> {
         self.held.try_acquire().ok()
     }
 
     /// Returns whether the client has hung up.
-    pub fn is_abandoned(&self) -> bool {
+    pub(crate) fn is_abandoned(&self) -> bool {
         self.client.strong_count() == 0
     }
 

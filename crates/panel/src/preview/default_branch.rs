@@ -21,7 +21,7 @@ pub(super) struct DefaultBranch {
 }
 
 impl DefaultBranch {
-    pub fn of(repo: &Repo) -> Result<Option<Self>> {
+    pub(crate) fn of(repo: &Repo) -> Result<Option<Self>> {
         let forge = forge_remote(repo)?.unwrap_or_else(|| "origin".to_owned());
         let announced = repo.default_branch(&forge)?;
         for name in repo.likely_main_branches(&forge)? {
@@ -46,7 +46,7 @@ impl DefaultBranch {
     }
 
     /// Returns the newest commit of its copies. If they have diverged, the forge's copy counts.
-    pub fn present_value(&self, repo: &Repo) -> Result<Option<Oid>> {
+    pub(crate) fn present_value(&self, repo: &Repo) -> Result<Option<Oid>> {
         let mut newest = None;
         for &tip in self.remote.iter().chain(&self.local) {
             match newest {
@@ -59,7 +59,7 @@ impl DefaultBranch {
 
     /// Returns the latest commit that this branch shares with one of `ends`. Returns `None` if they
     /// have no common history.
-    pub fn base_of(&self, repo: &Repo, ends: &[Oid]) -> Result<Option<Oid>> {
+    pub(crate) fn base_of(&self, repo: &Repo, ends: &[Oid]) -> Result<Option<Oid>> {
         let mut tips = self.remote.clone();
         // On the default branch itself, the change is what the forge lacks.
         if tips.is_empty() || repo.head()?.as_ref() != Some(&self.name) {

@@ -399,7 +399,7 @@ impl Selection {
 
 impl Change {
     /// Returns the author's words: the description, and the messages of the commits.
-    pub fn claim(&self, objects: &Objects) -> Result<String> {
+    pub(crate) fn claim(&self, objects: &Objects) -> Result<String> {
         let mut parts = Vec::from_iter(self.description.clone());
         for &commit in &self.described_by {
             let message = CommitText::read(objects, commit)?.message;

@@ -92,7 +92,7 @@ impl Conventions {
     ///
     /// `patch_bytes` is the reviewer's limit for a patch. Conventions take a quarter of that at most,
     /// because a small limit stands for a model with a small context.
-    pub fn of(
+    pub(crate) fn of(
         objects: &Objects,
         commit: Oid,
         changed: &[ChangedFile],
@@ -125,7 +125,7 @@ impl Conventions {
     }
 
     /// Returns the section of a prompt. The first line of `intro` is its heading.
-    pub fn section(&self, intro: &str) -> String {
+    pub(crate) fn section(&self, intro: &str) -> String {
         if self.0.is_empty() {
             return String::new();
         }

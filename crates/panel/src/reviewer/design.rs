@@ -56,7 +56,7 @@ struct Item {
 
 impl DesignBriefing {
     /// Returns the briefing for the review of a change or of a design decision.
-    pub fn of(session: &Session, design: &Design<'_>, id: EntryId) -> Self {
+    pub(crate) fn of(session: &Session, design: &Design<'_>, id: EntryId) -> Self {
         let tally = &session.loaded.tally;
         let because = tally.ref_change(id).into_iter().flat_map(|it| &it.because);
         let cited = because.filter_map(|it| design.get(*it));
@@ -123,13 +123,13 @@ impl DesignBriefing {
 
     /// Returns the path of the file with the overflow, in the reviewer's working directory. Reviews
     /// can share that directory, so the name follows from the content.
-    pub fn path(overflow: &str) -> String {
+    pub(crate) fn path(overflow: &str) -> String {
         let name = Digest::of(overflow.as_bytes()).short();
         format!("{DESIGN_DIRECTORY}/{name}.txt")
     }
 
     /// Returns the section of the prompt, for a reviewer that can read files or cannot.
-    pub fn text(&self, reads_files: bool) -> String {
+    pub(crate) fn text(&self, reads_files: bool) -> String {
         match &self.overflow {
             Some(all) if reads_files => {
                 let path = Self::path(all);
@@ -141,7 +141,7 @@ impl DesignBriefing {
 }
 
 impl JudgedDecision {
-    pub fn of(session: &Session, design: &Design<'_>, id: EntryId) -> Result<Self> {
+    pub(crate) fn of(session: &Session, design: &Design<'_>, id: EntryId) -> Result<Self> {
         let Some(decision) = design.get(id) else {
             return Err(Error::internal("The design decision is not in the ledger."));
         };

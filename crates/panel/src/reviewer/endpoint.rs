@@ -20,7 +20,7 @@ pub(crate) struct Endpoint<'a> {
 
 impl<'a> Endpoint<'a> {
     /// Returns `None` unless an HTTP URL follows an `@`, because names of models also contain `@`.
-    pub fn parse(text: &'a str) -> Option<Self> {
+    pub(crate) fn parse(text: &'a str) -> Option<Self> {
         text.match_indices('@').find_map(|(index, _)| {
             let (model, rest) = text.split_at(index);
             let url = rest.strip_prefix('@')?;

@@ -73,7 +73,7 @@ pub(crate) struct Exports {
 
 impl Exports {
     /// Returns exports for reviewers that could write them. One that was changed is never used again.
-    pub fn checked() -> Self {
+    pub(crate) fn checked() -> Self {
         Self {
             is_checked: true,
             ..Self::default()
@@ -149,7 +149,7 @@ impl Export {
     }
 
     /// Adds a file below [`DESIGN_DIRECTORY`], whole or not at all. Another review may be reading it.
-    pub fn add(&self, path: &str, text: &str) -> Result<(), Error> {
+    pub(crate) fn add(&self, path: &str, text: &str) -> Result<(), Error> {
         let path = self.files.join(path);
         create_private_directory(directory_of(&path))?;
         replace(&path, text.as_bytes())

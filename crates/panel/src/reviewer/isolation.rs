@@ -78,7 +78,7 @@ pub(crate) fn is_for_login(home: &Path, (name, value): &(OsString, OsString)) ->
 
 /// What stands between jobs and secrets on this machine.
 #[derive(Debug, Clone)]
-pub struct Isolation {
+pub(crate) struct Isolation {
     /// `None` if nothing holds, or if the user has turned it off.
     confinement: Option<Confinement>,
     /// The words of `quorum.runner`. Empty without one.
@@ -88,7 +88,7 @@ pub struct Isolation {
 
 impl Isolation {
     /// Lets jobs run with all rights of the user.
-    pub fn none() -> Self {
+    pub(crate) fn none() -> Self {
         Self {
             confinement: None,
             runner: Vec::new(),
@@ -100,7 +100,7 @@ impl Isolation {
     ///
     /// # Errors
     /// If nothing holds, and the user has neither set a runner nor accepted that.
-    pub fn probe(host: &Host, repo: &Repo, secrets: Vec<PathBuf>) -> Result<Self> {
+    pub(crate) fn probe(host: &Host, repo: &Repo, secrets: Vec<PathBuf>) -> Result<Self> {
         let all = [secrets, host.secrets.clone(), secrets_of_clone(repo)?].concat();
         let mut isolation = Self {
             confinement: None,
@@ -129,7 +129,7 @@ impl Isolation {
     }
 
     /// Says in one line what holds.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match &self.confinement {
             Some(confinement) => confinement.holds().describe(),
             None if self.runner.is_empty() => "jobs are not confined, and can read the keys".into(),
@@ -138,42 +138,46 @@ impl Isolation {
     }
 
     /// Returns what a confined job can still reach, in sentences. `None` if nothing is known.
-    pub fn gaps(&self) -> Option<String> {
+    pub(crate) fn gaps(&self) -> Option<String> {
         self.confinement.as_ref()?.holds().gaps()
     }
 
-    pub fn is_confined(&self) -> bool {
+    pub(crate) fn is_confined(&self) -> bool {
         self.confinement.is_some()
     }
 
-    pub fn has_runner(&self) -> bool {
+    pub(crate) fn has_runner(&self) -> bool {
         !self.runner.is_empty()
     }
 
     /// Whether a confined job may run code that nobody has read.
-    pub fn blocks_sockets(&self) -> bool {
+    pub(crate) fn blocks_sockets(&self) -> bool {
         let confinement = self.confinement.as_ref();
         confinement.is_some_and(|it| it.holds().sockets)
     }
 
     /// Whether a reviewer keeps its shell. A confined one has no sandbox of its own to block sockets.
-    pub fn allows_shell(&self) -> bool {
+    pub(crate) fn allows_shell(&self) -> bool {
         !self.is_confined() || self.blocks_sockets()
     }
 
     /// Whether a directory holds a secret, or lies inside of one.
-    pub fn is_near_secret(&self, directory: &Path) -> bool {
+    pub(crate) fn is_near_secret(&self, directory: &Path) -> bool {
         let mut secrets = self.secrets.iter();
         secrets.any(|secret| secret.starts_with(directory) || directory.starts_with(secret))
     }
 
     /// Returns the words before the command of a job that may also read these paths.
-    pub fn prefix(&self, read: &[PathBuf]) -> Result<Vec<OsString>> {
+    pub(crate) fn prefix(&self, read: &[PathBuf]) -> Result<Vec<OsString>> {
         self.prefix_writing(read, &[])
     }
 
     /// The same for a job that may also write some paths.
-    pub fn prefix_writing(&self, read: &[PathBuf], write: &[PathBuf]) -> Result<Vec<OsString>> {
+    pub(crate) fn prefix_writing(
+        &self,
+        read: &[PathBuf],
+        write: &[PathBuf],
+    ) -> Result<Vec<OsString>> {
         let Some(confinement) = &self.confinement else {
             return Ok(self.runner.clone());
         };

@@ -36,7 +36,7 @@ pub(super) struct Material {
 impl Material {
     /// Builds the patch between two commits. Fails if it has more than `limit` bytes.
     /// `rules` is the commit with the instructions, conventions and exemptions.
-    pub fn of(
+    pub(crate) fn of(
         repo: &Repo,
         from: Option<Oid>,
         to: Oid,
@@ -98,7 +98,7 @@ impl Material {
 
     /// Gives a finding the path that its file has in the repository. Returns whether the file has
     /// the cited line, before or after the change.
-    pub fn locate(&self, finding: &mut Finding) -> RunResult<bool> {
+    pub(crate) fn locate(&self, finding: &mut Finding) -> RunResult<bool> {
         let cited = finding.file.trim_start_matches("./");
         let without_side = cited.strip_prefix("a/").or(cited.strip_prefix("b/"));
         let bare = cited.split([':', '#']).next().unwrap_or(cited);

@@ -53,7 +53,7 @@ pub(crate) struct NoResult {
 }
 
 impl NoResult {
-    pub fn new(reaction: Reaction, cause: impl Into<String>) -> Self {
+    pub(crate) fn new(reaction: Reaction, cause: impl Into<String>) -> Self {
         Self {
             reaction,
             cause: cause.into(),
@@ -63,42 +63,42 @@ impl NoResult {
         }
     }
 
-    pub fn retry(cause: impl Into<String>) -> Self {
+    pub(crate) fn retry(cause: impl Into<String>) -> Self {
         Self::new(Reaction::RetrySoon, cause)
     }
 
-    pub fn login() -> Self {
+    pub(crate) fn login() -> Self {
         Self::new(
             Reaction::TellPerson(Lack::Login),
             "it needs a login or credit",
         )
     }
 
-    pub fn cannot_start() -> Self {
+    pub(crate) fn cannot_start() -> Self {
         Self::new(Reaction::TellPerson(Lack::Program), "it cannot start")
     }
 
-    pub fn unknown_model() -> Self {
+    pub(crate) fn unknown_model() -> Self {
         let cause = "its model is unknown or retired, or needs a newer program";
         Self::new(Reaction::TellPerson(Lack::Model), cause)
     }
 
-    pub fn lacks(&self, lack: Lack) -> bool {
+    pub(crate) fn lacks(&self, lack: Lack) -> bool {
         self.reaction == Reaction::TellPerson(lack)
     }
 
-    pub fn too_large(what: impl std::fmt::Display) -> Self {
+    pub(crate) fn too_large(what: impl std::fmt::Display) -> Self {
         let cause = format!("the change is too large for a program: {what}");
         Self::new(Reaction::LeaveToPerson, cause)
     }
 
     /// Returns what the program or the system said, on one line. `None` if it said nothing.
-    pub fn message(&self) -> Option<String> {
+    pub(crate) fn message(&self) -> Option<String> {
         let words = Vec::from_iter(self.detail.split_whitespace());
         (!words.is_empty()).then(|| shortened(&words.join(" "), MESSAGE_CHARS))
     }
 
-    pub fn with_detail(self, detail: impl Into<String>) -> Self {
+    pub(crate) fn with_detail(self, detail: impl Into<String>) -> Self {
         let detail = detail.into();
         Self { detail, ..self }
     }

@@ -21,7 +21,7 @@ pub(super) fn has_notebook_name(path: &[u8]) -> bool {
 impl Notebook {
     /// Parses a notebook or an empty file. Returns `None` for anything else, and if it has too many
     /// values.
-    pub fn parse(bytes: &[u8]) -> Option<Self> {
+    pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
         if bytes.is_empty() {
             return Some(Self {
                 json: None,
@@ -48,7 +48,7 @@ impl Notebook {
     }
 
     /// Returns its JSON with one value on each line.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         match &self.json {
             Some(json) => format!("{json:#}\n"),
             None => String::new(),

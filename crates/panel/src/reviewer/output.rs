@@ -49,7 +49,7 @@ pub(super) struct Output<'a> {
 }
 
 impl<'a> Output<'a> {
-    pub fn new(settings: &'a ReviewerSettings, stdout: &[u8], stderr: &[u8]) -> Self {
+    pub(crate) fn new(settings: &'a ReviewerSettings, stdout: &[u8], stderr: &[u8]) -> Self {
         let mut values = Vec::new();
         // Parsed JSON takes far more memory than its text, so only values with a wanted field stay.
         let pointers = [
@@ -94,7 +94,7 @@ impl<'a> Output<'a> {
     }
 
     /// Returns the answer inside the program's own JSON, and the parts that follow it.
-    pub fn answer(&self) -> Vec<u8> {
+    pub(crate) fn answer(&self) -> Vec<u8> {
         let pointer = self.settings.answer_at.as_deref().unwrap_or_default();
         let values = self
             .values
@@ -111,7 +111,7 @@ impl<'a> Output<'a> {
     }
 
     /// Returns the model that the program names: a string, or the keys of an object.
-    pub fn model(&self) -> Option<String> {
+    pub(crate) fn model(&self) -> Option<String> {
         match self.at(self.settings.model_at.as_ref())? {
             Value::String(model) => Some(model.clone()),
             Value::Object(models) if !models.is_empty() => Some(with_commas(models.keys())),
@@ -120,7 +120,7 @@ impl<'a> Output<'a> {
     }
 
     /// Returns the tokens as the program reports them, and its cost as `cost_usd`.
-    pub fn usage(&self) -> Option<Value> {
+    pub(crate) fn usage(&self) -> Option<Value> {
         let reported = self.at(self.settings.usage_at.as_ref());
         let mut usage = reported
             .and_then(Value::as_object)
@@ -143,7 +143,7 @@ impl<'a> Output<'a> {
     }
 
     /// Returns whether the program says that it has failed. Some do so with the status 0.
-    pub fn is_error(&self) -> bool {
+    pub(crate) fn is_error(&self) -> bool {
         self.values.iter().any(|it| it["is_error"] == true)
     }
 
@@ -157,7 +157,7 @@ impl<'a> Output<'a> {
 
     /// Returns the program's own words about a failure. Without a message at `error_at`, these are
     /// both streams, because a warning on one must not hide the error on the other.
-    pub fn message(&self) -> String {
+    pub(crate) fn message(&self) -> String {
         let reported = self.reported_errors();
         if !reported.trim().is_empty() {
             return reported.trim().to_owned();
@@ -171,7 +171,7 @@ impl<'a> Output<'a> {
     /// Looks only at its errors. Its other output may quote the patch, and then an author could
     /// pause a reviewer. Standard error counts only if there is no message at `error_at`, because
     /// agent programs also log errors there that they survived.
-    pub fn failure(&self, ending: Ending) -> NoResult {
+    pub(crate) fn failure(&self, ending: Ending) -> NoResult {
         let mut errors = self.reported_errors();
         if errors.trim().is_empty() {
             errors.clone_from(&self.stderr);

@@ -14,7 +14,7 @@ pub(crate) fn presets() -> Result<BTreeMap<String, ReviewerSettings>> {
 
 impl ReviewerSettings {
     /// Completes the settings of the reviewer `name` from its preset, if it has one.
-    pub fn with_preset(mut self, name: &str) -> Result<Self> {
+    pub(crate) fn with_preset(mut self, name: &str) -> Result<Self> {
         let wanted = match (&self.preset, &self.command) {
             (Some(preset), _) => preset.as_str(),
             (None, None) => name,
@@ -53,7 +53,7 @@ impl ReviewerSettings {
     }
 
     /// Returns the arguments that log the program in on this machine. `None` if it has no login.
-    pub fn login_on(&self, host: &Host) -> Option<&[String]> {
+    pub(crate) fn login_on(&self, host: &Host) -> Option<&[String]> {
         let usual = self.login_args.as_deref()?;
         match &self.headless_login_args {
             Some(args) if !host.has_browser() => Some(args),
@@ -62,7 +62,7 @@ impl ReviewerSettings {
     }
 
     /// Returns whether a variable chooses the program's provider, or logs in there.
-    pub fn is_for_provider(&self, name: &str) -> bool {
+    pub(crate) fn is_for_provider(&self, name: &str) -> bool {
         let mut parts = self.provider_variables.iter().flatten();
         parts.any(|part| name.contains(part))
     }

@@ -105,14 +105,14 @@ fn material_for(settings: &ReviewerSettings, assignment: &Assignment) -> RunResu
 }
 
 impl ReviewerSettings {
-    pub fn time_limit(&self) -> Duration {
+    pub(crate) fn time_limit(&self) -> Duration {
         Duration::from_secs(self.timeout.map_or(TIMEOUT, u64::from))
     }
 }
 
 impl Program {
     /// Finds the program, and creates its home. Relative paths start at `base`.
-    pub fn new(
+    pub(crate) fn new(
         mut settings: ReviewerSettings,
         (base, home): (&Path, PathBuf),
         host: &Host,
@@ -143,12 +143,12 @@ impl Program {
         self.settings.read_only == Some(true) && self.isolation.is_confined()
     }
 
-    pub fn shares_exports(&self) -> bool {
+    pub(crate) fn shares_exports(&self) -> bool {
         (self.is_read_only() || self.exports.is_checked) && self.settings.own_files.is_none()
     }
 
     /// Writes the shared export of a commit, so that the next review needs only a difference.
-    pub fn prepare_export(&self, repo: &Repo, commit: Oid, stop: &AtomicBool) -> Result<()> {
+    pub(crate) fn prepare_export(&self, repo: &Repo, commit: Oid, stop: &AtomicBool) -> Result<()> {
         // The next review meets the same failure, and reports it.
         let _ = self.exports.of(
             &repo.objects()?,
@@ -160,7 +160,7 @@ impl Program {
     }
 
     /// Returns the same program without a shell, for code that a stranger has written.
-    pub fn without_shell(&self) -> Self {
+    pub(crate) fn without_shell(&self) -> Self {
         let mut settings = self.settings.clone();
         settings.remove_shell();
         Self {
@@ -176,7 +176,7 @@ impl Program {
     }
 
     /// Runs one review. Its prompt, its output and its answer stay in the directory `kept`.
-    pub fn review(
+    pub(crate) fn review(
         &self,
         assignment: &Assignment,
         kept: &Path,
@@ -306,7 +306,7 @@ impl Program {
 
     /// Returns the variables of the owner's shell whose keys could replace its login. Empty if it
     /// gets a key or another provider already.
-    pub fn unused_keys(&self) -> Vec<&str> {
+    pub(crate) fn unused_keys(&self) -> Vec<&str> {
         for (name, _) in &self.environment {
             let name = name.to_string_lossy();
             let is_key = self.settings.keys().any(|key| key.name == name);
@@ -317,12 +317,12 @@ impl Program {
         self.settings.keys().map(ApiKey::source).collect()
     }
 
-    pub fn has_login(&self) -> bool {
+    pub(crate) fn has_login(&self) -> bool {
         self.settings.login_args.is_some()
     }
 
     /// Runs the program with `args`, and returns whether it says that it has no login.
-    pub fn is_logged_out(&self, args: &[&str], stop: &AtomicBool) -> RunResult<bool> {
+    pub(crate) fn is_logged_out(&self, args: &[&str], stop: &AtomicBool) -> RunResult<bool> {
         let workspace = self.workspace()?;
         let words = workspace.installation.words(args);
         let ran = self.run(&workspace, words, None, VERSION_TIMEOUT, stop)?;
@@ -332,7 +332,7 @@ impl Program {
 
     /// Tries to open a file with the rights of this reviewer. If the attempt cannot be made, nothing
     /// is shown, and the file counts as readable.
-    pub fn can_read(&self, file: &Path) -> bool {
+    pub(crate) fn can_read(&self, file: &Path) -> bool {
         const DENIED: i32 = 3;
         let script = format!("true <\"$0\" || exit {DENIED}");
         let words = vec!["/bin/sh".into(), "-c".into(), script.into(), file.into()];

@@ -105,14 +105,14 @@ pub(crate) fn review_key(tally: &Tally, id: EntryId) -> Option<Digest> {
 
 impl Assignment {
     /// Describes a harmless change that belongs to no ledger. It shows whether a reviewer answers.
-    pub fn trial(repo: &Repo) -> Result<Self> {
+    pub(crate) fn trial(repo: &Repo) -> Result<Self> {
         let to = repo.commit_of_one_file("greeting.txt", "Hello.\n")?;
         let claim = "Add a greeting".to_owned();
         Ok(Self::without_ledger(repo, (None, to), None, None, claim))
     }
 
     /// Describes the difference between two commits, for the `branch` with this full name.
-    pub fn without_ledger(
+    pub(crate) fn without_ledger(
         repo: &Repo,
         (from, to): (Option<Oid>, Oid),
         branch: Option<&str>,
@@ -138,7 +138,7 @@ impl Assignment {
 
     /// Describes the first version of a change for a reviewer. `earlier` are rejected changes that
     /// came before it. `remembered` returns the reviewer's verdict for a [`verdict_key`].
-    pub fn of(
+    pub(crate) fn of(
         session: &Session,
         (id, earlier): (EntryId, &[EntryId]),
         reviewer: &MemberName,
@@ -190,7 +190,7 @@ impl Assignment {
         Ok(assignment)
     }
 
-    pub fn of_dispute(session: &Session, id: EntryId, dispute: &Dispute) -> Result<Self> {
+    pub(crate) fn of_dispute(session: &Session, id: EntryId, dispute: &Dispute) -> Result<Self> {
         let findings = briefing::findings(briefing::DISPUTED, &dispute.findings);
         let reply = briefing::section(briefing::REPLY, &dispute.reply);
         let bare = Self::bare(session, id)?;
@@ -337,7 +337,7 @@ pub(super) struct Prompt {
 impl Prompt {
     /// Writes a prompt with new random words, which no author can know. `in_file` is the word in
     /// [`WORD_FILE`], if the answer must repeat it.
-    pub fn new(
+    pub(crate) fn new(
         settings: &ReviewerSettings,
         assignment: &Assignment,
         material: &Material,

@@ -59,7 +59,7 @@ struct Writer<'a> {
 impl ReadablePatch {
     /// Writes the patch of some files. Removed files get the room that the others leave, the
     /// smallest first. Fails if the patch has more than `limit` bytes even without their lines.
-    pub fn of(
+    pub(crate) fn of(
         objects: &Objects,
         base: Option<Oid>,
         rules: Option<Oid>,

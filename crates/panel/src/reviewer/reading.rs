@@ -48,12 +48,12 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
-    pub fn rejects(&self) -> bool {
+    pub(crate) fn rejects(&self) -> bool {
         self.verdict == Verdict::Reject
     }
 
     /// Returns the labels of the files that the prompt left out because they were exempt.
-    pub fn exempt_files(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn exempt_files(&self) -> impl Iterator<Item = &str> {
         let reason = format!(" ({GENERATED})");
         self.not_read
             .iter()
@@ -61,12 +61,12 @@ impl Reading {
     }
 
     /// Adds those of the `kept` findings that the program has not reported again. It then rejects.
-    pub fn keeping(&self, kept: &[&TrackedFinding]) -> Self {
+    pub(crate) fn keeping(&self, kept: &[&TrackedFinding]) -> Self {
         self.with_findings(kept, KEPT_FINDINGS)
     }
 
     /// The same for the findings of an earlier ledger.
-    pub fn inheriting(&self, inherited: &[TrackedFinding]) -> Self {
+    pub(crate) fn inheriting(&self, inherited: &[TrackedFinding]) -> Self {
         self.with_findings(&Vec::from_iter(inherited), INHERITED_FINDINGS)
     }
 
@@ -95,7 +95,7 @@ impl Reading {
     }
 
     /// Returns the review to sign. `absent` names the reviewers that had no result, with the cause.
-    pub fn review(&self, proposal: EntryId, absent: &[String]) -> Review {
+    pub(crate) fn review(&self, proposal: EntryId, absent: &[String]) -> Review {
         let mut lines = vec![EvidenceLine::Program(&self.program)];
         lines.extend(self.model.as_deref().map(EvidenceLine::Model));
         if let Some(reviewer) = &self.stands_in_for {

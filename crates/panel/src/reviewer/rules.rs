@@ -28,7 +28,7 @@ pub(crate) fn commit_with_rules(session: &Session, id: EntryId) -> Result<Option
 pub(crate) struct Exemptions(BTreeSet<Vec<u8>>);
 
 impl Exemptions {
-    pub fn of(objects: &Objects, commit: Option<Oid>, files: &[FileChange]) -> Result<Self> {
+    pub(crate) fn of(objects: &Objects, commit: Option<Oid>, files: &[FileChange]) -> Result<Self> {
         let Some(commit) = commit else {
             return Ok(Self::default());
         };
@@ -36,12 +36,12 @@ impl Exemptions {
         Ok(Self(objects.generated_in(commit, &paths)?))
     }
 
-    pub fn has_path(&self, path: &[u8]) -> bool {
+    pub(crate) fn has_path(&self, path: &[u8]) -> bool {
         self.0.contains(path)
     }
 
     /// Returns whether a file is exempt under both its old and its new name.
-    pub fn cover(&self, file: &FileChange) -> bool {
+    pub(crate) fn cover(&self, file: &FileChange) -> bool {
         self.has_path(file.old_path()) && self.has_path(&file.path)
     }
 }

@@ -16,7 +16,7 @@ pub(super) struct Secrets(Vec<(OsString, OsString)>);
 impl Secrets {
     /// Collects the variables that a reviewer is `given` by name. Of those that it has `inherited`
     /// from the user, only the logins of proxies count.
-    pub fn of(given: &[(OsString, OsString)], inherited: &[(OsString, OsString)]) -> Self {
+    pub(crate) fn of(given: &[(OsString, OsString)], inherited: &[(OsString, OsString)]) -> Self {
         let mut variables = given.to_vec();
         for login in proxy_secrets(&[inherited, given].concat()) {
             variables.push(("PASSWORD".into(), login.into()));
@@ -25,13 +25,13 @@ impl Secrets {
     }
 
     /// Masks the values of the variables, and everything else that looks like a credential.
-    pub fn mask_all(&self, text: &str) -> String {
+    pub(crate) fn mask_all(&self, text: &str) -> String {
         mask_suspected(&masked(text, &SecretValues::of(&self.0)))
     }
 
     /// Removes colours and API keys before an output is kept or cut. Other values are masked later,
     /// because a short one can be a part of the JSON.
-    pub fn mask_keys(&self, output: &[u8]) -> Vec<u8> {
+    pub(crate) fn mask_keys(&self, output: &[u8]) -> Vec<u8> {
         let mut keys = self.0.clone();
         keys.retain(|(name, _)| is_name_of_secret(&name.to_string_lossy()));
         let values = SecretValues::of(&keys).at_least(SHORTEST_KEY);

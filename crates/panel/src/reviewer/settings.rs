@@ -20,7 +20,7 @@ pub struct ApiKey {
 }
 
 impl ApiKey {
-    pub fn source(&self) -> &str {
+    pub(crate) fn source(&self) -> &str {
         self.from.as_ref().unwrap_or(&self.name)
     }
 }

@@ -301,7 +301,7 @@ fn at_home(repo: &Repo, context: &Context) -> Result<Session> {
 
 impl Gap {
     /// The message itself says how to go on, because the service passes on only the message.
-    pub fn error(self, clone: &Path) -> Error {
+    pub(crate) fn error(self, clone: &Path) -> Error {
         let way = match self {
             Self::Behind => "In that clone, run `git quorum start`, and then `git quorum sync`.",
             Self::Forked => &format!(

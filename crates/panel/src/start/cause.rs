@@ -84,7 +84,7 @@ pub(super) struct Failure<'a> {
 
 impl Failure<'_> {
     /// Returns `None` unless the output proves a cause.
-    pub fn cause(&self) -> Result<Option<Cause>> {
+    pub(crate) fn cause(&self) -> Result<Option<Cause>> {
         let Table { causes } = table(include_str!("causes.toml"))?;
         let Some((row, subject)) = causes.iter().find_map(|it| Some((it, self.subject(it)?)))
         else {

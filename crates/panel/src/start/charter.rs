@@ -94,7 +94,7 @@ fn condition(name: &str, by: Holders) -> Result<Condition> {
 
 impl Wishes<'_> {
     /// Returns the first charter of a ledger.
-    pub fn first_charter(
+    pub(crate) fn first_charter(
         &self,
         branches: Vec<RefPattern>,
         owner_key: PublicKey,
@@ -129,7 +129,7 @@ impl Wishes<'_> {
     }
 
     /// Returns the edits that a charter lacks. What the owner has changed by other commands stays.
-    pub fn edits(&self, charter: &Charter) -> Result<Vec<CharterEdit>> {
+    pub(crate) fn edits(&self, charter: &Charter) -> Result<Vec<CharterEdit>> {
         let mut wanted = self.reviewers()?;
         for old in charter.voters() {
             // A removed name can never return. Without its vote, a reviewer can.

@@ -86,7 +86,7 @@ impl Document {
         table.into_iter().flat_map(|table| table.iter())
     }
 
-    pub fn reviewers(&self) -> Result<Vec<MemberName>> {
+    pub(crate) fn reviewers(&self) -> Result<Vec<MemberName>> {
         let mut names = self
             .entries("reviewers")
             .map(|(name, _)| parse_name(name))
@@ -95,19 +95,19 @@ impl Document {
         Ok(names)
     }
 
-    pub fn mirror(&self) -> Option<&str> {
+    pub(crate) fn mirror(&self) -> Option<&str> {
         self.0.get("mirror")?.get("url")?.as_str()
     }
 
-    pub fn mirror_branch(&self) -> Option<&str> {
+    pub(crate) fn mirror_branch(&self) -> Option<&str> {
         self.0.get("mirror")?.get("branch")?.as_str()
     }
 
-    pub fn has_pull_requests(&self) -> bool {
+    pub(crate) fn has_pull_requests(&self) -> bool {
         self.0.contains_key(PULL_REQUESTS)
     }
 
-    pub fn publishes_ledger(&self) -> bool {
+    pub(crate) fn publishes_ledger(&self) -> bool {
         let item = self.0.get("mirror").and_then(|it| it.get("publish_ledger"));
         item.and_then(Item::as_bool) == Some(true)
     }
@@ -120,7 +120,7 @@ impl Document {
     }
 
     /// Replaces a list, unless it has these texts. An empty list is left out.
-    pub fn set_list(&mut self, table: &str, key: &str, texts: &[String]) -> Result<()> {
+    pub(crate) fn set_list(&mut self, table: &str, key: &str, texts: &[String]) -> Result<()> {
         if self.list(table, key) != texts {
             let table = self.table(&[table])?;
             match texts {
@@ -132,13 +132,13 @@ impl Document {
     }
 
     /// Returns a value of `[pull_requests]`. A malformed one is `None`, and fails [`Self::check`].
-    pub fn request_setting<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
+    pub(crate) fn request_setting<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
         let settings: toml::Table = toml::from_str(&self.text()).ok()?;
         let setting = settings.get(PULL_REQUESTS)?.get(key)?;
         setting.clone().try_into().ok()
     }
 
-    pub fn maintainers(&self) -> Vec<Account> {
+    pub(crate) fn maintainers(&self) -> Vec<Account> {
         self.request_setting(MAINTAINERS).unwrap_or_default()
     }
 
@@ -147,7 +147,11 @@ impl Document {
     }
 
     /// Sets the address of the mirror, and returns its table. `None` leaves the branch as it is.
-    pub fn point_mirror_at(&mut self, url: &str, branch: Option<&str>) -> Result<&mut Table> {
+    pub(crate) fn point_mirror_at(
+        &mut self,
+        url: &str,
+        branch: Option<&str>,
+    ) -> Result<&mut Table> {
         let table = self.table(&["mirror"])?;
         table.insert("url", value(url));
         if let Some(branch) = branch {
@@ -158,7 +162,7 @@ impl Document {
     }
 
     /// Names the member that acts for the forge.
-    pub fn set_mirror_member(&mut self, name: &str) -> Result<()> {
+    pub(crate) fn set_mirror_member(&mut self, name: &str) -> Result<()> {
         let table = self.table(&["mirror"])?;
         if table.get("member").and_then(Item::as_str) != Some(name) || !table.contains_key("key") {
             table.insert("member", value(name));
@@ -167,7 +171,7 @@ impl Document {
         Ok(())
     }
 
-    pub fn set_mirror_branch(&mut self, branch: &str) -> Result<()> {
+    pub(crate) fn set_mirror_branch(&mut self, branch: &str) -> Result<()> {
         if self.mirror().is_some() {
             self.table(&["mirror"])?.insert("branch", value(branch));
         }
@@ -175,7 +179,12 @@ impl Document {
     }
 
     /// Applies a request. `has_check` says whether the charter will have a check.
-    pub fn apply(&mut self, site: &Site<'_>, request: &Start, has_check: bool) -> Result<()> {
+    pub(crate) fn apply(
+        &mut self,
+        site: &Site<'_>,
+        request: &Start,
+        has_check: bool,
+    ) -> Result<()> {
         for name in &request.removed_reviewers {
             self.table(&["reviewers"])?.remove(name.as_str());
         }
@@ -389,7 +398,7 @@ impl Document {
     }
 
     /// Returns the names of the variables that the settings give to the tests.
-    pub fn variables_of_tests(&self) -> Vec<String> {
+    pub(crate) fn variables_of_tests(&self) -> Vec<String> {
         let own = ["secrets", "variables"].map(|name| self.tester()?.get(name));
         let tables = own.into_iter().chain([self.0.get("environment")]).flatten();
         let entries = tables
@@ -399,7 +408,7 @@ impl Document {
     }
 
     /// Returns whether it lacks settings that a new panel gets, or names a clone that is gone.
-    pub fn is_outdated(&self) -> bool {
+    pub(crate) fn is_outdated(&self) -> bool {
         let is_old = |tester: &Item| tester.get("ci").is_none() || tester.get("parallel").is_none();
         let source = self.0.get("source").and_then(Item::as_str);
         !self.0.contains_key("hear_disputes")
@@ -408,7 +417,7 @@ impl Document {
     }
 
     /// Reads the settings of her tools. `None` if the tests do not get them.
-    pub fn tool_settings(&self, site: &Site<'_>) -> Result<Option<ToolSettings>> {
+    pub(crate) fn tool_settings(&self, site: &Site<'_>) -> Result<Option<ToolSettings>> {
         let Some(tester) = self.tester() else {
             return Ok(None);
         };
@@ -476,7 +485,7 @@ impl Document {
     /// Records where the owner's shell finds programs. The service itself may have been started by
     /// systemd with a short `PATH`, or by an agent with one of its choice. Also records the clone,
     /// which may lie in a directory that jobs can read, such as `/opt`.
-    pub fn record_environment(&mut self, site: &Site<'_>) -> Result<()> {
+    pub(crate) fn record_environment(&mut self, site: &Site<'_>) -> Result<()> {
         let clone = path_setting(site.top())?;
         self.0.insert("source", value(&clone));
         self.0.entry("hear_disputes").or_insert(value(true));
@@ -508,7 +517,7 @@ impl Document {
     }
 
     /// Like [`Self::record_environment`], and also removes the proxies that her shell has no more.
-    pub fn renew_environment(&mut self, site: &Site<'_>) -> Result<()> {
+    pub(crate) fn renew_environment(&mut self, site: &Site<'_>) -> Result<()> {
         let table = self.table(&["environment"])?;
         table.retain(|name, _| !is_proxy(name) || site.host.variable(name).is_some());
         self.record_environment(site)
@@ -520,7 +529,7 @@ impl Document {
     }
 
     /// Returns a table, which is created if it is missing.
-    pub fn table(&mut self, path: &[&str]) -> Result<&mut Table> {
+    pub(crate) fn table(&mut self, path: &[&str]) -> Result<&mut Table> {
         let mut table = self.0.as_table_mut();
         for name in path {
             let mut new = Table::new();

@@ -30,7 +30,7 @@ pub(super) struct Inheritance {
 
 impl Inheritance {
     /// Returns the inheritance if the old ledger is gone.
-    pub fn without_ledger(forge: &Connection) -> Result<Self> {
+    pub(crate) fn without_ledger(forge: &Connection) -> Result<Self> {
         let listed = forge.api.open_requests();
         let requests = listed.map_err(|it| forge_error("list the open pull requests", &it))?;
         let open = BTreeSet::from_iter(requests.iter().map(|it| it.number));
@@ -43,7 +43,7 @@ impl Inheritance {
 
     /// Reads the old ledger, with the entries that only the forge has. An owner or another machine
     /// may have rejected a request while this panel was down.
-    pub fn of_ledger(site: &Site<'_>, forge: &Connection, old: EntryId) -> Result<Self> {
+    pub(crate) fn of_ledger(site: &Site<'_>, forge: &Connection, old: EntryId) -> Result<Self> {
         let mut inheritance = Self::without_ledger(forge)?;
         let mut session = site.home_session(old)?;
         let mut lanes = forge
@@ -69,7 +69,7 @@ impl Inheritance {
     }
 
     /// Says what follows for the open requests, in a line each.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for rejection in self
             .rejections
@@ -103,7 +103,7 @@ impl Inheritance {
     }
 
     /// Signs the notices in the panel's clone of the new ledger. Call it before that panel can run.
-    pub fn sign(&self, site: &Site<'_>, clone: &Repo, owner: &Owner) -> Result<()> {
+    pub(crate) fn sign(&self, site: &Site<'_>, clone: &Repo, owner: &Owner) -> Result<()> {
         let mut notices = Vec::from_iter(self.rejections.iter().cloned().map(Notice::Inherits));
         notices.extend(self.last_without_history.map(Notice::LacksHistory));
         let session = Session::open(clone.clone(), site.context)?;

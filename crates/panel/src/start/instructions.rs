@@ -53,7 +53,7 @@ pub(super) struct Guidance<'a> {
 impl Guidance<'_> {
     /// Returns whether a commit lacks the ledger's name, or has the line of the other mode. A line
     /// that the owner has removed is not missing.
-    pub fn is_missing_in(&self, objects: &Objects, commit: Oid) -> Result<bool> {
+    pub(crate) fn is_missing_in(&self, objects: &Objects, commit: Oid) -> Result<bool> {
         for name in INSTRUCTION_FILES {
             if let Some((_, text)) = committed(objects, commit, name)?
                 && with_mode_of(&text, &self.line()).is_some()

@@ -31,7 +31,7 @@ pub(crate) enum Situation {
 }
 
 impl Situation {
-    pub fn of(site: &Site<'_>) -> Result<Self> {
+    pub(crate) fn of(site: &Site<'_>) -> Result<Self> {
         let named = site.repo.config(PANEL_KEY)?.and_then(|id| id.parse().ok());
         let pinned = pinned_ledger(site.repo)?;
         for ledger in named.into_iter().chain(pinned) {
@@ -72,7 +72,7 @@ pub(super) enum Tie {
 }
 
 impl Tie {
-    pub fn of(repo: &Repo) -> Result<Self> {
+    pub(crate) fn of(repo: &Repo) -> Result<Self> {
         Ok(match repo.kind()?.keeper {
             Keeper::Panel { .. } => Self::Connection,
             Keeper::Team if configured_member(repo)?.is_some() => Self::Member,

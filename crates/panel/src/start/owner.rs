@@ -24,7 +24,7 @@ pub(super) struct Owner {
 
 impl Owner {
     /// Takes the key of `--owner-key`, or creates one with a passphrase. Returns its public key too.
-    pub fn create(site: &Site<'_>, panel: &PanelHome) -> Result<(Self, PublicKey)> {
+    pub(crate) fn create(site: &Site<'_>, panel: &PanelHome) -> Result<(Self, PublicKey)> {
         let own = panel.owner_key();
         // The person of an interrupted run may have been somebody else.
         remove_all(directory_of(&own)).map_err(|error| Error::file(directory_of(&own), error))?;
@@ -40,7 +40,7 @@ impl Owner {
     }
 
     /// Unlocks the key that a charter lists for one of its owners.
-    pub fn unlock(site: &Site<'_>, panel: &PanelHome, charter: &Charter) -> Result<Self> {
+    pub(crate) fn unlock(site: &Site<'_>, panel: &PanelHome, charter: &Charter) -> Result<Self> {
         let file = file_of(site, panel)?;
         let signer = open(site, &file)?;
         let Some(owner) = owners_of(charter).find(|it| *it.key.bytes() == signer.public()) else {
@@ -52,7 +52,7 @@ impl Owner {
         Ok(Self { name, file, signer })
     }
 
-    pub fn options(&self) -> WriteOptions {
+    pub(crate) fn options(&self) -> WriteOptions {
         WriteOptions {
             member: Some(self.name.to_string()),
             key: Some(self.file.clone()),

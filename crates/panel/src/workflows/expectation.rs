@@ -69,7 +69,7 @@ pub(crate) enum Demand {
 }
 
 impl Expectation {
-    pub fn of(
+    pub(crate) fn of(
         versions: Versions<&Workflows>,
         occasion: &Occasion<'_>,
         choice: &Choice<'_>,

@@ -45,7 +45,7 @@ pub(crate) enum Applies {
 
 impl Workflows {
     /// Adds a file. Its path is relative to the directory of the workflows.
-    pub fn add(&mut self, forge: Kind, path: &str, text: &str) {
+    pub(crate) fn add(&mut self, forge: Kind, path: &str, text: &str) {
         let documents = yaml::parse(text);
         let field = |key| documents.iter().flatten().next()?.get(key).cloned();
         let on = field("on").unwrap_or_default();
@@ -66,7 +66,7 @@ impl Workflows {
     }
 
     /// Says for each file how it applies to the requests for a branch.
-    pub fn summary(&self, target: &str) -> BTreeMap<String, Applies> {
+    pub(crate) fn summary(&self, target: &str) -> BTreeMap<String, Applies> {
         self.0
             .values()
             .map(|it| (it.file.clone(), it.applies(target, None, Firing::Fires)))
@@ -74,13 +74,13 @@ impl Workflows {
     }
 
     /// Returns the files that only post our own review.
-    pub fn advice(&self) -> Vec<String> {
+    pub(crate) fn advice(&self) -> Vec<String> {
         let workflows = self.0.values().filter(|it| it.is_advice);
         workflows.map(|it| it.file.clone()).collect()
     }
 
     /// Says how a name applies that the owner expects. `None` if no workflow explains it.
-    pub fn of_name(&self, name: &str, target: &str) -> Option<Applies> {
+    pub(crate) fn of_name(&self, name: &str, target: &str) -> Option<Applies> {
         self.reporters_of(name)
             .map(|it| it.applies(target, it.event_of_job(name), Firing::Optional))
             .max()
@@ -88,14 +88,14 @@ impl Workflows {
 
     /// Returns whether a name belongs to workflows that an ordinary request does not start for
     /// each of its heads.
-    pub fn skips_heads(&self, name: &str, target: &str) -> bool {
+    pub(crate) fn skips_heads(&self, name: &str, target: &str) -> bool {
         let reporters = self.reporters_of(name);
         let firing = reporters.map(|it| it.firing(&ordinary(target), it.event_of_job(name)));
         firing.max().is_some_and(|it| it < Firing::OnTarget)
     }
 
     /// Returns the groups of files that requests start and that have the same `name`.
-    pub fn namesakes(&self, target: &str) -> Vec<Vec<&String>> {
+    pub(crate) fn namesakes(&self, target: &str) -> Vec<Vec<&String>> {
         let mut by_title: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for workflow in self.0.values() {
             if workflow.triggers.is_ok() && workflow.firing(&ordinary(target), None) > Firing::Never
@@ -108,13 +108,13 @@ impl Workflows {
     }
 
     /// Returns the reason for [`Applies::Unreadable`]. It completes "because".
-    pub fn why_unreadable(&self, file: &str) -> Option<&str> {
+    pub(crate) fn why_unreadable(&self, file: &str) -> Option<&str> {
         let mut namesakes = self.0.values().filter(|it| it.file == file);
         namesakes.find_map(|it| it.triggers.as_ref().err().map(String::as_str))
     }
 
     /// Returns whether a name is a workflow's file, or Gitea's status for one of its jobs.
-    pub fn knows(&self, name: &str) -> bool {
+    pub(crate) fn knows(&self, name: &str) -> bool {
         self.reporters_of(name).next().is_some()
     }
 
@@ -125,17 +125,17 @@ impl Workflows {
 
 impl Workflow {
     /// Returns whether a name is its file, or Gitea's status for one of its jobs.
-    pub fn reports_as(&self, name: &str) -> bool {
+    pub(crate) fn reports_as(&self, name: &str) -> bool {
         self.file == name || self.event_of_job(name).is_some()
     }
 
     /// A broken file and a commented-out one both lack `on`, but only the first is awaited.
-    pub fn has_triggers_of(&self, other: &Self) -> bool {
+    pub(crate) fn has_triggers_of(&self, other: &Self) -> bool {
         self.on == other.on && self.triggers.is_ok() == other.triggers.is_ok()
     }
 
     /// Looks at all triggers, or `only` at one. A file that cannot be read may fire for anything.
-    pub fn firing(&self, occasion: &Occasion<'_>, only: Option<Event>) -> Firing {
+    pub(crate) fn firing(&self, occasion: &Occasion<'_>, only: Option<Event>) -> Firing {
         let Ok(triggers) = &self.triggers else {
             return Firing::Fires;
         };
@@ -166,7 +166,7 @@ impl Workflow {
     }
 
     /// Returns the event in the name of a status, if the status is that of one of its jobs.
-    pub fn event_of_job(&self, context: &str) -> Option<Event> {
+    pub(crate) fn event_of_job(&self, context: &str) -> Option<Event> {
         Event::named(git_quorum_forge::ci::event_of_job(
             context,
             &self.file,

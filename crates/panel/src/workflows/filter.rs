@@ -21,7 +21,7 @@ struct Pattern {
 
 impl Filter {
     /// Reads `key` and `key-ignore` of a trigger. The error names a pattern that is not valid.
-    pub fn parse(forge: Kind, trigger: &Value, key: &str) -> Result<Self, String> {
+    pub(crate) fn parse(forge: Kind, trigger: &Value, key: &str) -> Result<Self, String> {
         let ignore_key = format!("{key}-ignore");
         let written = |key: &str| trigger.get(key).into_iter().flat_map(items);
         Ok(Self {
@@ -31,12 +31,12 @@ impl Filter {
         })
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.wanted.is_empty() && self.ignored.is_empty()
     }
 
     /// Returns whether one of the names is wanted, and one is not ignored.
-    pub fn admits(&self, names: &[impl AsRef<str>]) -> bool {
+    pub(crate) fn admits(&self, names: &[impl AsRef<str>]) -> bool {
         let all = || names.iter().map(AsRef::as_ref);
         (self.wanted.is_empty() || all().any(|name| selects(&self.wanted, name)))
             && (self.ignored.is_empty() || !all().all(|name| self.ignores(name)))

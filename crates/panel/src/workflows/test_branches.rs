@@ -20,7 +20,7 @@ pub(crate) enum Obstacle {
 
 impl Workflows {
     /// Returns the jobs of a workflow that may do less there than elsewhere.
-    pub fn on_test_branches(&self, file: &str) -> Result<&[String], Obstacle> {
+    pub(crate) fn on_test_branches(&self, file: &str) -> Result<&[String], Obstacle> {
         let Some(workflow) = self.0.values().find(|it| it.file == file) else {
             let others = self.0.values().map(|it| it.file.clone()).collect();
             return Err(Obstacle::Absent { others });

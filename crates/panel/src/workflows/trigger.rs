@@ -51,7 +51,7 @@ pub(super) struct Trigger {
 }
 
 impl<'a> Occasion<'a> {
-    pub fn of(request: &'a Request, paths: &'a [String]) -> Self {
+    pub(crate) fn of(request: &'a Request, paths: &'a [String]) -> Self {
         Self {
             target: &request.target,
             branch: (!request.is_fork).then_some(&request.branch),
@@ -61,7 +61,7 @@ impl<'a> Occasion<'a> {
 }
 
 impl Event {
-    pub fn named(name: &str) -> Option<Self> {
+    pub(crate) fn named(name: &str) -> Option<Self> {
         match name {
             "push" => Some(Self::Push),
             "pull_request" => Some(Self::PullRequest),
@@ -73,7 +73,7 @@ impl Event {
 
 impl Trigger {
     /// Reads the value of `on`, which is a name, a list of names, or a map.
-    pub fn parse_all(forge: Kind, on: &Value) -> Result<Vec<Self>, String> {
+    pub(crate) fn parse_all(forge: Kind, on: &Value) -> Result<Vec<Self>, String> {
         let names = match on {
             Value::Object(map) => map.keys().cloned().collect(),
             _ => texts(on),
@@ -125,7 +125,7 @@ impl Trigger {
 
     /// A forge compares a push with the previous tip of its branch. This compares the whole
     /// request, so that a later push of other files cannot hide a failure.
-    pub fn firing(&self, occasion: &Occasion<'_>) -> Firing {
+    pub(crate) fn firing(&self, occasion: &Occasion<'_>) -> Firing {
         let branch = match self.event {
             Event::Push => occasion.branch,
             Event::PullRequest | Event::PullRequestTarget => Some(occasion.target),
@@ -141,11 +141,11 @@ impl Trigger {
         }
     }
 
-    pub fn filters_paths(&self) -> bool {
+    pub(crate) fn filters_paths(&self) -> bool {
         !self.paths.is_empty()
     }
 
-    pub fn can_fire(&self) -> bool {
+    pub(crate) fn can_fire(&self) -> bool {
         self.at_most != Firing::Never
     }
 }

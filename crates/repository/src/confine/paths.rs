@@ -38,7 +38,7 @@ pub(super) fn is_within(path: &Path, directories: &[PathBuf]) -> bool {
 pub(super) struct Secrets(Vec<PathBuf>);
 
 impl Secrets {
-    pub fn resolve(secrets: &[PathBuf]) -> Self {
+    pub(crate) fn resolve(secrets: &[PathBuf]) -> Self {
         let mut paths = Vec::new();
         for secret in secrets {
             paths.push(resolve(secret));
@@ -53,19 +53,19 @@ impl Secrets {
     }
 
     /// Returns the paths in sorted order: a directory comes before its contents.
-    pub fn paths(&self) -> &[PathBuf] {
+    pub(crate) fn paths(&self) -> &[PathBuf] {
         &self.0
     }
 
     /// Returns a secret that is or lies in this resolved path.
-    pub fn inside(&self, path: &Path) -> Option<&PathBuf> {
+    pub(crate) fn inside(&self, path: &Path) -> Option<&PathBuf> {
         self.0.iter().find(|secret| secret.starts_with(path))
     }
 
     /// Resolves paths, and fails if one is or contains a secret.
     ///
     /// A path may lie inside a secret, as a job's directory inside `.git` does.
-    pub fn admit_all(&self, paths: &[PathBuf]) -> Result<Vec<PathBuf>, ConfineError> {
+    pub(crate) fn admit_all(&self, paths: &[PathBuf]) -> Result<Vec<PathBuf>, ConfineError> {
         let mut admitted = Vec::new();
         for path in paths {
             let resolved = resolve(path);

@@ -26,7 +26,7 @@ pub(super) struct Restrictions {
 
 impl Restrictions {
     /// Returns the words to put before a command.
-    pub fn words(&self, helper: &Path) -> Vec<OsString> {
+    pub(crate) fn words(&self, helper: &Path) -> Vec<OsString> {
         let mut words = vec![helper.into(), MODE.into()];
         if self.has_namespaces {
             words.push("--namespaces".into());
@@ -56,7 +56,7 @@ impl Restrictions {
 
     /// Parses the words after [`MODE`] into a policy and a command. `None` if they are malformed.
     #[cfg(target_os = "linux")]
-    pub fn parse(words: &[OsString]) -> Option<(Self, &[OsString])> {
+    pub(crate) fn parse(words: &[OsString]) -> Option<(Self, &[OsString])> {
         let mut policy = Self::default();
         let mut words = words.iter();
         loop {

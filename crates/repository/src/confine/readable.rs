@@ -78,7 +78,11 @@ pub(super) struct Defaults {
 
 impl Defaults {
     /// `scratch` holds the directories of other jobs.
-    pub fn find(environment: &[(OsString, OsString)], secrets: &Secrets, scratch: &Path) -> Self {
+    pub(crate) fn find(
+        environment: &[(OsString, OsString)],
+        secrets: &Secrets,
+        scratch: &Path,
+    ) -> Self {
         Self::with_system(SYSTEM, environment, secrets, scratch)
     }
 

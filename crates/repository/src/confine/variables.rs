@@ -76,7 +76,7 @@ pub(super) struct SearchPath(Vec<(PathBuf, PathBuf)>);
 
 impl SearchPath {
     /// Returns `None` if `PATH` is not set.
-    pub fn within(reachable: &[PathBuf]) -> Option<Self> {
+    pub(crate) fn within(reachable: &[PathBuf]) -> Option<Self> {
         let mut directories = Vec::new();
         for directory in env::split_paths(&env::var_os("PATH")?) {
             let resolved = resolve(&directory);
@@ -91,7 +91,7 @@ impl SearchPath {
 
     /// Returns the value for the job. Call it after the mounts, because they can cover a link, such
     /// as that of fnm in `/run/user`.
-    pub fn into_value(self) -> Option<OsString> {
+    pub(crate) fn into_value(self) -> Option<OsString> {
         let directories = self.0.into_iter().map(|(written, resolved)| {
             if written.exists() || !resolved.exists() {
                 written

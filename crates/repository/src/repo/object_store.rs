@@ -13,7 +13,7 @@ pub(super) struct ObjectStore {
 }
 
 impl ObjectStore {
-    pub fn own(git_dir: &Path) -> Self {
+    pub(crate) fn own(git_dir: &Path) -> Self {
         Self {
             directory: git_dir.join("objects"),
             git_dir: git_dir.to_owned(),
@@ -21,7 +21,7 @@ impl ObjectStore {
     }
 
     /// Returns a repository's own store, and then those that it borrows from, directly or not.
-    pub fn all_of(git_dir: &Path) -> Vec<Self> {
+    pub(crate) fn all_of(git_dir: &Path) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
         let mut pending = vec![Self::own(git_dir)];
         while let Some(store) = pending.pop() {
@@ -54,17 +54,17 @@ impl ObjectStore {
         stores
     }
 
-    pub fn loose_objects(&self) -> impl Iterator<Item = fs::DirEntry> {
+    pub(crate) fn loose_objects(&self) -> impl Iterator<Item = fs::DirEntry> {
         self.loose_objects_up_to(u8::MAX)
     }
 
     /// Estimates the number of loose objects from a sixteenth of their directories.
-    pub fn estimate_loose_objects(&self) -> usize {
+    pub(crate) fn estimate_loose_objects(&self) -> usize {
         16 * self.loose_objects_up_to(15).count()
     }
 
     /// Counts the packs that may be merged. A directory that cannot be read has none.
-    pub fn count_packs(&self) -> usize {
+    pub(crate) fn count_packs(&self) -> usize {
         let files = fs::read_dir(self.directory.join("pack"))
             .into_iter()
             .flatten();

@@ -23,7 +23,7 @@ pub(super) struct OtherFetches {
 }
 
 impl OtherFetches {
-    pub fn of(git_dir: &Path) -> Self {
+    pub(crate) fn of(git_dir: &Path) -> Self {
         Self {
             git_dir: git_dir.to_owned(),
             overdue: Mutex::default(),
@@ -32,7 +32,7 @@ impl OtherFetches {
     }
 
     /// Returns the ids of their processes.
-    pub fn running(&self) -> Vec<u32> {
+    pub(crate) fn running(&self) -> Vec<u32> {
         // Reading all names takes long enough for a fetch to begin. So a second listing follows,
         // of which only Git's processes and the new ones are read.
         let mut others = process_ids();
@@ -54,12 +54,12 @@ impl OtherFetches {
     }
 
     /// Returns whether a fetch runs that is not overdue.
-    pub fn is_any_awaited(&self) -> bool {
+    pub(crate) fn is_any_awaited(&self) -> bool {
         self.running().iter().any(|id| !self.overdue().contains(id))
     }
 
     /// Waits until no fetch is awaited. Those that still run at `deadline` become overdue.
-    pub fn wait(&self, deadline: Instant) {
+    pub(crate) fn wait(&self, deadline: Instant) {
         while self.is_any_awaited() {
             if Instant::now() >= deadline {
                 *self.overdue() = self.running();

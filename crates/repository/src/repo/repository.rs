@@ -181,7 +181,7 @@ impl Repo {
     /// Returns the directory with the objects of the push whose hook this process is.
     ///
     /// Refs cannot be updated as long as the objects are there. `None` outside of such a hook.
-    pub fn quarantine(&self) -> Option<PathBuf> {
+    pub(crate) fn quarantine(&self) -> Option<PathBuf> {
         let path = PathBuf::from(self.env.get("GIT_QUARANTINE_PATH")?);
         let parent = path.parent()?.canonicalize().ok()?;
         let objects = self.common_dir.join("objects").canonicalize().ok()?;
@@ -308,7 +308,7 @@ impl Repo {
     /// Runs the hooks of this name as Git would, without arguments and input. There may be no hook.
     ///
     /// The inner error is the message of a hook that refused.
-    pub fn run_hook(&self, name: &str) -> Result<Result<(), String>, RepoError> {
+    pub(crate) fn run_hook(&self, name: &str) -> Result<Result<(), String>, RepoError> {
         let output = self
             .git("hook")
             .args(["run", "--ignore-missing", name])

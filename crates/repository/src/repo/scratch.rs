@@ -60,7 +60,7 @@ impl Repo {
     }
 
     /// Creates a temporary file that no other process can open, and that is gone when it is closed.
-    pub fn file_without_name(&self) -> io::Result<File> {
+    pub(crate) fn file_without_name(&self) -> io::Result<File> {
         tempfile::tempfile_in(self.env.temp_dir())
     }
 

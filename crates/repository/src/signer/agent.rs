@@ -178,7 +178,13 @@ mod tests {
         for error in [never_accepts, sends_a_byte_at_a_time] {
             assert!(matches!(error, SignerError::AgentSilent { .. }), "{error}");
             assert!(error.to_string().contains("did not answer within 0.3 s"));
-            assert!(error.remedy().unwrap().contains("ssh-add -l"));
+            assert!(
+                error
+                    .hint()
+                    .map(|it| it.text)
+                    .unwrap()
+                    .contains("ssh-add -l")
+            );
         }
     }
 }

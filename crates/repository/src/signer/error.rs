@@ -250,11 +250,6 @@ pub(super) fn plain_name(path: &Path) -> PathBuf {
 }
 
 impl SignerError {
-    /// Returns what the user can do next. `None` if the error itself says all there is to say.
-    pub fn remedy(&self) -> Option<String> {
-        self.hint().map(|hint| hint.text)
-    }
-
     pub fn hint(&self) -> Option<Hint> {
         let hint = match self {
             Self::File { path, .. } if path.iter().any(|part| part == "~") => Hint::words(

@@ -27,12 +27,13 @@ use ed25519_dalek::{Signature, VerifyingKey};
 use ssh_key::public::Ed25519PublicKey;
 use ssh_key::{Fingerprint, HashAlg, PublicKey, SshSig};
 
-pub use agent::AgentKey;
+pub(crate) use agent::AgentKey;
 pub use auditor::AuditorKey;
-pub use deferred::DeferredKey;
-pub use error::{ForeignContent, SignerError};
-pub use key_file::{FileKey, read_public};
-pub use keygen::{KeyPair, add_passphrase, keygen};
+pub(crate) use deferred::DeferredKey;
+pub use error::SignerError;
+pub(crate) use key_file::FileKey;
+pub use key_file::read_public;
+pub use keygen::{add_passphrase, keygen};
 pub use passphrase::{Attempt, PassphraseSource, Secret};
 pub use random::new_nonce;
 

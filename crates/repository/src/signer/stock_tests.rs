@@ -191,7 +191,7 @@ fn a_key_of_another_type_is_refused_and_the_error_names_the_type() {
             ] {
                 let text = error.to_string();
                 assert!(text.contains(named), "{text}");
-                let remedy = error.remedy().unwrap();
+                let remedy = error.hint().map(|it| it.text).unwrap();
                 assert!(remedy.contains("ssh-keygen -t ed25519"), "{remedy}");
             }
         }
@@ -203,7 +203,10 @@ fn a_public_key_is_refused_and_the_remedy_names_the_private_one() {
     let stock = Stock::new();
     let path = own_key(&stock, "alice");
     let refused = |path: &Path| Signer::from_file(path, &PassphraseSource::none()).unwrap_err();
-    let remedy = refused(&stock.path("alice.pub")).remedy().unwrap();
+    let remedy = refused(&stock.path("alice.pub"))
+        .hint()
+        .map(|it| it.text)
+        .unwrap();
     let expected = format!("name the private key: {}", path.display());
     assert_eq!(remedy, expected);
     fs::copy(stock.path("alice.pub"), stock.path("copy")).unwrap();
@@ -219,7 +222,7 @@ fn a_key_that_others_can_read_is_refused_until_its_mode_is_corrected() {
         fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
         let error = Signer::from_file(&path, &PassphraseSource::none()).unwrap_err();
         let expected = format!("run: chmod 600 '{}'", path.display());
-        assert_eq!(error.remedy(), Some(expected), "{error}");
+        assert_eq!(error.hint().map(|it| it.text), Some(expected), "{error}");
         assert!(read_public(&path).is_ok());
     }
     fs::set_permissions(&path, fs::Permissions::from_mode(0o400)).unwrap();
@@ -259,10 +262,10 @@ fn a_certificate_is_refused_and_the_remedy_names_the_key() {
     let error = read_public(&certificate).unwrap_err();
     assert!(error.to_string().contains("is a certificate"), "{error}");
     let expected = format!("name the public key file: {}", public.display());
-    assert_eq!(error.remedy(), Some(expected));
+    assert_eq!(error.hint().map(|it| it.text), Some(expected));
     let error = Signer::from_file(&certificate, &PassphraseSource::none()).unwrap_err();
     let expected = format!("name the private key: {}", key.display());
-    assert_eq!(error.remedy(), Some(expected));
+    assert_eq!(error.hint().map(|it| it.text), Some(expected));
 }
 
 #[test]
@@ -274,7 +277,8 @@ fn a_public_key_in_the_ssh2_format_can_be_converted_as_the_remedy_says() {
     fs::write(stock.path("exported"), exported).unwrap();
     let remedy = read_public(&stock.path("exported"))
         .unwrap_err()
-        .remedy()
+        .hint()
+        .map(|it| it.text)
         .unwrap();
     let (_, command) = remedy.split_once(": ").unwrap();
     let run = std::process::Command::new("sh")
@@ -322,7 +326,7 @@ fn a_file_that_is_not_a_key_file_is_refused() {
         for error in [errors.0, errors.1] {
             let text = error.to_string();
             assert!(text.ends_with(&format!("it holds {holds}")), "{text}");
-            let remedy = error.remedy().unwrap();
+            let remedy = error.hint().map(|it| it.text).unwrap();
             assert!(remedy.contains(advice), "{remedy}");
         }
     }
@@ -369,7 +373,13 @@ fn a_stock_agent_signs_beside_keys_of_other_types() {
     );
     let error = AgentKey::at(&agent.socket, bob).unwrap_err();
     assert!(matches!(error, SignerError::NotHeld { .. }), "{error}");
-    assert!(error.remedy().unwrap().contains("ssh-add FILE"));
+    assert!(
+        error
+            .hint()
+            .map(|it| it.text)
+            .unwrap()
+            .contains("ssh-add FILE")
+    );
     stock.add(&agent, &["-D"]);
     assert!(matches!(
         signer.sign_entry(MESSAGE),

@@ -11,17 +11,15 @@ mod sync;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 
-pub use crate::parallel::processors;
 pub use append::{AppendError, Appender, HomeLane, Lacking, NewEntry};
 pub use caches::cache::Trust;
 pub use caches::layer_access::despite_damage;
-pub use caches::layer_access::{lazily_despite_damage, reading_lazily};
-pub use caches::layer_file::SnapshotDamaged;
+pub use caches::layer_access::lazily_despite_damage;
+pub use caches::layer_access::reading_lazily;
 pub use caches::merge_cache::{Carrying, Claim};
 pub use changes::batch::{MergedParts, can_form_batch, fitting_parts, merge_parts, merged_paths};
 pub use changes::binding::{
-    Binding, BindingError, BoundField, ProposedMove, check_binding, check_binding_within,
-    compute_binding,
+    BindingError, BoundField, ProposedMove, check_binding, check_binding_within, compute_binding,
 };
 pub use changes::carrier::Carrier;
 pub use changes::carrier::Fit;
@@ -34,16 +32,16 @@ pub use changes::lineage::NamedCommit;
 pub use changes::overlap::{Overlap, overlap};
 pub use changes::renewal::RenewalCommit;
 pub use changes::renewal::{commit_message, is_well_formed, well_formed_author};
-pub use changes::soundness::{Soundness, determined_commit, examine};
+pub use changes::soundness::{Soundness, determined_commit};
 pub use read::budget::Budget;
 pub use read::incoming::load_with_incoming;
 pub use read::inherited::inherited_entries;
 pub use read::load::{
     LoadError, Refreshed, find_ledgers, has_newer_ledger, load, load_from_genesis, load_from_tips,
 };
-pub use read::loaded::{BadEntry, LaneProblem, Loaded};
+pub use read::loaded::{LaneProblem, Loaded};
 pub use read::loaded::{OWNER_MEMBER, charter_in_force, is_ledger_of_start};
-pub use read::other_copy::{OtherCopy, read_other_copy};
+pub use read::other_copy::read_other_copy;
 pub use read::stamps::LedgerStamps;
 pub use refs::kept_chain::{KeptChain, KeptError};
 pub use refs::kept_refs::{keeper_of, kept_on_remote};
@@ -62,7 +60,7 @@ pub use sync::exchange::{
     Exchange, ExchangeError, exchange, fetch_genesis, is_genesis_name, shown_refs,
 };
 pub use sync::kept::{KeptRemote, KeptRemotes, Resettled, resettle};
-pub use sync::lane_events::{LaneEvent, LaneRegression, lane_regressions};
+pub use sync::lane_events::{LaneEvent, lane_regressions};
 pub use sync::probe::{GateProbe, has_gate, probe_gate};
 pub use sync::push::push_kept;
 pub use sync::push::{push_others, push_own, try_updates};

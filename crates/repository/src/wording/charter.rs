@@ -200,7 +200,7 @@ pub fn describe_condition(condition: &Condition) -> String {
 }
 
 /// Returns the changes that a requirement or check covers.
-pub fn describe_scope(condition: &Condition) -> String {
+pub(crate) fn describe_scope(condition: &Condition) -> String {
     let paths = with_commas(&condition.paths);
     let refs = with_commas(&condition.refs);
     match (condition.charter, paths.as_str(), refs.as_str()) {

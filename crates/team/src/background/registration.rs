@@ -164,7 +164,7 @@ impl<'a> Registration<'a> {
     }
 
     /// Returns the manager and its file, if that exists.
-    pub fn registered(&self) -> Option<(Manager, PathBuf)> {
+    pub(crate) fn registered(&self) -> Option<(Manager, PathBuf)> {
         self.manager_file().filter(|(_, file)| file.exists())
     }
 

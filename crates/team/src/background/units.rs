@@ -27,13 +27,13 @@ pub struct Unit {
 }
 
 impl Unit {
-    pub fn systemd_name(&self) -> String {
+    pub(crate) fn systemd_name(&self) -> String {
         format!("{}.service", self.name)
     }
 
     /// Returns the unit without its ssh-agent, if the manager provides that one. The socket will have
     /// another path after the next login, which the manager knows.
-    pub fn leaving_agent_to_manager(&self, is_provided: impl Fn(&str) -> bool) -> Self {
+    pub(crate) fn leaving_agent_to_manager(&self, is_provided: impl Fn(&str) -> bool) -> Self {
         let mut unit = self.clone();
         unit.variables
             .retain(|(name, value)| name != AGENT_SOCKET || !is_provided(value));

@@ -65,7 +65,7 @@ const KEYS: [(&str, &[&str]); 5] = [
 
 /// The name of a charter file, and where its values are.
 #[derive(Debug, Default)]
-pub struct Source {
+pub(crate) struct Source {
     /// The name of the file. Empty if the text comes from elsewhere.
     name: String,
     text: String,
@@ -87,7 +87,7 @@ type Table = BTreeMap<String, Spanned<Value>>;
 
 /// A table of a charter file that is repeated.
 #[derive(Debug, Clone, Copy)]
-pub enum List {
+pub(crate) enum List {
     /// `[[members]]`
     Members,
     /// `[[requirements]]`
@@ -100,7 +100,7 @@ pub enum List {
 
 /// A malformed value.
 #[derive(Debug)]
-pub struct Mistake {
+pub(crate) struct Mistake {
     /// The key of the value.
     pub key: &'static str,
     /// What is wrong with it.
@@ -109,14 +109,14 @@ pub struct Mistake {
 
 impl Mistake {
     /// Returns a function that attributes an error to `key`.
-    pub fn at(key: &'static str) -> impl Fn(Error) -> Self {
+    pub(crate) fn at(key: &'static str) -> impl Fn(Error) -> Self {
         move |error| Self { key, error }
     }
 }
 
 impl Source {
     /// Remembers where the values of a file are. Its text must be a charter file.
-    pub fn new(name: &str, text: &str) -> Self {
+    pub(crate) fn new(name: &str, text: &str) -> Self {
         Self {
             name: name.to_owned(),
             text: text.to_owned(),
@@ -125,7 +125,7 @@ impl Source {
     }
 
     /// Adds the position to a mistake in a table. Tables are counted from 0.
-    pub fn in_table(&self, list: List, index: usize, mistake: Mistake) -> Error {
+    pub(crate) fn in_table(&self, list: List, index: usize, mistake: Mistake) -> Error {
         let tables = match list {
             List::Members => &self.values.members,
             List::Requirements => &self.values.requirements,
@@ -138,12 +138,12 @@ impl Source {
     }
 
     /// Adds the position to an error in the list of protected refs.
-    pub fn in_protect(&self, index: usize, error: Error) -> Error {
+    pub(crate) fn in_protect(&self, index: usize, error: Error) -> Error {
         self.at(self.values.protect.get(index).map(Spanned::span), error)
     }
 
     /// Adds the position to an error under `[rules]`.
-    pub fn in_rules(&self, key: &str, error: Error) -> Error {
+    pub(crate) fn in_rules(&self, key: &str, error: Error) -> Error {
         self.at(self.values.rules.get(key).map(Spanned::span), error)
     }
 
@@ -154,7 +154,7 @@ impl Source {
 }
 
 /// Converts a TOML error. Adds its position, and a correction if one is known.
-pub fn parse_error(name: &str, text: &str, error: &toml::de::Error) -> Error {
+pub(crate) fn parse_error(name: &str, text: &str, error: &toml::de::Error) -> Error {
     let what = error
         .message()
         .replace("expected usize", "expected a whole number")

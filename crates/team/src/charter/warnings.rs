@@ -9,7 +9,7 @@ use super::policy::covers_example;
 use crate::note::CharterWarning;
 
 /// Returns what everyone should know about the members and rules of a charter.
-pub fn charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
+pub(crate) fn charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
     let threshold = charter.threshold();
     let (n, f, q) = (threshold.n, threshold.f, threshold.q);
     let mut warnings = Vec::new();
@@ -62,7 +62,7 @@ const LISTED: usize = 5;
 ///
 /// A pattern ignores the case of ASCII letters only (`ledger-spec/patterns.md`). So `/ä/` does not
 /// cover the directory that some file systems also find as `Ä`, or as `a` with a mark.
-pub fn spelling_warning<'a>(
+pub(crate) fn spelling_warning<'a>(
     patterns: impl IntoIterator<Item = &'a PathPattern>,
 ) -> Option<CharterWarning> {
     let texts = patterns.into_iter().map(PathPattern::as_str);
@@ -79,7 +79,7 @@ pub fn spelling_warning<'a>(
 }
 
 /// Returns all warnings for those who write, read or propose a charter.
-pub fn all_charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
+pub(crate) fn all_charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
     let mut warnings = charter_warnings(charter);
     if !charter.version().folds_paths {
         let conditions = charter.rules().conditions();

@@ -79,7 +79,7 @@ impl<'a> DesignText<'a> {
     }
 
     /// Returns the description of its proposal.
-    pub fn description(self) -> String {
+    pub(crate) fn description(self) -> String {
         match self.branch {
             Some(branch) => format!("{HEADER}{BY_BRANCH}{branch}\n\n{}", self.text),
             None => format!("{HEADER}\n\n{}", self.text),

@@ -31,7 +31,7 @@ pub enum DesignState {
 
 impl DesignState {
     /// Returns whether agents should build on it.
-    pub fn is_current(self) -> bool {
+    pub(crate) fn is_current(self) -> bool {
         matches!(self, Self::Pending | Self::InForce)
     }
 }
@@ -142,7 +142,7 @@ impl<'a> Design<'a> {
     }
 
     /// Returns those that `decide` has recorded under a name.
-    pub fn on_topic(&self, name: &MemberName) -> Vec<DesignDecision<'a>> {
+    pub(crate) fn on_topic(&self, name: &MemberName) -> Vec<DesignDecision<'a>> {
         let mut found = self.0.clone();
         found.retain(|it| it.topic() == name && is_topic(it.question));
         found

@@ -22,7 +22,7 @@ use crate::hints;
 use crate::session::Session;
 use crate::session::ref_choice::choose_ref;
 use crate::session::writer::Writer;
-use crate::{Answer, Code, Error, Note, Result, WriteOptions};
+use crate::{Answer, Code, Error, Result, WriteOptions};
 
 /// Returns whether `acknowledge` is about a ref in direct mode, and not about a forge's gaps.
 pub fn is_direct(session: &Session, request: &AcknowledgeMove) -> Result<bool> {
@@ -249,51 +249,4 @@ fn is_value(session: &Session, typed: &str, value: Option<Oid>) -> Result<bool> 
     };
     // The name of an annotated tag resolves to its commit.
     Ok(typed == value.to_string() || session.repo.resolve(typed)? == Some(value))
-}
-
-impl Session {
-    /// Returns a note for each ref that this clone has seen leave its start, until the members have
-    /// dealt with that. Every daily command asks this, so it reads nothing more without such a
-    /// sighting.
-    pub(crate) fn notes_on_first_moves(&self) -> Result<Vec<Note>> {
-        let dag = self.loaded.tally.dag();
-        let mut names = Vec::new();
-        for noted in self.noted()? {
-            if let Seen::Sighting(sighting) = noted.seen
-                && dag.charter(sighting.after).is_some()
-            {
-                names.push(sighting.name);
-            }
-        }
-        if names.is_empty() {
-            return Ok(Vec::new());
-        }
-        let values = self.ref_values(names.iter().map(RefName::as_str))?;
-        let known = names
-            .iter()
-            .filter_map(|it| Some((it.clone(), *values.get(it.as_str())?)))
-            .collect();
-        let books = Books {
-            ledgers: vec![self.book(&known)?],
-            objects: self.loaded.objects(),
-            values: known,
-        };
-        let mut notes = Vec::new();
-        for first in names.iter().filter_map(|it| FirstMove::of(&books, it)) {
-            if first.handover().is_none()
-                && first.has_moved()
-                && !first.is_undone()
-                && !first.acknowledgement().counts()
-            {
-                notes.push(Note::ToDo(format!(
-                    "{} was moved without a decision, before its first one. No approval accepts that, \
-                     so `git quorum verify` can fail until the members undo or accept it.\n\
-                     To see the commits: git quorum acknowledge --all --ref {}",
-                    first.name,
-                    shell_word(first.name.as_str())
-                )));
-            }
-        }
-        Ok(notes)
-    }
 }

@@ -184,18 +184,9 @@ pub(super) fn pem(key: &[u8; 32]) -> String {
     format!("-----BEGIN PUBLIC KEY-----\n{body}\n-----END PUBLIC KEY-----\n")
 }
 
-/// Checks a certificate. Needs no repository. The result is negative if the caller does not name
-/// the charter. The certificate of a clearance is refused, because it does not say that a ref moves.
-pub fn check_certificate(request: &CheckCertificate) -> Result<Answer<CheckedCertificate>> {
-    let answer = check_any_certificate(request)?;
-    match answer.view.clone() {
-        Checked::Agreement(view) => Ok(answer.map(|_| view)),
-        Checked::Clearance(_) => Err(bad_proof("It certifies only a clearance".to_owned())),
-    }
-}
-
-/// The same as [`check_certificate`], also for a clearance.
-pub fn check_any_certificate(request: &CheckCertificate) -> Result<Answer<Checked>> {
+/// Checks a certificate of a decision or of a clearance. Needs no repository. The result is negative if
+/// the caller does not name the charter.
+pub fn check_certificate(request: &CheckCertificate) -> Result<Answer<Checked>> {
     let asked = request.charter.as_deref().map(parse_digest).transpose()?;
     let text = read_json(&request.file)?;
     let certificate: Certificate = serde_json::from_str(&text)

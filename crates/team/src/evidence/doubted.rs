@@ -21,7 +21,7 @@ use crate::session::Session;
 pub(super) struct Doubted(HashMap<EntryId, Arc<Doubt>>);
 
 impl Doubted {
-    pub fn add(&mut self, tally: &Tally, doubts: impl IntoIterator<Item = Doubt>) {
+    pub(crate) fn add(&mut self, tally: &Tally, doubts: impl IntoIterator<Item = Doubt>) {
         for doubt in doubts.into_iter().map(Arc::new) {
             for id in tally.parts(doubt.decision).iter().chain([&doubt.decision]) {
                 self.0.insert(*id, Arc::clone(&doubt));
@@ -31,7 +31,7 @@ impl Doubted {
 
     /// Compares the decisions that bring a change or a batch. `value` is the value of the ref that the
     /// reader checks, and `None` for a change of an earlier ledger.
-    pub fn examine(&mut self, ledger: &Session, id: EntryId, value: Option<Oid>) {
+    pub(crate) fn examine(&mut self, ledger: &Session, id: EntryId, value: Option<Oid>) {
         let tally = &ledger.loaded.tally;
         let objects = ledger.loaded.objects();
         let Some(change) = tally.ref_change(id) else {
@@ -44,26 +44,26 @@ impl Doubted {
     }
 
     /// Returns the doubt about a decision, or about the batch that carries a change.
-    pub fn about(&self, id: EntryId) -> Option<&Arc<Doubt>> {
+    pub(crate) fn about(&self, id: EntryId) -> Option<&Arc<Doubt>> {
         self.0.get(&id)
     }
 
     /// Returns the doubt about the decision that has brought a commit.
-    pub fn behind(&self, cause: &Cause) -> Option<&Arc<Doubt>> {
+    pub(crate) fn behind(&self, cause: &Cause) -> Option<&Arc<Doubt>> {
         match cause.way {
             Way::Decision => self.about(cause.decision?),
             _ => None,
         }
     }
 
-    pub fn mark_cause(&self, cause: &mut Cause) {
+    pub(crate) fn mark_cause(&self, cause: &mut Cause) {
         if self.behind(cause).is_some() {
             cause.status = CommitStatus::Unknown;
         }
     }
 
     /// The approvals were given to the proposed commits, which need not be those that came in.
-    pub fn mark_records(&self, records: &mut [ChangeRecord]) {
+    pub(crate) fn mark_records(&self, records: &mut [ChangeRecord]) {
         for record in records {
             if let Some(doubt) = record.proposal.and_then(|it| self.about(it)) {
                 record.doubt = Some(doubt.kind());
@@ -88,7 +88,7 @@ pub(super) struct Expected {
 
 impl Expected {
     /// Makes the merges of a decision in a temporary directory.
-    pub fn of(session: &Session, decision: EntryId) -> Result<Self, RepoError> {
+    pub(crate) fn of(session: &Session, decision: EntryId) -> Result<Self, RepoError> {
         let tally = &session.loaded.tally;
         let repo = session.repo.with_scratch_objects()?;
         let objects = repo.objects()?;

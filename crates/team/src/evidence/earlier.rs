@@ -48,7 +48,7 @@ pub enum EarlierProblem {
 
 impl EarlierProblem {
     /// Returns whether this clone only lacks evidence. That says nothing against anybody.
-    pub fn is_missing_evidence(&self) -> bool {
+    pub(crate) fn is_missing_evidence(&self) -> bool {
         matches!(
             self,
             Self::Absent
@@ -64,7 +64,7 @@ impl EarlierLedger {
         self.problems.is_empty()
     }
 
-    pub fn accuses_nobody(&self) -> bool {
+    pub(crate) fn accuses_nobody(&self) -> bool {
         self.problems
             .iter()
             .all(EarlierProblem::is_missing_evidence)
@@ -110,7 +110,7 @@ impl Predecessor {
     }
 
     /// Reads the ledgers before `latest` that this clone has, the latest first.
-    pub fn all(latest: &Session) -> Result<Vec<Self>> {
+    pub(crate) fn all(latest: &Session) -> Result<Vec<Self>> {
         let mut all: Vec<Self> = Vec::new();
         loop {
             let later = all.last().map_or(latest, |it| &it.session);
@@ -125,7 +125,7 @@ impl Predecessor {
     }
 
     /// Reads the ledger before `latest` whose id begins with these digits.
-    pub fn find(latest: &Session, typed: &str) -> Result<Self> {
+    pub(crate) fn find(latest: &Session, typed: &str) -> Result<Self> {
         let all = Self::all(latest)?;
         let ids = all.iter().map(|it| it.session.ledger());
         let ledger = find_id(typed, "earlier ledger", ids)?;
@@ -135,13 +135,13 @@ impl Predecessor {
 
     /// Returns whether this clone lacks all entries of the members, although they have decided
     /// something. Such a copy cannot show that a commit had no decision.
-    pub fn has_only_genesis(&self) -> bool {
+    pub(crate) fn has_only_genesis(&self) -> bool {
         let entries = self.session.loaded.tally.dag().entries();
         entries.len() == 1 && !self.succession.decided.is_empty()
     }
 
     /// Returns the values that the successor has taken over.
-    pub fn values(&self) -> Vec<RefAudit> {
+    pub(crate) fn values(&self) -> Vec<RefAudit> {
         let tally = &self.session.loaded.tally;
         let mut values = Vec::new();
         for last in &self.succession.decided {

@@ -118,7 +118,7 @@ impl Examination {
     }
 
     /// Returns the findings that say that a ref has or had commits without a known approval.
-    pub fn unapproved(&self) -> impl Iterator<Item = &AuditFinding> {
+    pub(crate) fn unapproved(&self) -> impl Iterator<Item = &AuditFinding> {
         self.findings
             .iter()
             .filter(|it| it.kind.is_about_unapproved_commits())
@@ -145,7 +145,7 @@ impl Examination {
     }
 
     /// Returns whether there are refs in direct mode, and no ledger has decided about any of them.
-    pub fn lacks_decisions(&self) -> bool {
+    pub(crate) fn lacks_decisions(&self) -> bool {
         !self.values.is_empty()
             && self
                 .values
@@ -188,7 +188,7 @@ impl Examination {
         self.failures().next().is_some()
     }
 
-    pub fn incidents(&self) -> impl Iterator<Item = (&Key, &Incident)> {
+    pub(crate) fn incidents(&self) -> impl Iterator<Item = (&Key, &Incident)> {
         self.findings.iter().filter_map(|it| match &it.basis {
             Basis::Incident(key, incident, _) => Some((key, &**incident)),
             _ => None,
@@ -196,7 +196,7 @@ impl Examination {
     }
 
     /// Returns the moves that a later decision has ratified or undone, ref by ref.
-    pub fn settled_moves(&self) -> Vec<UnexplainedMove> {
+    pub(crate) fn settled_moves(&self) -> Vec<UnexplainedMove> {
         let mut moves = Vec::from_iter(self.incidents().filter_map(|(_, it)| it.moved.clone()));
         moves.sort_by(|a, b| a.name.cmp(&b.name));
         moves

@@ -40,45 +40,75 @@ pub struct Signer {
 /// A proposal, with what members said about it and how it was decided.
 ///
 /// All times are claims of whoever signed the entry.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[schemars(rename = "Dossier")]
 pub struct ProposalFacts {
+    /// The proposal.
     pub proposal: EntryId,
+    /// What it is about: a ref, or the charter.
     pub subject: Subject,
+    /// The title.
     pub title: String,
+    /// The description.
     pub text: String,
-    /// Who proposed the first version, and when.
+    /// The author: the member that proposed the first version.
     pub proposer: Signer,
-    pub proposed: String,
-    /// `None` unless another member than the proposer made this renewal.
+    /// The member that made this renewal. Absent unless it is another one than the author.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub renewed_by: Option<MemberName>,
+    /// The commit that a tool cherry-picked for the change. Its Git author is copied from the first
+    /// version, and nothing proves it. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub cherry_pick: Option<Oid>,
+    /// When it was made. For a renewal, when its first version was made.
+    pub proposed: String,
+    /// The ref's value before. `None` if the ref was absent, or for a charter.
     pub from: Option<Oid>,
+    /// The proposed value. `None` to delete the ref, or for a charter.
     pub to: Option<Oid>,
+    /// Whether the value replaces history.
     pub rewrite: bool,
-    /// The earliest first. A member may have reviewed several times.
+    /// All reviews, the earliest first. A member may have reviewed several times.
     pub reviews: Vec<ReviewFact>,
-    /// The earliest first. For a part of a decided batch, the reports on the batch.
+    /// All reports on checks, the earliest first. For a part of a decided batch, those on the batch.
     pub checks: Vec<CheckFact>,
+    /// The quorum, and the requirements and checks that the change touches.
     pub conditions: Vec<ConditionReport>,
+    /// What a tool merged line by line. Absent if it merged nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub merges: Vec<MergeFact>,
+    /// The approvals that replace those of a quorum. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub overrides: Vec<AmendmentFact>,
+    /// The approvals that answer an objection. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub overrulings: Vec<AmendmentFact>,
+    /// The objections that stand although it is decided. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub objections: Vec<ObjectionFact>,
+    /// How it was decided. `None` if it is not.
+    pub decision: Option<DecisionFact>,
     /// `None` if a quorum of the voters must approve it.
+    #[serde(skip)]
     pub rule: Option<AppliedRule>,
     /// The members whose approvals stand and count for anything.
+    #[serde(skip)]
     pub approved_by: Vec<Signer>,
-    pub merges: Vec<MergeFact>,
-    pub overrides: Vec<AmendmentFact>,
-    pub overrulings: Vec<AmendmentFact>,
-    /// The objections that stand although it is decided.
-    pub objections: Vec<ObjectionFact>,
-    pub decision: Option<DecisionFact>,
 }
 
 impl ProposalFacts {
     pub fn is_taken_back(&self, review: &ReviewFact) -> bool {
-        is_taken_back(&self.reviews, review)
+        let last = self
+            .reviews
+            .iter()
+            .rfind(|it| it.member.name == review.member.name);
+        review.verdict == Verdict::Approve && last.is_some_and(|it| it.verdict != Verdict::Approve)
     }
 
     pub fn taken_back_by(&self) -> Vec<&Signer> {
-        taken_back_by(&self.reviews)
+        let retracted = self.reviews.iter().filter(|it| self.is_taken_back(it));
+        let members = BTreeMap::from_iter(retracted.map(|it| (&it.member.name, &it.member)));
+        members.into_values().collect()
     }
 
     /// Returns the last review of each member.
@@ -138,19 +168,6 @@ impl ProposalFacts {
         });
         last.into_values().collect()
     }
-}
-
-/// Whether a review is an approval, and the last verdict of its member is another one.
-pub(super) fn is_taken_back(all: &[ReviewFact], review: &ReviewFact) -> bool {
-    let last = all.iter().rfind(|it| it.member.name == review.member.name);
-    review.verdict == Verdict::Approve && last.is_some_and(|it| it.verdict != Verdict::Approve)
-}
-
-/// Returns the members that retracted their approval, each once.
-pub(super) fn taken_back_by(all: &[ReviewFact]) -> Vec<&Signer> {
-    let retracted = all.iter().filter(|it| is_taken_back(all, it));
-    let members = BTreeMap::from_iter(retracted.map(|it| (&it.member.name, &it.member)));
-    members.into_values().collect()
 }
 
 /// A review.

@@ -104,7 +104,7 @@ impl Freshness {
     }
 
     /// Returns whether a value can be newer than this copy.
-    pub fn may_precede(&self, name: &RefName, value: Oid) -> bool {
+    pub(crate) fn may_precede(&self, name: &RefName, value: Oid) -> bool {
         self.values.contains(&(name.clone(), value))
     }
 

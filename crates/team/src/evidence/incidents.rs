@@ -144,7 +144,7 @@ pub(super) struct Incidents<'a> {
 }
 
 impl<'a> Incidents<'a> {
-    pub fn new(books: &'a Books<'a>, facts: &'a RowFacts<'a>) -> Self {
+    pub(crate) fn new(books: &'a Books<'a>, facts: &'a RowFacts<'a>) -> Self {
         Self {
             books,
             facts,
@@ -154,7 +154,7 @@ impl<'a> Incidents<'a> {
     }
 
     /// Attaches the commits of an account that are neither approved nor older than its start.
-    pub fn add_commits(&mut self, account: &Account) -> Result<()> {
+    pub(crate) fn add_commits(&mut self, account: &Account) -> Result<()> {
         for row in &account.rows {
             let cause = &row.cause;
             // Gaps, and decisions whose commits differ, have findings as changes.
@@ -189,7 +189,7 @@ impl<'a> Incidents<'a> {
     }
 
     /// Attaches a present value of a ref that no decision backs.
-    pub fn add_unbacked(
+    pub(crate) fn add_unbacked(
         &mut self,
         accounts: &[Account],
         name: &RefName,
@@ -209,7 +209,7 @@ impl<'a> Incidents<'a> {
     }
 
     /// Attaches a move that the next decision has ratified or undone.
-    pub fn add_move(&mut self, moved: UnexplainedMove) -> Result<()> {
+    pub(crate) fn add_move(&mut self, moved: UnexplainedMove) -> Result<()> {
         let accepted = self.facts.acceptance_in(moved.before)?;
         let key = Key::new(&moved.name, Some(moved.before), Nature::Bypass);
         let incident = self.all.entry(key).or_default();
@@ -222,7 +222,7 @@ impl<'a> Incidents<'a> {
 
     /// Attaches what starts and handovers show, and judges what they prove. Call it after the commits
     /// and moves of the ref are attached.
-    pub fn add_first_move(&mut self, first: &FirstMove<'_>) {
+    pub(crate) fn add_first_move(&mut self, first: &FirstMove<'_>) {
         let key = Key::new(&first.name, first.next, Nature::Bypass);
         let has_moved = first.has_moved();
         if !has_moved && !self.all.contains_key(&key) {
@@ -263,7 +263,7 @@ impl<'a> Incidents<'a> {
     }
 
     /// Lets a ref inherit what is proven about its commits. The approval of a tag accepts nothing.
-    pub fn pass_on(&mut self) {
+    pub(crate) fn pass_on(&mut self) {
         let mut heirs = Vec::new();
         for key in self.all.keys() {
             if let Some(origin) = &key.inherited_from
@@ -280,7 +280,7 @@ impl<'a> Incidents<'a> {
     }
 
     /// Lets no notice prove anything, because the keys of this ledger may be stolen.
-    pub fn withdraw_proofs(&mut self) {
+    pub(crate) fn withdraw_proofs(&mut self) {
         for incident in self.all.values_mut() {
             if matches!(incident.outcome, Outcome::Proven(_)) {
                 incident.outcome = Outcome::Open;
@@ -305,7 +305,7 @@ impl<'a> Incidents<'a> {
     }
 
     /// Adds what the forge behind a panel has, and the panel has not.
-    pub fn add_forge_copies(&mut self, session: &Session) -> Result<()> {
+    pub(crate) fn add_forge_copies(&mut self, session: &Session) -> Result<()> {
         for ahead in session.forge_ahead()? {
             let mut ancestry = Ancestry::new(self.books.objects);
             let (commits, _) = ancestry.latest_new(ahead.seen, Some(ahead.landed), usize::MAX)?;
@@ -318,7 +318,7 @@ impl<'a> Incidents<'a> {
     }
 
     /// Adds the pushes to a forge that a panel has offered for review, and that the ref lacks now.
-    pub fn add_forge_pushes(&mut self, ledger: &Session) {
+    pub(crate) fn add_forge_pushes(&mut self, ledger: &Session) {
         let tally = &ledger.loaded.tally;
         for proposal in tally.proposals() {
             let id = proposal.id;
@@ -340,7 +340,7 @@ impl<'a> Incidents<'a> {
     }
 
     /// Attaches sightings to the incident that they saw. Otherwise they are its only trace.
-    pub fn add_sighting(&mut self, sighted: Arc<Sighted>) {
+    pub(crate) fn add_sighting(&mut self, sighted: Arc<Sighted>) {
         let seen = Vec::from_iter(sighted.values.iter().flatten().copied());
         match self.with_commits(&sighted.name, &seen) {
             Some(key) => self.all.entry(key).or_default().sightings.push(sighted),

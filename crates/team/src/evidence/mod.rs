@@ -2,10 +2,10 @@
 
 pub mod account_view;
 pub mod acknowledge;
-pub mod acknowledge_decision;
+pub(crate) mod acknowledge_decision;
 pub mod acknowledge_move;
 pub mod amendments;
-pub mod applied_rule;
+pub(crate) mod applied_rule;
 pub mod attest;
 mod attest_caveats;
 pub mod attest_merges;
@@ -37,7 +37,6 @@ pub mod records;
 pub mod register;
 mod row_facts;
 mod selection;
-pub mod spot_checks;
 pub mod unapproved_move;
 pub mod unexplained;
 mod values;

@@ -24,10 +24,10 @@ pub(crate) struct Moment {
 
 impl Moment {
     /// Earlier than every entry.
-    pub const FIRST: Self = Self { place: 0, time: 0 };
+    pub(crate) const FIRST: Self = Self { place: 0, time: 0 };
 
     /// Later than every entry.
-    pub const LAST: Self = Self {
+    pub(crate) const LAST: Self = Self {
         place: usize::MAX,
         time: u64::MAX,
     };
@@ -40,7 +40,7 @@ pub(crate) struct Moments<'a> {
 }
 
 impl<'a> Moments<'a> {
-    pub fn new(tally: &'a Tally) -> Self {
+    pub(crate) fn new(tally: &'a Tally) -> Self {
         Self {
             tally,
             places: OnceCell::new(),
@@ -48,7 +48,7 @@ impl<'a> Moments<'a> {
     }
 
     /// The moment of an entry.
-    pub fn of_entry(&self, id: EntryId) -> Option<Moment> {
+    pub(crate) fn of_entry(&self, id: EntryId) -> Option<Moment> {
         let index = self.tally.dag().find(id)?;
         let places = self
             .places
@@ -60,7 +60,7 @@ impl<'a> Moments<'a> {
     }
 
     /// The moment at which a quorum had precommitted the proposal. `None` if it is not decided.
-    pub fn of_decision(&self, id: EntryId) -> Option<Moment> {
+    pub(crate) fn of_decision(&self, id: EntryId) -> Option<Moment> {
         let decision = self.tally.decision(id)?;
         let entries = decision.precommits.values();
         let mut votes: Vec<_> = entries.filter_map(|id| self.of_entry(*id)).collect();
@@ -74,7 +74,7 @@ impl<'a> Moments<'a> {
     }
 
     /// The moment of the decision for a decided proposal, and otherwise that of the entry.
-    pub fn of_decision_or_entry(&self, id: EntryId) -> Option<Moment> {
+    pub(crate) fn of_decision_or_entry(&self, id: EntryId) -> Option<Moment> {
         match self.tally.decision(id) {
             Some(_) => self.of_decision(id),
             None => self.of_entry(id),
@@ -98,7 +98,11 @@ pub(crate) struct Period {
 
 impl Period {
     /// Reads both ends as the caller names them.
-    pub fn read(moments: &Moments<'_>, from: Option<&str>, to: Option<&str>) -> Result<Self> {
+    pub(crate) fn read(
+        moments: &Moments<'_>,
+        from: Option<&str>,
+        to: Option<&str>,
+    ) -> Result<Self> {
         Ok(Self {
             from: from
                 .map(|text| read_bound(moments, text, false))
@@ -108,7 +112,7 @@ impl Period {
     }
 
     /// Whether the period ends before it begins.
-    pub fn is_reversed(&self) -> bool {
+    pub(crate) fn is_reversed(&self) -> bool {
         match (self.from, self.to) {
             (Some(Bound::Time(from)), Some(Bound::Time(to))) => to < from,
             (Some(Bound::Place(from)), Some(Bound::Place(to))) => to < from,
@@ -117,17 +121,17 @@ impl Period {
     }
 
     /// Whether the caller has named a time as its end, and that is later than this one.
-    pub fn ends_after(&self, time: u64) -> bool {
+    pub(crate) fn ends_after(&self, time: u64) -> bool {
         matches!(self.to, Some(Bound::Time(end)) if end > time)
     }
 
     /// Whether a moment belongs to the period.
-    pub fn contains(&self, moment: Moment) -> bool {
+    pub(crate) fn contains(&self, moment: Moment) -> bool {
         self.overlaps(moment, moment)
     }
 
     /// Whether some moment from `first` to `last` belongs to the period.
-    pub fn overlaps(&self, first: Moment, last: Moment) -> bool {
+    pub(crate) fn overlaps(&self, first: Moment, last: Moment) -> bool {
         let is_after_start = match self.from {
             None => true,
             Some(Bound::Time(time)) => time <= last.time,

@@ -28,7 +28,7 @@ pub(super) struct RowFacts<'a> {
 }
 
 impl<'a> RowFacts<'a> {
-    pub fn read(ledgers: Vec<&'a Session>, doubted: &'a Doubted) -> Result<Self> {
+    pub(crate) fn read(ledgers: Vec<&'a Session>, doubted: &'a Doubted) -> Result<Self> {
         let mut sightings = Vec::new();
         for ledger in &ledgers {
             sightings.extend(ledger.sighted()?.into_iter().map(Arc::new));
@@ -52,14 +52,14 @@ impl<'a> RowFacts<'a> {
     }
 
     /// Reads the first move of a ref. The rows of its bypasses need that, and no others do.
-    pub fn read_first_move(&mut self, books: &'a Books<'a>, name: &RefName) {
+    pub(crate) fn read_first_move(&mut self, books: &'a Books<'a>, name: &RefName) {
         if let Some(first) = FirstMove::of(books, name) {
             self.first_moves.insert(name.clone(), first);
         }
     }
 
     /// Completes a row in the account of a ref.
-    pub fn attach(&self, name: &RefName, row: &mut Row) -> Result<()> {
+    pub(crate) fn attach(&self, name: &RefName, row: &mut Row) -> Result<()> {
         self.doubted.mark_cause(&mut row.cause);
         row.doubt = self.doubted.behind(&row.cause).cloned();
         row.accepted = self.acceptance(name, &row.cause)?;
@@ -77,7 +77,7 @@ impl<'a> RowFacts<'a> {
     }
 
     /// Returns `None` unless a cause in the account of a ref is a bypass that was accepted.
-    pub fn acceptance(&self, name: &RefName, cause: &Cause) -> Result<Option<Acceptance>> {
+    pub(crate) fn acceptance(&self, name: &RefName, cause: &Cause) -> Result<Option<Acceptance>> {
         if let Some(id) = cause.accepted_in() {
             return self.acceptance_in(id);
         }
@@ -92,7 +92,7 @@ impl<'a> RowFacts<'a> {
     }
 
     /// Returns who has accepted the move before a decision. `None` if that puts the ref back.
-    pub fn acceptance_in(&self, id: EntryId) -> Result<Option<Acceptance>> {
+    pub(crate) fn acceptance_in(&self, id: EntryId) -> Result<Option<Acceptance>> {
         for ledger in &self.ledgers {
             let tally = &ledger.loaded.tally;
             if let Some(change) = tally.ref_change(id)

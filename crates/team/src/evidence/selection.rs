@@ -34,7 +34,7 @@ pub(crate) struct MoveDates<'a> {
 }
 
 impl<'a> Selection<'a> {
-    pub fn new(
+    pub(crate) fn new(
         session: &'a Session,
         names: BTreeSet<RefName>,
         from: Option<&str>,
@@ -50,17 +50,17 @@ impl<'a> Selection<'a> {
         })
     }
 
-    pub fn has_ref(&self, name: &RefName) -> bool {
+    pub(crate) fn has_ref(&self, name: &RefName) -> bool {
         self.names.is_empty() || self.names.contains(name)
     }
 
-    pub fn has_all_times(&self) -> bool {
+    pub(crate) fn has_all_times(&self) -> bool {
         self.period == Period::default()
     }
 
     /// Returns whether a decision, or else an entry, is in the period. Those of earlier ledgers count
     /// as older than this ledger's genesis.
-    pub fn has_entry(&self, id: EntryId) -> bool {
+    pub(crate) fn has_entry(&self, id: EntryId) -> bool {
         if self.has_all_times() {
             return true;
         }
@@ -72,21 +72,21 @@ impl<'a> Selection<'a> {
 
     /// Returns whether something was in force in the period that began with one decision or entry,
     /// and ended with another. `None` means that it has not ended.
-    pub fn has_term(&self, begin: EntryId, end: Option<EntryId>) -> bool {
+    pub(crate) fn has_term(&self, begin: EntryId, end: Option<EntryId>) -> bool {
         let first = self.moment_of(begin).unwrap_or(Moment::FIRST);
         let last = end.and_then(|it| self.moment_of(it));
         self.period.overlaps(first, last.unwrap_or(Moment::LAST))
     }
 
     /// Returns whether a proposal was made in the period.
-    pub fn has_proposal(&self, id: EntryId) -> bool {
+    pub(crate) fn has_proposal(&self, id: EntryId) -> bool {
         self.moments
             .of_entry(id)
             .is_none_or(|it| self.period.contains(it))
     }
 
     /// Returns whether a time is in the period. An end that is an entry excludes no time.
-    pub fn has_time(&self, time: u64) -> bool {
+    pub(crate) fn has_time(&self, time: u64) -> bool {
         self.period.overlaps(
             Moment { place: 0, time },
             Moment {
@@ -97,7 +97,7 @@ impl<'a> Selection<'a> {
     }
 
     /// A request can be merged long after its clearance. Either of the two puts it in a period.
-    pub fn has_merge(&self, merge: &MergeView) -> bool {
+    pub(crate) fn has_merge(&self, merge: &MergeView) -> bool {
         self.has_entry(merge.proposal)
             || self
                 .moments
@@ -113,7 +113,7 @@ impl<'a> Selection<'a> {
     /// It lasts until it is accepted, or else until the next decision. It began after the decision
     /// before, and not before the time that its commit claims, unless that time is impossible or
     /// members saw it earlier. So no claim hides it from the periods of its sighting and of its end.
-    pub fn has_move(&self, dates: &MoveDates<'_>) -> bool {
+    pub(crate) fn has_move(&self, dates: &MoveDates<'_>) -> bool {
         if self.has_all_times() {
             return true;
         }
@@ -142,7 +142,7 @@ impl<'a> Selection<'a> {
     }
 
     /// The same for the move that brought the commit of a row.
-    pub fn has_undecided(&self, row: &Row) -> bool {
+    pub(crate) fn has_undecided(&self, row: &Row) -> bool {
         self.has_move(&MoveDates {
             commit: Some(row.commit),
             next: row.cause.decision,
@@ -152,14 +152,14 @@ impl<'a> Selection<'a> {
     }
 
     /// Returns whether one of the witnesses saw a value in the period.
-    pub fn has_sighting(&self, sighted: &Sighted) -> bool {
+    pub(crate) fn has_sighting(&self, sighted: &Sighted) -> bool {
         sighted.signed.values().any(|it| self.has_entry(*it))
             || sighted.seen_here.is_some_and(|it| self.has_time(it))
     }
 
     /// Returns whether a record is a gap that was acknowledged before the period, or that came in
     /// and was acknowledged after it.
-    pub fn is_settled_outside(&self, record: &ChangeRecord) -> bool {
+    pub(crate) fn is_settled_outside(&self, record: &ChangeRecord) -> bool {
         let Some(accepted) = record.gap().and_then(|it| it.acknowledged.as_ref()) else {
             return false;
         };
@@ -170,7 +170,7 @@ impl<'a> Selection<'a> {
     }
 
     /// Gaps belong to every period.
-    pub fn has_time_of(&self, record: &ChangeRecord) -> bool {
+    pub(crate) fn has_time_of(&self, record: &ChangeRecord) -> bool {
         if self.has_all_times() || record.state == ChangeState::Gap {
             return true;
         }

@@ -45,7 +45,7 @@ pub struct Failure {
 }
 
 impl Failure {
-    pub fn not_backed(value: Option<Oid>) -> Self {
+    pub(crate) fn not_backed(value: Option<Oid>) -> Self {
         Self {
             kind: ViolationKind::NotBacked,
             value,

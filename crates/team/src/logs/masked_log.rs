@@ -49,7 +49,7 @@ pub(crate) struct OutputEnds {
 }
 
 impl OutputEnds {
-    pub fn push(&mut self, piece: &[u8]) {
+    pub(crate) fn push(&mut self, piece: &[u8]) {
         let room = START_BYTES - self.start.len();
         let (first, rest) = piece.split_at(room.min(piece.len()));
         self.start.extend_from_slice(first);
@@ -62,7 +62,7 @@ impl OutputEnds {
     }
 
     /// `clean` removes the colors of a text, and the secrets that its caller knows.
-    pub fn to_log(&self, clean: impl Fn(&str) -> String) -> MaskedLog {
+    pub(crate) fn to_log(&self, clean: impl Fn(&str) -> String) -> MaskedLog {
         let mask = |bytes: &[u8]| mask_suspected(&clean(&String::from_utf8_lossy(bytes)));
         if self.has_gap {
             // The rest of a secret that the gap has cut would not be recognized.

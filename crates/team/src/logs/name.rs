@@ -27,7 +27,7 @@ pub fn log_line(digest: Digest) -> String {
 }
 
 impl LogName {
-    pub fn in_statement(statement: &Statement) -> Option<Self> {
+    pub(crate) fn in_statement(statement: &Statement) -> Option<Self> {
         match statement {
             Statement::Check(report) => Self::in_report(report),
             Statement::Review(review) => Self::in_review(review),
@@ -40,7 +40,7 @@ impl LogName {
         }
     }
 
-    pub fn in_report(report: &CheckReport) -> Option<Self> {
+    pub(crate) fn in_report(report: &CheckReport) -> Option<Self> {
         if report.passed {
             return None;
         }
@@ -48,7 +48,7 @@ impl LogName {
         Self::beside_text(report.proposal, digest, &report.text)
     }
 
-    pub fn in_review(review: &Review) -> Option<Self> {
+    pub(crate) fn in_review(review: &Review) -> Option<Self> {
         let mut lines = review.evidence.iter();
         let (ending, rest) = lines.find_map(|line| line.split_once(" Output sha256:"))?;
         if ending == "Exit status 0." {

@@ -92,7 +92,7 @@ impl SecretValues {
     }
 
     /// Masks the values in an output. A short value counts only as a whole word.
-    pub fn mask(&self, output: &str) -> String {
+    pub(crate) fn mask(&self, output: &str) -> String {
         let mut text = output.to_owned();
         for value in &self.0 {
             text = if value.len() < LONG_SECRET_BYTES {

@@ -15,6 +15,7 @@ use super::design_list::DesignDecisionView;
 use super::seen_design::SeenDesign;
 use crate::changes::proposing::draft::approve;
 use crate::changes::proposing::parallel_work::ParallelWork;
+use crate::changes::state::proposal_step::next_hint;
 use crate::design::{
     Design, DesignDecision, DesignState, DesignText, REPEAL, is_topic, reserving_question, topic,
 };
@@ -419,7 +420,7 @@ fn recorded(
             "build on it now, and propose shared code first; a later command reports a rejection";
         (decision.state == DesignState::Pending).then(|| Hint::words(words))
     } else {
-        session.next_hint(&session.view(id)?, Some(writer.member()))
+        next_hint(session, &session.view(id)?, Some(writer.member()))
     };
     let view = DesignRecorded {
         decision: Some(session.design_view(&decision)),

@@ -1,7 +1,6 @@
 //! Questions, the answers that members decide on, and the command `decide`, which makes both at once.
 
 pub mod ask;
-pub(crate) mod closed;
 pub mod decide;
 pub mod design_list;
 pub mod design_news;

@@ -10,6 +10,7 @@ use crate::changes::proposing::draft::approve;
 use crate::changes::reviewing::response::ProposalAnswer;
 use crate::changes::reviewing::review::withdraw;
 use crate::changes::state::former_members::{give_up_once, is_inherited};
+use crate::changes::state::proposal_step::next_hint;
 use crate::design::{Design, DesignState, REPEAL, is_repeal};
 use crate::{Answer, Code, Error, Result, Session, Writer};
 
@@ -95,7 +96,7 @@ fn repeal(writer: &mut Writer, topic: MemberName, reason: &str) -> Result<Answer
     ProposalAnswer::with_step(writer, id, |repeal| {
         let session = writer.session();
         if !session.is_author_of_panel() || repeal.is_done() {
-            return session.next_hint(repeal, Some(writer.member()));
+            return next_hint(session, repeal, Some(writer.member()));
         }
         let next = if is_owner {
             format!(

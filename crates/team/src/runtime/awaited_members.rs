@@ -44,7 +44,7 @@ pub(super) struct KnownWaits(BTreeMap<(EntryId, AwaitedWork), BTreeSet<MemberNam
 
 impl KnownWaits {
     /// Takes the waits of the changes that were open at the moment's bookmark for reported.
-    pub fn at(moment: &Moment) -> Self {
+    pub(crate) fn at(moment: &Moment) -> Self {
         let mut known = Self(BTreeMap::new());
         known.update(moment);
         known
@@ -54,7 +54,7 @@ impl KnownWaits {
     }
 
     /// Returns the changes that wait for a member who was not awaited before.
-    pub fn update(&mut self, moment: &Moment) -> Vec<AwaitedMembers> {
+    pub(crate) fn update(&mut self, moment: &Moment) -> Vec<AwaitedMembers> {
         let before = std::mem::take(&mut self.0);
         let mut news = Vec::new();
         // A rejected change is no longer open, and still waits for its author.

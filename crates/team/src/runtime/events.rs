@@ -144,7 +144,7 @@ impl Event {
     }
 }
 
-/// Something that happened. [`Event`] is frozen, so later kinds are variants of this type.
+/// Something that happened. Only watchers report a withdrawal.
 #[derive(Debug)]
 pub enum Happening {
     Event(Event),
@@ -184,7 +184,7 @@ pub struct Withdrawal {
     pub replaced_by: Option<EntryId>,
 }
 
-/// What the command line says about an event, beyond the frozen fields of [`Event`].
+/// What a watcher adds to an [`Event`].
 #[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct Details {
     /// The changes that the proposal carries. Absent unless it is a batch.

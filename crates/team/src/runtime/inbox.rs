@@ -20,7 +20,6 @@ use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::waiting::following_new_key;
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
-use crate::changes::forge::request::Requests;
 use crate::changes::reviewing::feedback::Feedback;
 use crate::changes::state::next::{Agenda, Task, TaskKind};
 use crate::changes::state::outvotable::Outvotable;
@@ -94,8 +93,6 @@ pub struct LandedChange {
 /// All that a wait found.
 pub struct WaitResult {
     pub answer: Answer<Inbox>,
-    /// The pull requests of the tasks.
-    pub requests: Requests,
     /// The rejections among the tasks that others can outvote.
     pub outvotable: BTreeMap<EntryId, Outvotable>,
     pub news: News,
@@ -106,38 +103,16 @@ pub struct WaitResult {
 }
 
 /// Waits until the member has a new task that needs judgement, until the last of her open changes
-/// ends, or until the time is over. All answers are yes.
-/// Only reads while a `watch` of the member does the work in the same clone.
+/// ends, or until the time is over. It also ends at a comment that is no task, so the caller must mark
+/// the feedback as shown. Only reads while a `watch` of the member does the work in the same clone.
 ///
 /// # Errors
 /// When a retry cannot help, for example because the member was removed.
-pub fn await_tasks(
-    repo: &Repo,
-    context: &Context,
-    options: &WriteOptions,
-    request: &AwaitTasks,
-) -> Result<Answer<Inbox>> {
-    await_until(repo, context, options, request, |_| false).map(|found| found.answer)
-}
-
-/// The same as [`await_tasks`], with all that the wait found. It also ends at a comment that is no
-/// task, so the caller must mark the feedback as shown.
 pub fn await_news(
     repo: &Repo,
     context: &Context,
     options: &WriteOptions,
     request: &AwaitTasks,
-) -> Result<WaitResult> {
-    let has_new_comment = |feedback: &Feedback| feedback.interruption().is_some();
-    await_until(repo, context, options, request, has_new_comment)
-}
-
-fn await_until(
-    repo: &Repo,
-    context: &Context,
-    options: &WriteOptions,
-    request: &AwaitTasks,
-    ends_wait: fn(&Feedback) -> bool,
 ) -> Result<WaitResult> {
     following_new_key(repo, context, options, |repo, spent| {
         let plan = LoopOptions {
@@ -148,7 +123,7 @@ fn await_until(
         };
         let member = CloneNode::open_waiting(repo, context, options, plan)?;
         let name = Identity::resolve(repo, options)?.member;
-        until_news(member, name, context, request, ends_wait)
+        until_news(member, name, context, request)
     })
 }
 
@@ -157,7 +132,6 @@ fn until_news(
     name: MemberName,
     context: &Context,
     request: &AwaitTasks,
-    ends_wait: fn(&Feedback) -> bool,
 ) -> Result<WaitResult> {
     let open_at_start = member.session.open_ids()?;
     let mut memory = InboxMemory::read(&member.session, &name);
@@ -187,7 +161,11 @@ fn until_news(
         own.extend(memory.changes_since_last_wait(session));
         own.extend(agenda.tasks.shown.iter().map(|it| it.change_id));
         let mut feedback = Feedback::on(session, &name, &Vec::from_iter(own))?;
-        if !step.is_last && !has_ended && agenda.tasks.shown.is_empty() && !ends_wait(&feedback) {
+        if !step.is_last
+            && !has_ended
+            && agenda.tasks.shown.is_empty()
+            && feedback.interruption().is_none()
+        {
             return Ok(ControlFlow::Continue(()));
         }
         let ended = memory.finish_wait(session, &under_way, &answer.view.state.seen);
@@ -204,11 +182,9 @@ fn until_news(
             // An agent follows each next step, and would wait for ever.
             answer.next = None;
         }
-        let requests = session.requests_of(agenda)?;
         Ok(ControlFlow::Break(WaitResult {
             outvotable: session.outvotable_among(&agenda.tasks.shown)?,
             answer,
-            requests,
             news,
             feedback,
             open,

@@ -30,7 +30,7 @@ struct Stored {
 }
 
 impl InboxMemory {
-    pub fn read(session: &Session, member: &MemberName) -> Self {
+    pub(crate) fn read(session: &Session, member: &MemberName) -> Self {
         let bytes = fs::read(path(session, member)).unwrap_or_default();
         let stored = serde_json::from_slice(&bytes).unwrap_or_else(|_| Stored {
             seen: String::new(),
@@ -42,19 +42,19 @@ impl InboxMemory {
     }
 
     /// Returns the tasks that the last wait knew as shown.
-    pub fn seen(&self) -> SeenTasks {
+    pub(crate) fn seen(&self) -> SeenTasks {
         self.stored.seen.parse().unwrap_or_default()
     }
 
     /// Notes the member's changes among these proposals. Returns whether there is one.
-    pub fn track(&mut self, session: &Session, proposals: &[EntryId]) -> bool {
+    pub(crate) fn track(&mut self, session: &Session, proposals: &[EntryId]) -> bool {
         let own = self.own_changes(session, proposals.iter().copied());
         self.stored.open.extend(&own);
         !own.is_empty()
     }
 
     /// Returns the member's changes that were open at the end of the last wait, or are newer.
-    pub fn changes_since_last_wait(&self, session: &Session) -> BTreeSet<EntryId> {
+    pub(crate) fn changes_since_last_wait(&self, session: &Session) -> BTreeSet<EntryId> {
         let tally = &session.loaded.tally;
         let since = tally.proposals_by(&self.member, self.stored.next_seq);
         let known = self.stored.open.iter().copied();
@@ -62,7 +62,12 @@ impl InboxMemory {
     }
 
     /// Saves the end of a wait. Returns the member's changes that have ended since the one before.
-    pub fn finish_wait(&mut self, session: &Session, open: &[EntryId], seen: &str) -> Vec<EntryId> {
+    pub(crate) fn finish_wait(
+        &mut self,
+        session: &Session,
+        open: &[EntryId],
+        seen: &str,
+    ) -> Vec<EntryId> {
         let tally = &session.loaded.tally;
         let all = self.changes_since_last_wait(session);
         self.stored = Stored {
@@ -81,7 +86,7 @@ impl InboxMemory {
     }
 
     /// Returns the first versions of the proposals that the member wrote. A batch is nobody's work.
-    pub fn own_changes(
+    pub(crate) fn own_changes(
         &self,
         session: &Session,
         proposals: impl Iterator<Item = EntryId>,

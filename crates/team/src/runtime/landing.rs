@@ -82,7 +82,7 @@ impl Lander {
     }
 
     /// Returns the same lander, for a watcher that runs beside those of the other members.
-    pub fn in_turns(self) -> Self {
+    pub(crate) fn in_turns(self) -> Self {
         Self {
             takes_turns: true,
             ..self
@@ -170,7 +170,7 @@ impl Lander {
     }
 
     /// Returns what a member should know once the host has refused her landing.
-    pub fn advice(&self) -> Option<Note> {
+    pub(crate) fn advice(&self) -> Option<Note> {
         let is_news = self.stands_back && self.refusal.is_some();
         is_news.then(|| {
             Note::ToDo(format!(

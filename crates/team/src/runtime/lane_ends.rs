@@ -23,7 +23,7 @@ struct End {
 }
 
 impl LaneEnds {
-    pub fn of(dag: &Dag) -> Self {
+    pub(crate) fn of(dag: &Dag) -> Self {
         let mut ends = BTreeMap::new();
         for member in dag.authors() {
             let tips = dag.tips(member).into_iter().map(|tip| dag.entry(tip));
@@ -40,7 +40,7 @@ impl LaneEnds {
     }
 
     /// Returns the entries that the lanes did not have.
-    pub fn added<'a>(&self, dag: &'a Dag) -> BTreeMap<EntryIndex, &'a Entry> {
+    pub(crate) fn added<'a>(&self, dag: &'a Dag) -> BTreeMap<EntryIndex, &'a Entry> {
         let mut added = BTreeMap::new();
         let mut open = Vec::from_iter(dag.childless());
         while let Some(index) = open.pop() {

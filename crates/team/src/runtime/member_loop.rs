@@ -304,13 +304,13 @@ impl<'a> CloneNode<'a> {
     }
 
     /// Returns whether the service tells this loop when to tick.
-    pub fn is_subscribed(&self) -> bool {
+    pub(crate) fn is_subscribed(&self) -> bool {
         self.author.is_some() && self.subscription.is_supported
     }
 
     /// Lets a subscriber sleep until one change has news for its author. A stacked change stands for
     /// the proposal that it waits for.
-    pub fn await_change(&mut self, id: EntryId) -> Result<()> {
+    pub(crate) fn await_change(&mut self, id: EntryId) -> Result<()> {
         let session = &self.session;
         let change = match session.changes_below(id)?.pop() {
             Some(lowest) if session.loaded.tally.proposal(lowest).is_some() => {
@@ -331,7 +331,7 @@ impl<'a> CloneNode<'a> {
     }
 
     /// Returns the notes of the last tick, and the advice after a landing that the host has refused.
-    pub fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {
+    pub(crate) fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {
         let mut notes = self.session.daily_notes(member);
         notes.extend(self.plan.lander.as_ref().and_then(Lander::advice));
         notes
@@ -339,7 +339,7 @@ impl<'a> CloneNode<'a> {
 
     /// Reads the settings again, because somebody may have cured a failure there. Keeps the old ones
     /// if the new ones would make the loop sign for another member, or decide without its remote.
-    pub fn reread_settings(&mut self) -> Result<()> {
+    pub(crate) fn reread_settings(&mut self) -> Result<()> {
         let repo = self.repo.with_present_settings();
         if self.remote.is_some()
             && configured_member(&repo)? == configured_member(&self.repo)?

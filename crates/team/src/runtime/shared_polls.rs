@@ -36,7 +36,7 @@ impl SharedPolls {
     ///
     /// An older result delays no news, because a member who finds some fetches it into the common
     /// refs, which wakes the others.
-    pub fn get_or_list(
+    pub(crate) fn get_or_list(
         &mut self,
         repo: &Repo,
         remote: &str,

@@ -36,7 +36,7 @@ pub(super) struct Subscription {
 }
 
 impl Subscription {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self {
             change: None,
             stamp: FIRST_STAMP.to_owned(),
@@ -47,7 +47,7 @@ impl Subscription {
     }
 
     /// Asks only for news about one change from now on. `None` asks for every entry.
-    pub fn follow(&mut self, change: Option<EntryId>) {
+    pub(crate) fn follow(&mut self, change: Option<EntryId>) {
         if self.change != change && self.is_supported {
             *self = Self::new();
             self.change = change;
@@ -55,7 +55,7 @@ impl Subscription {
     }
 
     /// Keeps a request open, and returns whether a fetch is due. Never blocks.
-    pub fn poll(&mut self, repo: &Repo, remote: &str) -> bool {
+    pub(crate) fn poll(&mut self, repo: &Repo, remote: &str) -> bool {
         let response = match &mut self.request {
             Some(request) => request.response(),
             None if Instant::now() < self.not_before => Poll::Pending,

@@ -20,6 +20,7 @@ use crate::changes::state::lost::LostProposal;
 use crate::changes::state::origins::Origins;
 use crate::changes::state::pending::{Knowledge, Waits};
 use crate::changes::state::proposal::ProposalView;
+use crate::changes::state::proposal_step::next_hint;
 use crate::error::{Error, Result};
 use crate::hints;
 use crate::session::Session;
@@ -167,7 +168,7 @@ fn until_settled(
         let next = if proposal.is_elsewhere() && proposal.status.needs_person.is_none() {
             step_for_other_agent(session, proposal, goes_on)?
         } else {
-            stop.or_else(|| session.next_hint(proposal, member))
+            stop.or_else(|| next_hint(session, proposal, member))
         };
         let notes = session.notes_on_setback(proposal)?;
         let answer = if proposal.is_done() {

@@ -54,7 +54,7 @@ impl Agreement {
 
     /// Asks the person before her clone gives up its ledger. `action` completes "Do you want to".
     /// Returns `None` if the clone has no record, or if the record names the `next` ledger.
-    pub fn confirm(
+    pub(crate) fn confirm(
         repo: &Repo,
         context: &Context,
         next: Option<EntryId>,
@@ -85,13 +85,13 @@ impl Agreement {
     }
 
     /// Records that she has agreed to another ledger.
-    pub fn move_to(mut self, ledger: EntryId) -> Result<()> {
+    pub(crate) fn move_to(mut self, ledger: EntryId) -> Result<()> {
         self.record.ledger = ledger;
         self.save()
     }
 
     /// Deletes the record. The next key with a passphrase that is unlocked here makes a new one.
-    pub fn end(self) -> Result<()> {
+    pub(crate) fn end(self) -> Result<()> {
         remove_if_present(&self.file)
     }
 

@@ -22,7 +22,7 @@ pub(crate) struct Author {
 
 impl Author {
     /// Returns `None` for all other members, and for an observer.
-    pub fn of(session: &Session, options: &WriteOptions) -> Result<Option<Self>> {
+    pub(crate) fn of(session: &Session, options: &WriteOptions) -> Result<Option<Self>> {
         let repo = &session.repo;
         if options.local || (options.member.is_none() && configured_member(repo)?.is_none()) {
             return Ok(None);
@@ -38,12 +38,12 @@ impl Author {
     }
 
     /// Returns whether the service may lack entries of her lane, as after a crash.
-    pub fn has_unsent_entries(&self, session: &Session) -> bool {
+    pub(crate) fn has_unsent_entries(&self, session: &Session) -> bool {
         is_ahead_of_last_fetch(session, &self.name, &self.remote)
     }
 
     /// Returns whether one of her changes has lost its slot, and could be renewed.
-    pub fn has_overtaken_change(&self, session: &Session) -> bool {
+    pub(crate) fn has_overtaken_change(&self, session: &Session) -> bool {
         let tally = &session.loaded.tally;
         tally
             .unsettled()
@@ -52,7 +52,7 @@ impl Author {
 
     /// Runs an action on a session that has just fetched. The writer holds the key only if the action
     /// needed it.
-    pub fn act<T>(
+    pub(crate) fn act<T>(
         &self,
         session: Session,
         context: &Context,

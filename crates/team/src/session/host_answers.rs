@@ -40,7 +40,7 @@ pub(crate) struct HostAnswers<'a> {
 }
 
 impl<'a> HostAnswers<'a> {
-    pub fn of(session: &'a Session, remote: &str) -> Self {
+    pub(crate) fn of(session: &'a Session, remote: &str) -> Self {
         Self {
             session,
             remote: remote_label(remote),
@@ -49,14 +49,14 @@ impl<'a> HostAnswers<'a> {
     }
 
     /// Returns each ref on which this clone has tried to land, with the answer.
-    pub fn list(&self) -> impl Iterator<Item = (&str, HostAnswer)> {
+    pub(crate) fn list(&self) -> impl Iterator<Item = (&str, HostAnswer)> {
         let records = self.all.get(&self.remote).into_iter().flatten();
         records.filter_map(|(name, record)| Some((name.as_str(), record.answer?)))
     }
 
     /// Returns whether another account lands on a ref: the host has refused a decision from this
     /// clone, and the ref has got that decision all the same. `value` is the ref's value there.
-    pub fn is_reserved(&self, name: &RefName, value: Option<Oid>) -> bool {
+    pub(crate) fn is_reserved(&self, name: &RefName, value: Option<Oid>) -> bool {
         let Some(HostAnswer::Refused(decision)) = self.get(name.as_str()).answer else {
             return false;
         };
@@ -69,7 +69,7 @@ impl<'a> HostAnswers<'a> {
 
     /// Records an answer. A further refusal changes nothing for a ref that is reserved, so that a
     /// pause of the landing account does not make the clone forget it.
-    pub fn record(&mut self, name: &RefName, value: Option<Oid>, answer: HostAnswer) {
+    pub(crate) fn record(&mut self, name: &RefName, value: Option<Oid>, answer: HostAnswer) {
         if answer == HostAnswer::Accepted || !self.is_reserved(name, value) {
             let record = Record {
                 answer: Some(answer),
@@ -81,7 +81,7 @@ impl<'a> HostAnswers<'a> {
 
     /// Returns since when a decision has waited for others. The first call starts that time,
     /// and later commands go on with it.
-    pub fn start_waiting(&mut self, name: &RefName, decision: EntryId, now: i64) -> i64 {
+    pub(crate) fn start_waiting(&mut self, name: &RefName, decision: EntryId, now: i64) -> i64 {
         let record = self.get(name.as_str());
         let since = match record.waiting {
             // A clock that was set back must not prolong the wait.

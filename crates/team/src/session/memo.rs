@@ -15,20 +15,20 @@ pub(crate) struct Memo<'a> {
 }
 
 impl<'a> Memo<'a> {
-    pub fn named(name: &str, repo: &'a Repo) -> Self {
+    pub(crate) fn named(name: &str, repo: &'a Repo) -> Self {
         let path = repo.quorum_dir().join(name);
         Self { repo, path }
     }
 
     /// Returns the lines, the oldest first.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         // A file that cannot be read is the same as one that was lost.
         let text = fs::read_to_string(&self.path).unwrap_or_default();
         text.lines().map(str::to_owned).collect()
     }
 
     /// Makes these lines the latest ones.
-    pub fn add(&self, new: impl IntoIterator<Item = String>) {
+    pub(crate) fn add(&self, new: impl IntoIterator<Item = String>) {
         let before = self.lines();
         let mut lines = before.clone();
         for line in new {

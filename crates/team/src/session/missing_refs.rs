@@ -8,7 +8,7 @@ use crate::note::Note;
 
 /// Returns a note for each of these refs that this clone knows neither as its own nor as a remote's.
 /// Skips prefix patterns, because they may be meant for future refs.
-pub fn missing_refs(repo: &Repo, protected: &[RefPattern]) -> Result<Vec<Note>> {
+pub(crate) fn missing_refs(repo: &Repo, protected: &[RefPattern]) -> Result<Vec<Note>> {
     let mut notes = Vec::new();
     for pattern in protected {
         let Some(name) = pattern.exact() else {

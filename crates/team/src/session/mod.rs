@@ -12,6 +12,7 @@ pub mod identity;
 pub mod machines;
 pub(crate) mod memo;
 pub(crate) mod missing_refs;
+mod open_questions;
 pub(crate) mod own_branch;
 pub mod own_key;
 mod panel_elsewhere;
@@ -19,8 +20,8 @@ mod panel_news;
 pub mod participant;
 mod peer;
 pub mod project;
-pub(crate) mod proposed_commit;
 pub mod published;
+mod question_lookup;
 pub mod ref_choice;
 pub(crate) mod remote;
 pub mod remote_choice;
@@ -65,7 +66,7 @@ pub(crate) use remote_choice::is_address;
 pub use remote_choice::{choose_remote, usual_remote};
 
 /// How many ids an error names if digits are ambiguous.
-const CANDIDATES_SHOWN: usize = 4;
+pub(crate) const CANDIDATES_SHOWN: usize = 4;
 
 /// A repository with a ledger.
 pub struct Session {
@@ -141,7 +142,7 @@ pub fn check_whole(repo: &Repo) -> Result<()> {
 
 /// Returns the one id among `ids` that begins with the digits in `typed`. `what` names the kind
 /// of thing in errors.
-pub fn find_id<T: Copy + PartialEq + std::fmt::Display>(
+pub(crate) fn find_id<T: Copy + PartialEq + std::fmt::Display>(
     typed: &str,
     what: &str,
     ids: impl Iterator<Item = T>,
@@ -185,7 +186,11 @@ impl Session {
 
     /// Reads the ledger and checks every signature again. `asked` chooses among several ledgers
     /// when none is pinned.
-    pub fn open_afresh(repo: Repo, context: &Context, asked: Option<&str>) -> Result<Session> {
+    pub(crate) fn open_afresh(
+        repo: Repo,
+        context: &Context,
+        asked: Option<&str>,
+    ) -> Result<Session> {
         let mut session = Session::open_with(repo, context, asked, Trust::Nothing)?;
         session.notes.extend(replacement_notes(&session.repo)?);
         Ok(session)
@@ -377,6 +382,13 @@ impl Session {
         Ok(protected)
     }
 
+    /// The time that the author of an entry claims, in seconds since 1970. `None` if the ledger
+    /// lacks the entry, as it does that of a stacked change.
+    pub fn time_of(&self, id: EntryId) -> Option<u64> {
+        let dag = self.loaded.tally.dag();
+        Some(dag.entry(dag.find(id)?).time)
+    }
+
     /// Whether a decision can move its ref, where the refs have these values.
     pub fn can_land(&self, value: impl Fn(&str) -> Option<Oid>) -> bool {
         let tally = &self.loaded.tally;
@@ -385,53 +397,6 @@ impl Session {
             let progress = tally.ref_progress(name, value);
             progress.is_some_and(|progress| furthest(&progress.moves, value).is_some())
         })
-    }
-
-    /// The id of the proposal that begins with these digits. `#17` or the address of a pull request
-    /// names the newest proposal of that request.
-    pub fn proposal(&self, typed: &str) -> Result<EntryId> {
-        self.proposal_by_id(typed)
-            .or_else(|error| self.proposal_of_commit(typed, error))
-            .map_err(|error| self.or_not_fetched(error))
-    }
-
-    /// The same as [`Session::proposal`], but the id of a commit names nothing.
-    pub(crate) fn proposal_by_id(&self, typed: &str) -> Result<EntryId> {
-        if let Some(id) = self.proposal_of_request(typed)? {
-            return Ok(id);
-        }
-        let tally = &self.loaded.tally;
-        let entries = tally.dag().ids_beginning_with(typed).into_iter();
-        let ids = entries.filter(|id| tally.proposal(*id).is_some());
-        find_id(typed, "proposal", ids).or_else(|error| self.proposal_of_stacked(typed, error))
-    }
-
-    /// Turns "not found" into "incomplete" if the last fetch left something out, because the
-    /// proposal may exist on the remote. Returns other errors unchanged.
-    fn or_not_fetched(&self, error: Error) -> Error {
-        let why = self.notes.iter().find_map(Note::why_not_fetched);
-        match why {
-            Some(why) if error.code == Code::NotFound => {
-                let message = format!(
-                    "{} It can be among what could not be fetched: {why}",
-                    error.message
-                );
-                Error::new(Code::Incomplete, message)
-                    .with_obstacle(self.notes.iter().find_map(Note::file_obstacle))
-                    .hint(self.after_incomplete_exchange())
-            }
-            _ => error,
-        }
-    }
-
-    /// Like [`Session::proposal`], but returns the current version, which judgements refer to.
-    pub fn current_proposal(&self, typed: &str) -> Result<EntryId> {
-        Ok(self.readable_version(self.loaded.current_version(self.proposal(typed)?)))
-    }
-
-    /// The latest version of a change, by the first digits of any of its versions.
-    pub fn change(&self, typed: &str) -> Result<EntryId> {
-        Ok(self.latest_version(self.proposal(typed)?))
     }
 
     /// The version of a change that was decided, or else the latest one. A change that a batch
@@ -595,7 +560,7 @@ impl Session {
     }
 
     /// Whether the last sync left something out, here or on the remote.
-    pub fn is_exchange_incomplete(&self) -> bool {
+    pub(crate) fn is_exchange_incomplete(&self) -> bool {
         self.is_fetch_incomplete()
             || self
                 .notes

@@ -70,7 +70,7 @@ impl Participant {
     }
 
     /// Fetches again if the last push may have landed a decision, so that the output shows it.
-    pub fn fetch_landings(&mut self) -> Result<()> {
+    pub(crate) fn fetch_landings(&mut self) -> Result<()> {
         match self {
             Participant::Member(writer) => writer.fetch_landings(),
             Participant::Observer(_) => Ok(()),
@@ -99,7 +99,7 @@ impl Participant {
     }
 
     /// Ids of the entries that were appended.
-    pub fn appended(&self) -> &[EntryId] {
+    pub(crate) fn appended(&self) -> &[EntryId] {
         match self {
             Participant::Member(writer) => writer.appended(),
             Participant::Observer(_) => &[],
@@ -107,7 +107,7 @@ impl Participant {
     }
 
     /// Returns why the member's pending votes are not cast yet. Empty for an observer.
-    pub fn waiting(&self) -> &[Waiting] {
+    pub(crate) fn waiting(&self) -> &[Waiting] {
         match self {
             Participant::Member(writer) => writer.waiting(),
             Participant::Observer(_) => &[],
@@ -123,7 +123,7 @@ impl Participant {
     }
 
     /// Refuses a clone that cannot be checked whole.
-    pub fn check_whole(&self) -> Result<()> {
+    pub(crate) fn check_whole(&self) -> Result<()> {
         check_whole(&self.session().repo)
     }
 

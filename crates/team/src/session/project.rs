@@ -142,13 +142,13 @@ pub(super) fn no_ledger_to_audit(repo: &Repo) -> Error {
 }
 
 /// What to do in a project that has no ledger anywhere.
-pub const WAYS_TO_BEGIN: &str = "\
+pub(crate) const WAYS_TO_BEGIN: &str = "\
     to create a ledger, name the members of your team: git quorum team new NAME...\n\
     or let reviewer programs judge each change: git quorum start\n\
     or see what they would say, without setting anything up: git quorum preview";
 
 /// What to do on a server that has no ledger.
-pub const CREATE_IN_A_CLONE: &str =
+pub(crate) const CREATE_IN_A_CLONE: &str =
     "in a clone of this repository, create a ledger for your team: git quorum team new NAME...";
 
 /// How somebody takes part whose machine does not run the panel.

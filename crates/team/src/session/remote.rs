@@ -314,12 +314,12 @@ pub(crate) struct PushReply {
 }
 
 impl PushReply {
-    pub fn new(reasons: BTreeMap<String, String>, lines: Vec<String>) -> Self {
+    pub(crate) fn new(reasons: BTreeMap<String, String>, lines: Vec<String>) -> Self {
         Self { reasons, lines }
     }
 
     /// Succeeds if the remote has everything. Else returns why it has not, as an error.
-    pub fn require_done(outcome: PushOutcome, remote: &str) -> Result<()> {
+    pub(crate) fn require_done(outcome: PushOutcome, remote: &str) -> Result<()> {
         match outcome {
             PushOutcome::Done => Ok(()),
             PushOutcome::Behind { reasons, lines } => Err(Self::new(reasons, lines).busy(remote)),
@@ -331,18 +331,18 @@ impl PushReply {
     }
 
     /// The remote could not take a push now, although it was tried several times.
-    pub fn busy(self, remote: &str) -> Error {
+    pub(crate) fn busy(self, remote: &str) -> Error {
         self.error(Code::Busy, &format!("{remote} could not take the push now"))
             .hint(hints::sync())
     }
 
     /// The remote refuses the push for good.
-    pub fn refused(self, remote: &str) -> Error {
+    pub(crate) fn refused(self, remote: &str) -> Error {
         self.error(Code::Refused, &format!("{remote} refused the push"))
     }
 
     /// The remote refuses a decided move. Adds advice unless a gate refused, which gives its own.
-    pub fn landing_refused(self, remote: &str) -> Error {
+    pub(crate) fn landing_refused(self, remote: &str) -> Error {
         if self.lines.iter().any(|line| line.contains(": refused [")) {
             return self.refused(remote);
         }

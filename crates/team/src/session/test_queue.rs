@@ -28,7 +28,12 @@ impl TestQueue {
     ///
     /// No report splits a batch that has no result. So the changes of its slot go one by one, and
     /// a change that has no result by itself joins no later batch.
-    pub fn next_batch(&self, tally: &Tally, slot: &Slot, candidates: &[EntryId]) -> Vec<EntryId> {
+    pub(crate) fn next_batch(
+        &self,
+        tally: &Tally,
+        slot: &Slot,
+        candidates: &[EntryId],
+    ) -> Vec<EntryId> {
         let mut batches = tally.rivals(slot).map(|rival| rival.id);
         if batches.any(|id| self.without_result.contains(&id) && !tally.parts(id).is_empty()) {
             return Vec::new();

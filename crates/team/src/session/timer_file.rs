@@ -45,7 +45,11 @@ pub(crate) struct TimerFile {
 
 impl TimerFile {
     /// Reads the timers of one member. A file that cannot be read counts as empty.
-    pub fn open(repo: &Repo, ledger: EntryId, member: &MemberName) -> Result<(Self, Timers)> {
+    pub(crate) fn open(
+        repo: &Repo,
+        ledger: EntryId,
+        member: &MemberName,
+    ) -> Result<(Self, Timers)> {
         let path = repo.quorum_dir().join("timers.json");
         let file = Self {
             path,
@@ -68,7 +72,7 @@ impl TimerFile {
     }
 
     /// Writes the timers, and keeps those of other members and ledgers.
-    pub fn save(&self, timers: &Timers) -> Result<()> {
+    pub(crate) fn save(&self, timers: &Timers) -> Result<()> {
         // Members in other working trees write the same file. Without the lock, the last one would
         // undo what the others have written since it read the file. A file system without locks
         // costs them a wait at most.

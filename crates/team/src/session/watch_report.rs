@@ -79,7 +79,7 @@ impl WatchReport {
     }
 
     /// Ignores failures, because a full disk must not end the watcher. The next tick tries again.
-    pub fn publish(&self, repo: &Repo, member: Option<&MemberName>) {
+    pub(crate) fn publish(&self, repo: &Repo, member: Option<&MemberName>) {
         if *self != Self::read(repo, member)
             && let Ok(sharing) = repo.sharing()
             && let Ok(bytes) = serde_json::to_vec(self)

@@ -30,7 +30,7 @@ pub struct Claim {
 }
 
 impl Claim {
-    pub fn established(text: impl ToString) -> Self {
+    pub(crate) fn established(text: impl ToString) -> Self {
         Self {
             text: text.to_string(),
             sources: BTreeSet::new(),
@@ -106,7 +106,7 @@ impl<'a> Witnesses<'a> {
     }
 
     /// Returns the claims that are confirmed, each once, in the order of their first signers.
-    pub fn confirmed<'m, T: PartialEq>(
+    pub(crate) fn confirmed<'m, T: PartialEq>(
         &self,
         claims: impl IntoIterator<Item = (&'m MemberName, T)>,
     ) -> Vec<T> {
@@ -122,7 +122,7 @@ impl<'a> Witnesses<'a> {
     }
 
     /// Returns a claim with the machines of its signers, unless it is confirmed.
-    pub fn attribute(&self, text: &str, signers: &[&MemberName]) -> Claim {
+    pub(crate) fn attribute(&self, text: &str, signers: &[&MemberName]) -> Claim {
         let mut claim = Claim::established(text);
         if !self.confirm(signers) {
             let machines = self

@@ -213,12 +213,12 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// What votes wait for, as of the last call that looked for due votes.
-    pub fn waiting(&self) -> &[Waiting] {
+    pub(crate) fn waiting(&self) -> &[Waiting] {
         &self.waiting
     }
 
     /// Ids of the entries that this writer has appended, in order.
-    pub fn appended(&self) -> &[EntryId] {
+    pub(crate) fn appended(&self) -> &[EntryId] {
         &self.appended
     }
 
@@ -446,7 +446,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// Appends entries as long as one is due.
-    pub fn cast_due_votes(&mut self) -> Result<()> {
+    pub(crate) fn cast_due_votes(&mut self) -> Result<()> {
         while self.append(Vec::new(), None)?.is_some() {}
         Ok(())
     }
@@ -736,14 +736,6 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
                 .is_zero()),
             None => Ok(false),
         }
-    }
-
-    /// Whether every voting member has had its turn to make a batch in a slot.
-    pub fn is_batch_overdue(&mut self, slot: &Slot) -> Result<bool> {
-        let makers = self.workspace.tally().batch_makers(slot).len();
-        Ok(self
-            .wait_in_queue(slot, TimerEvent::Vacant, makers)?
-            .is_zero())
     }
 
     /// The renewals and batches of a slot that have all approvals and match their objects.

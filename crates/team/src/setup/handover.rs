@@ -18,7 +18,7 @@ const NAMED: usize = 50;
 
 /// Returns the forge branches of an old charter that a new one protects, and the accounts of the
 /// members that stay.
-pub fn inherited_forge(old: &Charter, new: &Charter) -> Forge {
+pub(crate) fn inherited_forge(old: &Charter, new: &Charter) -> Forge {
     let mut forge = old.forge().clone();
     forge.branches.retain(|branch| new.protects(&branch.name));
     forge.accounts.retain(|it| new.member(&it.member).is_some());

@@ -1,7 +1,7 @@
 //! Creating a ledger, joining it, and installing its hooks.
 
 pub mod doctor;
-pub mod handover;
+pub(crate) mod handover;
 pub mod init;
 pub mod install;
 pub mod join;

@@ -4,8 +4,8 @@ use git_quorum_repository::signer::new_nonce;
 
 use crate::Code;
 use crate::answer::Answer;
+use crate::changes::reviewing::spot_checks::{PERCENT_KEY, SEED_KEY, SpotChecks, spot_checks};
 use crate::error::{Error, Result};
-use crate::evidence::spot_checks::{PERCENT_KEY, SEED_KEY, SpotChecks, spot_checks};
 use crate::session::Session;
 
 /// Sets the percentage of this clone, and lists what is due then. Without a `seed`, the clone keeps

@@ -1,7 +1,7 @@
 //! `git quorum charter add-member`: proposes a new member.
 
 use super::edit_args::{EditArgs, kind_of, propose_derived};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_core::charter::{Member, MemberKind};
 use git_quorum_team::charter::approvers::{add_approvers, has_people};
 use git_quorum_team::charter::edit::CharterEdit;
@@ -16,7 +16,7 @@ use crate::cli::{CommandResult, Failure};
 ///
 /// `git quorum join --as NAME --request` gives the new member this command, ready to run.
 #[derive(Debug, clap::Args)]
-pub struct AddMemberArgs {
+pub(crate) struct AddMemberArgs {
     /// The name: at most 32 letters a to z, digits and hyphens. NAME=KEY works too.
     name: String,
     /// The public key: a file, or the line that the file holds.
@@ -49,7 +49,7 @@ pub struct AddMemberArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum charter add-member erin erin.pub",
         "Add erin as a voting member.",
@@ -60,7 +60,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub fn run(args: AddMemberArgs) -> CommandResult {
+pub(crate) fn run(args: AddMemberArgs) -> CommandResult {
     let (typed_name, key) = match args.name.split_once('=') {
         Some((name, key)) => (name, format!("{key} {}", args.public.join(" "))),
         None if args.public.is_empty() => {

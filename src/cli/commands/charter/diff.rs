@@ -9,7 +9,7 @@ use crate::cli::{CommandResult, shell};
 
 /// Describe the differences between two charters.
 #[derive(Debug, clap::Args)]
-pub struct DiffArgs {
+pub(crate) struct DiffArgs {
     /// The id of a charter or of a charter proposal.
     id: String,
     /// The charter to compare with [default: the one that it follows].
@@ -17,14 +17,14 @@ pub struct DiffArgs {
     from: Option<String>,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum charter diff 1f3a",
     "What the charter proposal 1f3a would change.",
 )];
 
-pub const DATA: Data = Data::of::<CharterDiff>();
+pub(crate) const DATA: Data = Data::of::<CharterDiff>();
 
-pub fn run(args: DiffArgs) -> CommandResult {
+pub(crate) fn run(args: DiffArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
     let answer = charter_diff(&session, &args.id, args.from.as_deref())?;
     reply(answer, text, never)

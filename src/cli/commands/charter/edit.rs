@@ -7,7 +7,7 @@ use std::process::Command;
 
 use tempfile::TempPath;
 
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_repository::interrupt;
 use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::reader::read_text;
@@ -26,7 +26,7 @@ use crate::cli::{CommandResult, Failure, environment, progress, shell};
 /// An unchanged file proposes nothing. If the charter cannot be proposed, your file is kept in this
 /// directory, and the output names it.
 #[derive(Debug, clap::Args)]
-pub struct EditCharterArgs {
+pub(crate) struct EditCharterArgs {
     /// A title for reviewers: one line, at most 200 bytes.
     #[arg(short = 'm', long, value_name = "TITLE", value_parser = parse_line)]
     title: String,
@@ -34,7 +34,7 @@ pub struct EditCharterArgs {
     draft: DraftArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum charter edit -m 'Ask for tests'",
         "Change several things in one decision.",
@@ -45,7 +45,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub fn run(args: EditCharterArgs) -> CommandResult {
+pub(crate) fn run(args: EditCharterArgs) -> CommandResult {
     if !environment::has_terminal() || !std::io::stdout().is_terminal() {
         let message = "An editor needs a terminal, and this command has none.";
         return Err(Failure::of_code(Code::NoEditor, message).hint(

@@ -17,7 +17,7 @@ use crate::cli::{CommandResult, Failure};
 
 /// How to propose a change of the charter.
 #[derive(Debug, clap::Args)]
-pub struct EditArgs {
+pub(crate) struct EditArgs {
     /// The quorum afterwards. By default it follows the number of voters, so 3 of 4 becomes 2 of 3
     /// after a removal. A quorum that you have raised stays.
     #[arg(long, value_name = "Q")]
@@ -33,14 +33,14 @@ pub struct EditArgs {
 
 impl EditArgs {
     /// Also sets how many approvals a change needs.
-    pub fn with_approvals(self, approvals: Option<Approvals>) -> Self {
+    pub(crate) fn with_approvals(self, approvals: Option<Approvals>) -> Self {
         Self { approvals, ..self }
     }
 }
 
 /// Who satisfies a requirement or check, and for which changes.
 #[derive(Debug, clap::Args)]
-pub struct ConditionArgs {
+pub(crate) struct ConditionArgs {
     /// A name for it.
     name: String,
     /// The members with this role.
@@ -69,12 +69,12 @@ pub struct ConditionArgs {
     after: Vec<String>,
 }
 
-pub fn propose(edit: CharterEdit, args: EditArgs) -> CommandResult {
+pub(crate) fn propose(edit: CharterEdit, args: EditArgs) -> CommandResult {
     propose_derived(edit.title(), args, |_| Ok(edit))
 }
 
 /// Proposes several changes. With `merges_lines`, lines are then merged as in a new team.
-pub fn propose_with_lines(
+pub(crate) fn propose_with_lines(
     mut edits: Vec<CharterEdit>,
     merges_lines: bool,
     args: EditArgs,
@@ -90,7 +90,7 @@ pub fn propose_with_lines(
 }
 
 /// Proposes a change that depends on the charter in force. `title` is the default title.
-pub fn propose_derived(
+pub(crate) fn propose_derived(
     title: String,
     args: EditArgs,
     derive: impl FnOnce(&Charter) -> Result<CharterEdit, Error>,
@@ -115,17 +115,17 @@ pub fn propose_derived(
 }
 
 /// The kind of this name. The parser of the command line has checked it.
-pub fn kind_of(text: &str) -> MemberKind {
+pub(crate) fn kind_of(text: &str) -> MemberKind {
     parse_kind(text).unwrap_or(MemberKind::Agent)
 }
 
 impl ConditionArgs {
-    pub fn name(&self) -> Result<MemberName, Failure> {
+    pub(crate) fn name(&self) -> Result<MemberName, Failure> {
         Ok(parse_name(&self.name)?)
     }
 
     /// The change of the order of steps. `None` if the order stays.
-    pub fn order(&self) -> Result<Option<CharterEdit>, Failure> {
+    pub(crate) fn order(&self) -> Result<Option<CharterEdit>, Failure> {
         if self.after.is_empty() {
             return Ok(None);
         }
@@ -136,7 +136,7 @@ impl ConditionArgs {
     }
 
     /// Whether an option says who satisfies the condition, or for which changes it is.
-    pub fn is_described(&self) -> bool {
+    pub(crate) fn is_described(&self) -> bool {
         self.of_role.is_some()
             || self.of_kind.is_some()
             || self.of_member.is_some()
@@ -160,7 +160,7 @@ impl ConditionArgs {
         Err(Failure::of_code(Code::Usage, message).hint("name a --role, a --kind or a --member"))
     }
 
-    pub fn condition(self) -> Result<Condition, Failure> {
+    pub(crate) fn condition(self) -> Result<Condition, Failure> {
         let by = self.holders()?;
         let table = ConditionTable {
             name: self.name,

@@ -12,16 +12,16 @@ use crate::cli::{CommandResult, shell};
 
 /// List all charters that were in force, and what each changed.
 #[derive(Debug, clap::Args)]
-pub struct HistoryArgs {}
+pub(crate) struct HistoryArgs {}
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum charter history",
     "See who could decide, and when.",
 )];
 
-pub const DATA: Data = Data::of::<CharterHistory>();
+pub(crate) const DATA: Data = Data::of::<CharterHistory>();
 
-pub fn run(_args: HistoryArgs) -> CommandResult {
+pub(crate) fn run(_args: HistoryArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
     let text = |view: &CharterHistory| Text::lines(view.charters.iter().map(period_text));
     reply(charter_history(&session)?, text, never)

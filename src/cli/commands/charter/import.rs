@@ -22,7 +22,7 @@ use crate::cli::{CommandResult, Failure, shell};
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("source").required(true).multiple(true)
     .args(["codeowners", "gitlab_codeowners", "owners", "ruleset"]))]
-pub struct ImportCharterArgs {
+pub(crate) struct ImportCharterArgs {
     /// A CODEOWNERS file of GitHub.
     #[arg(long, value_name = "FILE")]
     codeowners: Option<PathBuf>,
@@ -43,7 +43,7 @@ pub struct ImportCharterArgs {
     output: Option<PathBuf>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum charter import --codeowners .github/CODEOWNERS -o next.toml",
         "Ask the same owners as GitHub does.",
@@ -58,9 +58,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<ImportedCharter>();
+pub(crate) const DATA: Data = Data::of::<ImportedCharter>();
 
-pub fn run(args: ImportCharterArgs) -> CommandResult {
+pub(crate) fn run(args: ImportCharterArgs) -> CommandResult {
     let owner_files = [
         args.codeowners.map(Source::GitHub),
         args.gitlab_codeowners.map(Source::GitLab),

@@ -24,7 +24,7 @@ use crate::cli::table::{Commands as _, Data, Examples, command_table};
 
 /// Show the charter in force, or propose the next one.
 #[derive(Debug, clap::Args)]
-pub struct CharterArgs {
+pub(crate) struct CharterArgs {
     #[command(subcommand)]
     command: CharterCommand,
 }
@@ -51,7 +51,7 @@ command_table! {
     Upgrade(upgrade::UpgradeArgs) "upgrade";
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum charter show",
         "See who decides, and what is protected.",
@@ -66,8 +66,8 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::Subcommands(CharterCommand::TABLE);
+pub(crate) const DATA: Data = Data::Subcommands(CharterCommand::TABLE);
 
-pub fn run(args: CharterArgs) -> CommandResult {
+pub(crate) fn run(args: CharterArgs) -> CommandResult {
     args.command.run()
 }

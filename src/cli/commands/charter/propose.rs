@@ -24,7 +24,7 @@ const MERGES_LINES: &str =
 
 /// Propose the next charter. Members that the file leaves out are removed.
 #[derive(Debug, clap::Args)]
-pub struct ProposeCharterArgs {
+pub(crate) struct ProposeCharterArgs {
     /// The charter, in TOML: protect, [rules], [[members]].
     #[arg(long, value_name = "FILE.toml")]
     file: PathBuf,
@@ -37,7 +37,7 @@ pub struct ProposeCharterArgs {
 
 /// What to do with the next charter.
 #[derive(Debug, clap::Args)]
-pub struct DraftArgs {
+pub(crate) struct DraftArgs {
     /// Show what would change, and sign nothing.
     #[arg(long)]
     pub(super) dry_run: bool,
@@ -51,7 +51,7 @@ pub struct DraftArgs {
     pub(super) write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum charter show --toml > next.toml",
         "Start from the charter in force, and edit it.",
@@ -62,9 +62,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+pub(crate) const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
-pub fn run(args: ProposeCharterArgs) -> CommandResult {
+pub(crate) fn run(args: ProposeCharterArgs) -> CommandResult {
     propose_next(read_next(&args.file)?, args.title, args.draft)
 }
 

@@ -1,7 +1,7 @@
 //! `git quorum charter protect`: proposes to protect a ref.
 
 use super::edit_args::{EditArgs, propose};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::file::parse_pattern;
 
@@ -10,7 +10,7 @@ use crate::cli::table::Examples;
 
 /// Propose to protect a ref.
 #[derive(Debug, clap::Args)]
-pub struct ProtectArgs {
+pub(crate) struct ProtectArgs {
     /// A branch, a full ref name, or a prefix that ends in a star, such as refs/heads/release/*.
     #[arg(value_name = "REF")]
     name: String,
@@ -18,11 +18,11 @@ pub struct ProtectArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum charter protect 'refs/heads/release/*'",
     "Protect all release branches.",
 )];
 
-pub fn run(args: ProtectArgs) -> CommandResult {
+pub(crate) fn run(args: ProtectArgs) -> CommandResult {
     propose(CharterEdit::Protect(parse_pattern(&args.name)?), args.edit)
 }

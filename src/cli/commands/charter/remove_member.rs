@@ -1,7 +1,7 @@
 //! `git quorum charter remove-member`: proposes to remove a member.
 
 use super::edit_args::{EditArgs, propose};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::parse_name;
 
@@ -10,16 +10,16 @@ use crate::cli::table::Examples;
 
 /// Propose to remove a member. Its name and key can never be used again.
 #[derive(Debug, clap::Args)]
-pub struct RemoveMemberArgs {
+pub(crate) struct RemoveMemberArgs {
     /// The member.
     name: String,
     #[command(flatten)]
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[("git quorum charter remove-member dave", "Remove dave.")];
+pub(crate) const EXAMPLES: Examples = &[("git quorum charter remove-member dave", "Remove dave.")];
 
-pub fn run(args: RemoveMemberArgs) -> CommandResult {
+pub(crate) fn run(args: RemoveMemberArgs) -> CommandResult {
     propose(
         CharterEdit::RemoveMember(parse_name(&args.name)?),
         args.edit,

@@ -1,7 +1,7 @@
 //! `git quorum charter require`: proposes a requirement for approvals.
 
 use super::edit_args::{ConditionArgs, EditArgs, propose};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_core::charter::Condition;
 use git_quorum_team::charter::edit::CharterEdit;
 
@@ -14,7 +14,7 @@ use crate::cli::table::Examples;
 /// add a second requirement for the same holders with --charter. It needs holders in at least two
 /// fault domains, so that none of them can block its own removal. Holders of override are exempt.
 #[derive(Debug, clap::Args)]
-pub struct RequireArgs {
+pub(crate) struct RequireArgs {
     #[command(flatten)]
     condition: ConditionArgs,
     /// Only for changes of the charter.
@@ -27,12 +27,12 @@ pub struct RequireArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum charter require crypto --role security --path src/crypto/ --not-author",
     "Require approval by the role security for each change in src/crypto.",
 )];
 
-pub fn run(args: RequireArgs) -> CommandResult {
+pub(crate) fn run(args: RequireArgs) -> CommandResult {
     let mut edits = Vec::from_iter(args.condition.order()?);
     if args.answer {
         edits.push(CharterEdit::AskForAnswer(args.condition.name()?));

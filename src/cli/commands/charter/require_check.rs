@@ -1,7 +1,7 @@
 //! `git quorum charter require-check`: proposes a required check.
 
 use super::edit_args::{ConditionArgs, EditArgs, propose_with_lines};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_core::charter::{CheckName, CiNames, Condition};
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::session::remote_choice::remote_for_ci;
@@ -13,7 +13,7 @@ use crate::cli::{CommandResult, Failure, panel, shell};
 
 /// Propose to require a check, which members report with `git quorum check`.
 #[derive(Debug, clap::Args)]
-pub struct RequireCheckArgs {
+pub(crate) struct RequireCheckArgs {
     #[command(flatten)]
     condition: ConditionArgs,
     /// The shell command of the check, which `check` and `watch --checks` run. Without other
@@ -29,7 +29,7 @@ pub struct RequireCheckArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum charter require-check tests --kind ci",
         "Require a CI member's report on every change.",
@@ -44,7 +44,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub fn run(args: RequireCheckArgs) -> CommandResult {
+pub(crate) fn run(args: RequireCheckArgs) -> CommandResult {
     let mut edits = Vec::from_iter(args.condition.order()?);
     let ci = args.ci.names();
     if let Some(run) = args.run.or(ci.as_ref().map(CiNames::run)) {

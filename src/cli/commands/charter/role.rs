@@ -1,7 +1,7 @@
 //! `git quorum charter role`: proposes other roles for a member.
 
 use super::edit_args::{EditArgs, propose_derived};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_team::charter::roles::change_roles;
 use git_quorum_team::charter::workflow::parse_names;
 use git_quorum_team::parse_name;
@@ -12,7 +12,7 @@ use crate::cli::table::Examples;
 /// Propose to give a member a role, or to take one away.
 #[derive(Debug, clap::Args)]
 #[group(id = "roles", required = true, multiple = true, args = ["give", "take"])]
-pub struct RoleArgs {
+pub(crate) struct RoleArgs {
     /// The member.
     name: String,
     /// A role to give. Repeat for each.
@@ -25,12 +25,12 @@ pub struct RoleArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum charter role erin --give tester",
     "Let erin's test runs count.",
 )];
 
-pub fn run(args: RoleArgs) -> CommandResult {
+pub(crate) fn run(args: RoleArgs) -> CommandResult {
     let name = parse_name(&args.name)?;
     let given = parse_names(&args.give)?;
     let taken = parse_names(&args.take)?;

@@ -1,7 +1,7 @@
 //! `git quorum charter rotate`: proposes another key for a member.
 
 use super::edit_args::{EditArgs, propose};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_core::charter::MemberName;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::{parse_name, pasted_key};
@@ -16,7 +16,7 @@ use crate::cli::table::Examples;
 ///
 /// `git quorum join --as NAME --request --new-key` gives the member this command, ready to run.
 #[derive(Debug, clap::Args)]
-pub struct RotateArgs {
+pub(crate) struct RotateArgs {
     /// The member.
     name: String,
     /// The new public key: a file, or the line that the file holds.
@@ -29,12 +29,12 @@ pub struct RotateArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum charter rotate dave new.pub",
     "Replace dave's lost key. His new name is dave-2.",
 )];
 
-pub fn run(args: RotateArgs) -> CommandResult {
+pub(crate) fn run(args: RotateArgs) -> CommandResult {
     let member = parse_name(&args.name)?;
     let name = match &args.new_name {
         Some(name) => parse_name(name)?,

@@ -1,7 +1,7 @@
 //! `git quorum charter set`: proposes other rules.
 
 use super::edit_args::{EditArgs, propose_with_lines};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_core::charter::History;
 use git_quorum_team::charter::approvals::Approvals;
 use git_quorum_team::charter::edit::CharterEdit;
@@ -18,7 +18,7 @@ use crate::cli::table::Examples;
 /// version 3, and --approvals needs version 5.
 #[derive(Debug, clap::Args)]
 #[group(id = "rules", required = true, multiple = true, args = ["approvals", "own_approval", "carry_over", "concentrated_domains", "round_timeout", "quorum", "merge_lines", "lines", "review_after", "history", "lines_except", "lists", "objections", "overriders", "no_override"])]
-pub struct SetArgs {
+pub(crate) struct SetArgs {
     /// How many approvals a change needs, as in `git quorum team new`.
     #[arg(long, value_name = "N|quorum")]
     approvals: Option<Approvals>,
@@ -68,7 +68,7 @@ pub struct SetArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum charter set --approvals 1",
         "One approval is enough for a change: an approver's, or without approvers a voter's.",
@@ -83,7 +83,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub fn run(args: SetArgs) -> CommandResult {
+pub(crate) fn run(args: SetArgs) -> CommandResult {
     let mut edits = vec![CharterEdit::Set {
         own_approval_counts: args.own_approval,
         carry_over: args.carry_over,

@@ -16,7 +16,7 @@ use crate::cli::{CommandResult, shell};
 
 /// Show the charter in force, or another one.
 #[derive(Debug, clap::Args)]
-pub struct ShowCharterArgs {
+pub(crate) struct ShowCharterArgs {
     /// The id of a charter or of a charter proposal [default: the charter in force].
     id: Option<String>,
     /// Print TOML, as `charter propose` reads it.
@@ -24,14 +24,14 @@ pub struct ShowCharterArgs {
     toml: bool,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum charter show --toml",
     "In the form that `charter propose` reads.",
 )];
 
-pub const DATA: Data = Data::of::<CharterView>();
+pub(crate) const DATA: Data = Data::of::<CharterView>();
 
-pub fn run(args: ShowCharterArgs) -> CommandResult {
+pub(crate) fn run(args: ShowCharterArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
     let answer = show_charter(&session, args.id.as_deref())?;
     if args.toml {

@@ -1,7 +1,7 @@
 //! `git quorum charter unprotect`: proposes to end the protection of a ref.
 
 use super::edit_args::{EditArgs, propose};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::file::parse_pattern;
 
@@ -10,7 +10,7 @@ use crate::cli::table::Examples;
 
 /// Propose to stop protecting a ref.
 #[derive(Debug, clap::Args)]
-pub struct UnprotectArgs {
+pub(crate) struct UnprotectArgs {
     /// The branch, ref name or prefix, as the charter lists it.
     #[arg(value_name = "REF")]
     name: String,
@@ -18,12 +18,12 @@ pub struct UnprotectArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum charter unprotect release/1.0",
     "Let the branch move without decisions.",
 )];
 
-pub fn run(args: UnprotectArgs) -> CommandResult {
+pub(crate) fn run(args: UnprotectArgs) -> CommandResult {
     propose(
         CharterEdit::Unprotect(parse_pattern(&args.name)?),
         args.edit,

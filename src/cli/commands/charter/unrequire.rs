@@ -1,7 +1,7 @@
 //! `git quorum charter unrequire`: proposes to remove a requirement or a check.
 
 use super::edit_args::{EditArgs, propose};
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::parse_name;
 
@@ -10,15 +10,16 @@ use crate::cli::table::Examples;
 
 /// Propose to remove a requirement or a check.
 #[derive(Debug, clap::Args)]
-pub struct UnrequireArgs {
+pub(crate) struct UnrequireArgs {
     /// Its name.
     name: String,
     #[command(flatten)]
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[("git quorum charter unrequire tests", "Stop requiring it.")];
+pub(crate) const EXAMPLES: Examples =
+    &[("git quorum charter unrequire tests", "Stop requiring it.")];
 
-pub fn run(args: UnrequireArgs) -> CommandResult {
+pub(crate) fn run(args: UnrequireArgs) -> CommandResult {
     propose(CharterEdit::Drop(parse_name(&args.name)?), args.edit)
 }

@@ -1,6 +1,6 @@
 //! `git quorum charter upgrade`: proposes a later format version.
 
-pub use super::propose::DATA;
+pub(crate) use super::propose::DATA;
 use git_quorum_core::charter::Version;
 use git_quorum_team::Writer;
 use git_quorum_team::charter::upgrade::{
@@ -19,7 +19,7 @@ use crate::cli::{CommandResult, shell};
 /// Members and rules stay. An upgrade cannot be undone, and older programs stop with
 /// UPGRADE_NEEDED. The command first tests that the server's gate knows the new format.
 #[derive(Debug, clap::Args)]
-pub struct UpgradeArgs {
+pub(crate) struct UpgradeArgs {
     /// The format version to reach. Each run proposes the next version on the way.
     #[arg(long, value_name = "VERSION", value_parser = parse_version, default_value = "2")]
     format: Version,
@@ -30,7 +30,7 @@ pub struct UpgradeArgs {
     draft: DraftArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum charter upgrade",
         "Propose version 2, after all members and the server have the new program.",
@@ -45,7 +45,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub fn run(args: UpgradeArgs) -> CommandResult {
+pub(crate) fn run(args: UpgradeArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     if let Some(first) = began_in_default(&session, args.format) {

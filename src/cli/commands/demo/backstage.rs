@@ -13,22 +13,22 @@ use super::stage::{SERVER, failed};
 use crate::cli::Failure;
 
 /// The members. Each is an agent with a clone and a key.
-pub const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
+pub(crate) const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
 /// The members that follow the rules.
-pub const HONEST: [&str; 3] = ["alice", "bob", "carol"];
+pub(crate) const HONEST: [&str; 3] = ["alice", "bob", "carol"];
 
 /// The member that breaks the rules: its agent is silent, and a liar has its key.
-pub const FAULTY: &str = "dave";
+pub(crate) const FAULTY: &str = "dave";
 
 /// The patience in round 0.
 const PATIENCE: &str = "100ms";
 
 /// The protected ref.
-pub const MAIN: &str = "refs/heads/main";
+pub(crate) const MAIN: &str = "refs/heads/main";
 
 /// Creates the server with one commit, the clones and the keys.
-pub fn prepare(play: &Play) -> Result<(), Failure> {
+pub(crate) fn prepare(play: &Play) -> Result<(), Failure> {
     play.run(&Cue::git("", &["init", "--quiet", "--bare", SERVER]))?;
     for agent in MEMBERS.iter().chain([&LIAR]) {
         clone(play, agent)?;
@@ -71,7 +71,7 @@ fn clone(play: &Play, who: &'static str) -> Result<(), Failure> {
 }
 
 /// Commits a file in the clone of this agent.
-pub fn commit(
+pub(crate) fn commit(
     play: &Play,
     who: &'static str,
     file: &str,
@@ -85,19 +85,19 @@ pub fn commit(
 }
 
 /// Writes a file.
-pub fn write(path: &Path, text: &str) -> Result<(), Failure> {
+pub(crate) fn write(path: &Path, text: &str) -> Result<(), Failure> {
     fs::write(path, text).map_err(|e| failed(format!("cannot write {}: {e}", path.display())))
 }
 
 /// Puts an agent on a new branch at the server's `main`.
-pub fn branch(play: &Play, who: &'static str, name: &str) -> Result<(), Failure> {
+pub(crate) fn branch(play: &Play, who: &'static str, name: &str) -> Result<(), Failure> {
     play.run(&Cue::git(who, &["fetch", "--quiet"]))?;
     let switch = ["switch", "--quiet", "--no-track", "-c", name, "origin/main"];
     play.run(&Cue::git(who, &switch)).map(drop)
 }
 
 /// Lets the honest members sync until the proposal is decided.
-pub fn sync_until_decided(play: &Play, proposal: EntryId) -> Result<(), Failure> {
+pub(crate) fn sync_until_decided(play: &Play, proposal: EntryId) -> Result<(), Failure> {
     let proposal = proposal.to_string();
     play.until("a decision", |play| {
         for member in HONEST {

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// Which program a command runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Tool {
+pub(crate) enum Tool {
     /// `git`.
     Git,
     /// This program, as `git quorum`.
@@ -17,7 +17,7 @@ pub enum Tool {
 
 /// A command and its expected result.
 #[derive(Debug, Clone)]
-pub struct Cue {
+pub(crate) struct Cue {
     /// The agent that runs the command, in the clone of the same name. Empty for the directory itself.
     pub who: &'static str,
     /// The program to run.
@@ -36,7 +36,7 @@ pub struct Cue {
 
 impl Cue {
     /// Returns a Git command that must succeed.
-    pub fn git(who: &'static str, args: &[&str]) -> Cue {
+    pub(crate) fn git(who: &'static str, args: &[&str]) -> Cue {
         Cue {
             tool: Tool::Git,
             ..Cue::quorum(who, args)
@@ -44,7 +44,7 @@ impl Cue {
     }
 
     /// Returns a git-quorum command that must succeed.
-    pub fn quorum(who: &'static str, args: &[&str]) -> Cue {
+    pub(crate) fn quorum(who: &'static str, args: &[&str]) -> Cue {
         let args = args.iter().map(ToString::to_string).collect();
         Cue {
             who,
@@ -58,12 +58,12 @@ impl Cue {
     }
 
     /// Sets the expected exit status.
-    pub fn fails(self, exit: i32) -> Cue {
+    pub(crate) fn fails(self, exit: i32) -> Cue {
         Cue { exit, ..self }
     }
 
     /// Sets the expected lines.
-    pub fn prints(self, lines: &[&str]) -> Cue {
+    pub(crate) fn prints(self, lines: &[&str]) -> Cue {
         Cue {
             lines: lines.iter().map(ToString::to_string).collect(),
             ..self
@@ -71,7 +71,7 @@ impl Cue {
     }
 
     /// Sets lines that the command can print. On a slow machine it may be too late for them.
-    pub fn may_print(self, lines: &[&str]) -> Cue {
+    pub(crate) fn may_print(self, lines: &[&str]) -> Cue {
         Cue {
             may_lack_lines: true,
             ..self.prints(lines)
@@ -79,12 +79,12 @@ impl Cue {
     }
 
     /// Sets the standard input.
-    pub fn input(self, input: Vec<u8>) -> Cue {
+    pub(crate) fn input(self, input: Vec<u8>) -> Cue {
         Cue { input, ..self }
     }
 
     /// Returns the command line as a person would type it.
-    pub fn line(&self) -> String {
+    pub(crate) fn line(&self) -> String {
         let program = match self.tool {
             Tool::Git => "git",
             Tool::Quorum if self.who == "server" => "git --git-dir=. quorum",
@@ -96,13 +96,13 @@ impl Cue {
     }
 
     /// Returns whether a line is one of the expected ones.
-    pub fn wants(&self, line: &str) -> bool {
+    pub(crate) fn wants(&self, line: &str) -> bool {
         self.lines.iter().any(|pattern| fits(pattern, line))
     }
 
     /// Returns the first expected line that is missing from the output. Returns `None` if the
     /// output has all of them, or need not have them.
-    pub fn missing(&self, output: &str) -> Option<&str> {
+    pub(crate) fn missing(&self, output: &str) -> Option<&str> {
         if self.may_lack_lines {
             return None;
         }
@@ -138,7 +138,7 @@ fn fits(pattern: &str, line: &str) -> bool {
 
 /// A command that was run.
 #[derive(Debug, Clone, Serialize)]
-pub struct Run {
+pub(crate) struct Run {
     /// The agent that ran the command.
     pub who: &'static str,
     /// The command line as a person would type it.
@@ -153,7 +153,7 @@ pub struct Run {
 
 /// A step of the story: its purpose, its commands, and its findings.
 #[derive(Debug, Clone, Serialize)]
-pub struct StoryStep {
+pub(crate) struct StoryStep {
     /// A stable name for programs.
     pub name: &'static str,
     /// A sentence that says what the step shows.

@@ -17,7 +17,7 @@ use crate::cli::Failure;
 const MEGABYTE: u64 = 1_000_000;
 
 /// The space for the repositories of a story, with a margin.
-pub const STORY_BYTES: u64 = 32 * MEGABYTE;
+pub(crate) const STORY_BYTES: u64 = 32 * MEGABYTE;
 
 /// Why a directory cannot hold the demonstration. The text follows the directory's name.
 #[derive(Debug, thiserror::Error)]
@@ -31,7 +31,7 @@ enum Obstacle {
 }
 
 /// Creates a temporary directory in which hooks can run, with this many free bytes.
-pub fn create(bytes: u64) -> Result<TempDir, Failure> {
+pub(crate) fn create(bytes: u64) -> Result<TempDir, Failure> {
     let mut parents = vec![std::env::temp_dir(), "/tmp".into(), "/var/tmp".into()];
     parents.extend(std::env::var_os("HOME").map(PathBuf::from));
     parents.dedup();

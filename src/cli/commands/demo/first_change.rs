@@ -12,7 +12,7 @@ use crate::cli::Failure;
 const TITLE: &str = "Say hello";
 
 /// Plays this part. Returns the id of the ledger.
-pub fn play(play: &mut Play) -> Result<EntryId, Failure> {
+pub(crate) fn play(play: &mut Play) -> Result<EntryId, Failure> {
     let ledger = found(play)?;
     push_directly(play)?;
     let proposal = propose(play)?;
@@ -113,7 +113,7 @@ fn decide(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
 }
 
 /// Lands a decision, and checks that the server has it.
-pub fn land(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
+pub(crate) fn land(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
     let landed = format!("{MAIN} is now");
     play.show(&Cue::quorum("alice", &["land"]).prints(&[&landed]))?;
     let to = play.ask("alice", &["show", &proposal.to_string()], "/proposal/to")?;

@@ -8,13 +8,13 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 /// The prefix of the directory's name.
-pub const PREFIX: &str = "git-quorum-demo-";
+pub(crate) const PREFIX: &str = "git-quorum-demo-";
 
 /// A file that marks the directory as one of a demonstration.
 const MARK: &str = "gitconfig";
 
 /// Starts the process for a directory. Waiting for it closes its input, so it then removes that.
-pub fn start(program: &Path, directory: &Path) -> io::Result<Child> {
+pub(crate) fn start(program: &Path, directory: &Path) -> io::Result<Child> {
     Command::new(program)
         .args(["demo", "--sweep"])
         .arg(directory)
@@ -29,7 +29,7 @@ pub fn start(program: &Path, directory: &Path) -> io::Result<Child> {
 
 /// Waits for the end of standard input, and removes the directory. The input ends together with the
 /// process of the demonstration, also if that process is killed.
-pub fn sweep(directory: &Path) -> io::Result<()> {
+pub(crate) fn sweep(directory: &Path) -> io::Result<()> {
     io::stdin().read_to_end(&mut Vec::new())?;
     let name = directory
         .file_name()

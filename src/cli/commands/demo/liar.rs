@@ -13,10 +13,10 @@ use super::play::Play;
 use crate::cli::{Failure, shell};
 
 /// The name of the liar.
-pub const LIAR: &str = "liar";
+pub(crate) const LIAR: &str = "liar";
 
 /// Somebody who signs in a member's name.
-pub struct Liar {
+pub(crate) struct Liar {
     signer: Signer,
     key: PublicKey,
     ledger: EntryId,
@@ -26,7 +26,7 @@ pub struct Liar {
 
 /// An entry that the liar read or made.
 #[derive(Debug, Clone)]
-pub struct Seen {
+pub(crate) struct Seen {
     /// The id of the entry.
     pub id: EntryId,
     /// The commit that holds the entry.
@@ -38,7 +38,7 @@ pub struct Seen {
 
 impl Liar {
     /// Returns a liar with the key in this file.
-    pub fn with_key(play: &Play, file: &str, ledger: EntryId) -> Result<Liar, Failure> {
+    pub(crate) fn with_key(play: &Play, file: &str, ledger: EntryId) -> Result<Liar, Failure> {
         let signer =
             Signer::from_file(&play.stage.directory.join(file), &PassphraseSource::none())?;
         let key = PublicKey::admit(signer.public()).map_err(|e| play.wrong(e))?;
@@ -51,7 +51,7 @@ impl Liar {
     }
 
     /// Fetches a ref from the server, and returns the entry that it points to.
-    pub fn look(&self, play: &Play, name: &str) -> Result<Seen, Failure> {
+    pub(crate) fn look(&self, play: &Play, name: &str) -> Result<Seen, Failure> {
         play.run(&Cue::git(
             LIAR,
             &["fetch", "--quiet", "origin", &format!("+{name}:refs/seen")],
@@ -61,14 +61,14 @@ impl Liar {
     }
 
     /// Returns the last entry of a member.
-    pub fn look_at_lane(&self, play: &Play, member: &str) -> Result<Seen, Failure> {
+    pub(crate) fn look_at_lane(&self, play: &Play, member: &str) -> Result<Seen, Failure> {
         let name = self.refs.lane(&parse_name(member)?);
         self.look(play, &name)
     }
 
     /// Signs an entry with these statements in the member's name. The entry continues the lane of
     /// its first parent if that is an entry of the member.
-    pub fn sign(
+    pub(crate) fn sign(
         &self,
         play: &Play,
         member: &str,
@@ -95,7 +95,12 @@ impl Liar {
     }
 
     /// Returns the entry with another first parent, and with the old signature.
-    pub fn transplant(&self, play: &Play, entry: &Seen, parent: Oid) -> Result<Seen, Failure> {
+    pub(crate) fn transplant(
+        &self,
+        play: &Play,
+        entry: &Seen,
+        parent: Oid,
+    ) -> Result<Seen, Failure> {
         let text = String::from_utf8_lossy(&entry.raw);
         let old = text.lines().find(|line| line.starts_with("parent "));
         let changed = text.replacen(old.unwrap_or_default(), &format!("parent {parent}"), 1);
@@ -103,7 +108,7 @@ impl Liar {
     }
 
     /// Returns the command that pushes an entry to a member's lane.
-    pub fn push(&self, entry: &Seen, member: &str) -> Result<Cue, Failure> {
+    pub(crate) fn push(&self, entry: &Seen, member: &str) -> Result<Cue, Failure> {
         let refspec = format!("{}:{}", entry.oid, self.refs.lane(&parse_name(member)?));
         Ok(Cue::git(LIAR, &["push", "origin", &refspec]))
     }
@@ -125,7 +130,7 @@ impl Liar {
 }
 
 /// Returns a prevote in round 0.
-pub fn prevote(proposal: EntryId) -> Statement {
+pub(crate) fn prevote(proposal: EntryId) -> Statement {
     Statement::Prevote(Prevote {
         proposal,
         round: Round::FIRST,

@@ -31,7 +31,7 @@ use stage::{Stage, failed};
 /// lies. Runs the real git and this program, with keys and settings of its own. Touches nothing
 /// else, needs no network, and leaves nothing behind.
 #[derive(Debug, clap::Args)]
-pub struct DemoArgs {
+pub(crate) struct DemoArgs {
     /// Show one person with her agent and two scripted reviewers instead, and the dashboard.
     #[arg(long)]
     panel: bool,
@@ -43,7 +43,7 @@ pub struct DemoArgs {
     sweep: Option<PathBuf>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum demo", "Play it, in some seconds."),
     (
         "git quorum demo --panel",
@@ -55,9 +55,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Map<String, Value>>();
+pub(crate) const DATA: Data = Data::of::<Map<String, Value>>();
 
-pub fn run(args: DemoArgs) -> CommandResult {
+pub(crate) fn run(args: DemoArgs) -> CommandResult {
     if let Some(directory) = &args.sweep {
         janitor::sweep(directory)
             .map_err(|e| failed(format!("{} could not be removed: {e}", directory.display())))?;

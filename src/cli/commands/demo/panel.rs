@@ -26,7 +26,7 @@ printf '{"words": [%s], "summary": "A script looked for one pattern.", "findings
 "#;
 
 /// Plays the story. Returns the address of the dashboard.
-pub fn play(play: &mut Play) -> Result<String, Failure> {
+pub(crate) fn play(play: &mut Play) -> Result<String, Failure> {
     play.narrate(INTRODUCTION)?;
     prepare(play)?;
     start(play)?;

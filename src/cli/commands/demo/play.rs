@@ -21,7 +21,7 @@ const WIDTH: usize = 100;
 const DEADLINE: Duration = Duration::from_secs(60);
 
 /// The stage, and the steps so far.
-pub struct Play {
+pub(crate) struct Play {
     /// The stage.
     pub stage: Stage,
     /// The steps so far.
@@ -30,13 +30,13 @@ pub struct Play {
 
 impl Play {
     /// Prints a paragraph, and an empty line after it.
-    pub fn narrate(&self, text: &str) -> Result<(), Failure> {
+    pub(crate) fn narrate(&self, text: &str) -> Result<(), Failure> {
         self.print("", "", text)?;
         self.print("", "", "")
     }
 
     /// Prints a text. Lines are wrapped. `first` prefixes the first line, and `rest` the others.
-    pub fn print(&self, first: &str, rest: &str, text: &str) -> Result<(), Failure> {
+    pub(crate) fn print(&self, first: &str, rest: &str, text: &str) -> Result<(), Failure> {
         // With `--json`, standard output is for one envelope.
         if shell::is_json() {
             return Ok(());
@@ -46,7 +46,7 @@ impl Play {
     }
 
     /// Begins a step.
-    pub fn step(&mut self, name: &'static str, title: &'static str) -> Result<(), Failure> {
+    pub(crate) fn step(&mut self, name: &'static str, title: &'static str) -> Result<(), Failure> {
         self.steps.push(StoryStep {
             name,
             title,
@@ -61,7 +61,7 @@ impl Play {
     }
 
     /// Runs a command and shows it.
-    pub fn show(&mut self, cue: &Cue) -> Result<(), Failure> {
+    pub(crate) fn show(&mut self, cue: &Cue) -> Result<(), Failure> {
         let ran = self.run(cue)?;
         let text = unwrapped(&ran.text);
         let shown = text
@@ -87,7 +87,7 @@ impl Play {
     }
 
     /// Runs a command without showing it.
-    pub fn run(&self, cue: &Cue) -> Result<Ran, Failure> {
+    pub(crate) fn run(&self, cue: &Cue) -> Result<Ran, Failure> {
         let ran = self.stage.run(cue)?;
         let command = format!("{}$ {}", cue.who, cue.line());
         let what = if ran.exit != cue.exit {
@@ -102,7 +102,12 @@ impl Play {
 
     /// Runs a git-quorum command with `--json`, and returns the value at this JSON pointer in its
     /// data.
-    pub fn ask(&self, who: &'static str, args: &[&str], pointer: &str) -> Result<Value, Failure> {
+    pub(crate) fn ask(
+        &self,
+        who: &'static str,
+        args: &[&str],
+        pointer: &str,
+    ) -> Result<Value, Failure> {
         let cue = Cue::quorum(who, &[args, &["--json"]].concat());
         let envelope: Value = serde_json::from_slice(&self.run(&cue)?.stdout)
             .map_err(|e| self.wrong(format!("`{}` printed no JSON: {e}", cue.line())))?;
@@ -113,7 +118,7 @@ impl Play {
     }
 
     /// Runs and shows a command that must not change any ref of the server.
-    pub fn show_refused(&mut self, cue: &Cue) -> Result<(), Failure> {
+    pub(crate) fn show_refused(&mut self, cue: &Cue) -> Result<(), Failure> {
         let before = self.server_refs()?;
         self.show(cue)?;
         let same = self.server_refs()? == before;
@@ -121,7 +126,7 @@ impl Play {
     }
 
     /// Returns the refs of the server and their values.
-    pub fn server_refs(&self) -> Result<BTreeMap<String, String>, Failure> {
+    pub(crate) fn server_refs(&self) -> Result<BTreeMap<String, String>, Failure> {
         let ran = self.run(&Cue::git(
             "server",
             &["for-each-ref", "--format=%(refname) %(objectname)"],
@@ -137,7 +142,12 @@ impl Play {
     ///
     /// # Errors
     /// If the finding is not as expected.
-    pub fn fact(&mut self, name: &'static str, value: Value, holds: bool) -> Result<(), Failure> {
+    pub(crate) fn fact(
+        &mut self,
+        name: &'static str,
+        value: Value,
+        holds: bool,
+    ) -> Result<(), Failure> {
         let result = if holds {
             Ok(())
         } else {
@@ -150,7 +160,7 @@ impl Play {
     }
 
     /// Records a finding that must have this value.
-    pub fn check(
+    pub(crate) fn check(
         &mut self,
         name: &'static str,
         value: impl Serialize,
@@ -160,13 +170,13 @@ impl Play {
     }
 
     /// Parses an id that a command printed.
-    pub fn id(&self, value: &Value) -> Result<EntryId, Failure> {
+    pub(crate) fn id(&self, value: &Value) -> Result<EntryId, Failure> {
         let text = value.as_str().unwrap_or_default();
         text.parse().map_err(|e| self.wrong(e))
     }
 
     /// Tries again until the condition holds, or too much time has passed.
-    pub fn until(
+    pub(crate) fn until(
         &self,
         what: &str,
         mut condition: impl FnMut(&Play) -> Result<bool, Failure>,
@@ -182,7 +192,7 @@ impl Play {
     }
 
     /// Returns a failure that names the present step.
-    pub fn wrong(&self, what: impl std::fmt::Display) -> Failure {
+    pub(crate) fn wrong(&self, what: impl std::fmt::Display) -> Failure {
         let at = self
             .steps
             .last()
@@ -191,7 +201,7 @@ impl Play {
     }
 
     /// Returns the absolute path of the server's repository.
-    pub fn server_path(&self) -> String {
+    pub(crate) fn server_path(&self) -> String {
         self.stage.directory.join(SERVER).display().to_string()
     }
 }

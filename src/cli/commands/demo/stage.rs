@@ -11,7 +11,7 @@ use super::cue::{Cue, Tool};
 use crate::cli::{Failure, clean};
 
 /// The name of the server's repository in the directory.
-pub const SERVER: &str = "server.git";
+pub(crate) const SERVER: &str = "server.git";
 
 /// The only variables of the caller's environment that are passed on. Programs need them to run.
 const INHERITED_VARIABLES: &[&str] = &[
@@ -27,13 +27,13 @@ const SETTINGS: &str = "[init]\n\tdefaultBranch = main\n[advice]\n\tdetachedHead
                         [maintenance]\n\tauto = false\n";
 
 /// The directory, and the program that runs in it.
-pub struct Stage {
+pub(crate) struct Stage {
     pub directory: PathBuf,
     pub program: PathBuf,
 }
 
 /// The result of a command.
-pub struct Ran {
+pub(crate) struct Ran {
     /// The exit status, or -1 if a signal ended the command.
     pub exit: i32,
     /// The standard output.
@@ -44,7 +44,7 @@ pub struct Ran {
 
 impl Stage {
     /// Returns an empty stage in this directory.
-    pub fn set(directory: PathBuf) -> Result<Stage, Failure> {
+    pub(crate) fn set(directory: PathBuf) -> Result<Stage, Failure> {
         let program = std::env::current_exe()
             .and_then(|path| path.canonicalize())
             .map_err(|e| failed(format!("where this program lies is unknown: {e}")))?;
@@ -58,12 +58,12 @@ impl Stage {
     }
 
     /// Returns the directory of an agent's sign state.
-    pub fn state(&self, agent: &str) -> PathBuf {
+    pub(crate) fn state(&self, agent: &str) -> PathBuf {
         self.directory.join("state").join(agent)
     }
 
     /// Runs a command as an agent would, in its clone.
-    pub fn run(&self, cue: &Cue) -> Result<Ran, Failure> {
+    pub(crate) fn run(&self, cue: &Cue) -> Result<Ran, Failure> {
         let mut command = match cue.tool {
             Tool::Git => Command::new("git"),
             Tool::Quorum => Command::new(&self.program),
@@ -118,7 +118,7 @@ impl Stage {
 
     /// Returns an output as it is shown: with paths relative to the directory, and with the first 12
     /// digits of ids.
-    pub fn tidy(&self, text: &str) -> String {
+    pub(crate) fn tidy(&self, text: &str) -> String {
         let directory = format!("{}{}", self.directory.display(), std::path::MAIN_SEPARATOR);
         let chars: Vec<_> = text.replace(&directory, "").chars().collect();
         let mut tidy = String::new();
@@ -141,7 +141,7 @@ fn place(who: &str) -> &str {
 }
 
 /// A failure of the demonstration.
-pub fn failed(what: impl Into<String>) -> Failure {
+pub(crate) fn failed(what: impl Into<String>) -> Failure {
     Failure::of_code(Code::DemoFailed, what)
         .hint("run it again with --keep to look into its directory")
 }

@@ -31,7 +31,7 @@ const INTRODUCTION: &str = "Four agents share a Git server: alice, bob, carol an
 const SECOND_PART: &str = "That was the plain case. Now two changes compete, dave stays silent, and a liar has a copy of dave's key.";
 
 /// The result of the story.
-pub struct Ending {
+pub(crate) struct Ending {
     /// The ledger id.
     pub ledger: EntryId,
     /// The proposal that was decided.
@@ -59,7 +59,7 @@ struct Cast {
 }
 
 /// Plays the whole story.
-pub fn play(play: &mut Play) -> Result<Ending, Failure> {
+pub(crate) fn play(play: &mut Play) -> Result<Ending, Failure> {
     play.narrate(INTRODUCTION)?;
     backstage::prepare(play)?;
     let ledger = first_change::play(play)?;

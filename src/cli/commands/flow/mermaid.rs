@@ -5,7 +5,7 @@ use git_quorum_team::charter::flow::FlowView;
 use crate::cli::texts::flow::{deed, terms};
 
 /// Returns the chart. The steps of the member that was asked about have a thick frame.
-pub fn diagram(view: &FlowView) -> String {
+pub(crate) fn diagram(view: &FlowView) -> String {
     let mut lines = vec!["flowchart LR".to_owned(), "start([a change])".to_owned()];
     for (place, step) in view.steps.iter().enumerate() {
         let mut label = vec![format!("{}: {}", step.name, deed(step))];

@@ -31,7 +31,7 @@ enum Format {
 /// votes. `git quorum next` offers a step when those before it are done. A step still counts if a
 /// member takes it early.
 #[derive(Debug, clap::Args)]
-pub struct FlowArgs {
+pub(crate) struct FlowArgs {
     /// The id of a charter or of a charter proposal [default: the charter in force].
     id: Option<String>,
     /// Show one member's part: whom it waits for, and who waits for it.
@@ -54,7 +54,7 @@ pub struct FlowArgs {
     format: Format,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum flow", "All steps, in their order."),
     ("git quorum flow --as carol", "Carol's part."),
     (
@@ -63,9 +63,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<FlowView>();
+pub(crate) const DATA: Data = Data::of::<FlowView>();
 
-pub fn run(args: FlowArgs) -> CommandResult {
+pub(crate) fn run(args: FlowArgs) -> CommandResult {
     let limit = if args.all { MOST_ORDERS } else { ORDERS_SHOWN };
     let request = ShowFlow {
         member: args.member,

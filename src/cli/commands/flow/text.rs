@@ -8,7 +8,7 @@ use git_quorum_team::charter::flow::{FlowCheck, FlowView};
 use crate::cli::style::{Role, Text};
 use crate::cli::texts::flow::{deed, details, terms};
 
-pub fn text(view: &FlowView) -> Text {
+pub(crate) fn text(view: &FlowView) -> Text {
     let mut lines = match &view.part {
         Some(part) => part_lines(part),
         None => view

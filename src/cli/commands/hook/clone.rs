@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use git_quorum_gate::clone::{
-    PushTarget, StrangeLine, judge_merge_of, judge_push, judge_transaction, prepare_judgement,
-    pushes, updates,
+    PushTarget, StrangeLine, judge_merge, judge_push, judge_transaction, prepare_judgement, pushes,
+    updates,
 };
 use git_quorum_gate::{NextCommand, Refusal};
 use git_quorum_repository::hint::Hint;
@@ -14,7 +14,7 @@ use git_quorum_team::Code;
 
 use crate::cli::{CommandResult, Failure, Reply};
 
-pub fn reference_transaction(args: &[std::ffi::OsString]) -> CommandResult {
+pub(crate) fn reference_transaction(args: &[std::ffi::OsString]) -> CommandResult {
     let updates = updates(&input()?).map_err(strange)?;
     if args.first().is_some_and(|phase| phase == "preparing") {
         let repo = repo()?;
@@ -25,16 +25,16 @@ pub fn reference_transaction(args: &[std::ffi::OsString]) -> CommandResult {
     answer(|repo| judge_transaction(repo, &updates, reflog_action.as_deref()))
 }
 
-pub fn pre_merge_commit() -> CommandResult {
+pub(crate) fn pre_merge_commit() -> CommandResult {
     // Git writes MERGE_HEAD only later, but names each merged commit in a variable.
     let merged = Vec::from_iter(
         std::env::vars_os()
             .filter_map(|(name, _)| name.to_str()?.strip_prefix("GITHEAD_")?.parse().ok()),
     );
-    answer(|repo| judge_merge_of(repo, &merged))
+    answer(|repo| judge_merge(repo, &merged))
 }
 
-pub fn pre_push(args: &[std::ffi::OsString]) -> CommandResult {
+pub(crate) fn pre_push(args: &[std::ffi::OsString]) -> CommandResult {
     let mut words = args.iter().map(|arg| arg.to_string_lossy().into_owned());
     let target = PushTarget {
         remote: words.next().unwrap_or_default(),

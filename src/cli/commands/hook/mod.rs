@@ -12,7 +12,7 @@ use crate::cli::{CommandResult, Failure};
 
 /// Called by Git's hooks; not for people.
 #[derive(Debug, clap::Args)]
-pub struct HookArgs {
+pub(crate) struct HookArgs {
     /// The hook that Git is running.
     #[arg(value_name = "NAME")]
     name: String,
@@ -28,7 +28,7 @@ pub struct HookArgs {
 impl HookArgs {
     /// Reads the arguments in the form in which the scripts of `hooks/` give them. Returns `None`
     /// for any other form.
-    pub fn of_script(args: &[OsString]) -> Option<Self> {
+    pub(crate) fn of_script(args: &[OsString]) -> Option<Self> {
         let (_, [hook, name, args @ ..]) = args.split_first()? else {
             return None;
         };
@@ -43,11 +43,11 @@ impl HookArgs {
     }
 }
 
-pub const EXAMPLES: Examples = &[];
+pub(crate) const EXAMPLES: Examples = &[];
 
-pub const DATA: Data = Data::Unspecified;
+pub(crate) const DATA: Data = Data::Unspecified;
 
-pub fn run(args: HookArgs) -> CommandResult {
+pub(crate) fn run(args: HookArgs) -> CommandResult {
     match args.name.as_str() {
         "pre-receive" => server::pre_receive(&args.args),
         "proc-receive" => server::proc_receive(),

@@ -31,7 +31,7 @@ const PUSHER: [&str; 5] = [
 /// Responds with the exit status. People read standard error.
 ///
 /// The first argument is the id of the process that receives the push. The default is the parent.
-pub fn pre_receive(args: &[OsString]) -> CommandResult {
+pub(crate) fn pre_receive(args: &[OsString]) -> CommandResult {
     let push = Push::read(std::io::stdin().lock()).map_err(unavailable)?;
     let named = args.first().and_then(|arg| arg.to_str()?.parse().ok());
     let server = server(Some(named.unwrap_or_else(parent_id)));
@@ -39,14 +39,14 @@ pub fn pre_receive(args: &[OsString]) -> CommandResult {
 }
 
 /// The whole gate of a forge. The script names the ledger.
-pub fn pre_receive_alone(args: &[OsString]) -> CommandResult {
+pub(crate) fn pre_receive_alone(args: &[OsString]) -> CommandResult {
     let ledger = named_ledger(args)?;
     let push = Push::read(std::io::stdin().lock()).map_err(unavailable)?;
     answer(despite_damage(|| judge_push(&server(None), ledger, &push)))
 }
 
 /// The `reference-transaction` hook of a forge.
-pub fn forge_transaction(args: &[OsString]) -> CommandResult {
+pub(crate) fn forge_transaction(args: &[OsString]) -> CommandResult {
     let ledger = named_ledger(args)?;
     let mut input = Vec::new();
     std::io::stdin()
@@ -59,7 +59,7 @@ pub fn forge_transaction(args: &[OsString]) -> CommandResult {
 }
 
 /// The `pre-receive` hook in shadow mode.
-pub fn shadow(args: &[OsString]) -> CommandResult {
+pub(crate) fn shadow(args: &[OsString]) -> CommandResult {
     let ledger = named_ledger(args)?;
     let push = Push::read(std::io::stdin().lock()).map_err(unavailable)?;
     let arrival = Arrival {
@@ -86,7 +86,7 @@ fn answer(judged: Result<(), Vec<String>>) -> CommandResult {
 }
 
 /// Holds the conversation with receive-pack on standard output. People read standard error.
-pub fn proc_receive() -> CommandResult {
+pub(crate) fn proc_receive() -> CommandResult {
     // Git starts all hooks of a push from one process.
     let server = server(Some(parent_id()));
     let mut input = BufReader::new(std::io::stdin().lock());

@@ -24,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// An entry to draw.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Node {
+pub(crate) struct Node {
     /// The number of its lane.
     pub lane: usize,
     /// The entries that it cites, by their index in the list. All of them come later in the list.
@@ -33,7 +33,7 @@ pub struct Node {
 
 /// The characters of an entry's row.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Row {
+pub(crate) struct Row {
     /// The first line.
     pub first: String,
     /// Further lines, down to the next row.
@@ -44,7 +44,7 @@ pub struct Row {
 type Column = (usize, usize);
 
 /// Draws entries, newest first.
-pub fn draw(nodes: &[Node]) -> Vec<Row> {
+pub(crate) fn draw(nodes: &[Node]) -> Vec<Row> {
     let mut layout = Layout::new(nodes);
     let mut marked = Vec::new();
     let mut columns = BTreeSet::new();

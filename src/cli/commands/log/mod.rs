@@ -32,7 +32,7 @@ const MAX_LINES: usize = 4;
 /// entry, a line down from `.` or `+` in its row leads to an entry of that lane that it cites, `'`
 /// ends a line, and `-|-` crosses a line without joining it.
 #[derive(Debug, clap::Args)]
-pub struct LogArgs {
+pub(crate) struct LogArgs {
     /// The largest number of entries to list.
     #[arg(short = 'n', long, value_name = "COUNT", default_value_t = 50)]
     count: usize,
@@ -50,7 +50,7 @@ pub struct LogArgs {
     graph: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum log", "The latest entries."),
     (
         "git quorum log --graph -n 30",
@@ -66,9 +66,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<LogView>();
+pub(crate) const DATA: Data = Data::of::<LogView>();
 
-pub fn run(args: LogArgs) -> CommandResult {
+pub(crate) fn run(args: LogArgs) -> CommandResult {
     let session = shell::open_session_to_read()?;
     let request = Log {
         count: args.count,

@@ -19,7 +19,7 @@ pub(super) struct CiSetup {
 
 impl CiSetup {
     /// Fails if the workflows would not run, or if the token cannot read them. Changes nothing.
-    pub fn examine(
+    pub(crate) fn examine(
         repo: &Repo,
         names: &CiNames,
         protect: &[RefPattern],
@@ -41,7 +41,7 @@ impl CiSetup {
     }
 
     /// Gives the token to the members on this machine. Returns what the team should know.
-    pub fn save(self, repo: &Repo, team: &Team) -> Result<Vec<String>> {
+    pub(crate) fn save(self, repo: &Repo, team: &Team) -> Result<Vec<String>> {
         let mut notes = self.warnings;
         notes.push(CI_EXPOSURE.to_owned());
         let Some(file) = &self.token_file else {

@@ -12,7 +12,7 @@ pub(super) struct Members {
 }
 
 impl Members {
-    pub fn parse(arguments: &[String]) -> Result<Self> {
+    pub(crate) fn parse(arguments: &[String]) -> Result<Self> {
         let mut members = Self::default();
         let mut words = arguments.iter().map(|it| it.trim()).peekable();
         while let Some(word) = words.next() {
@@ -48,7 +48,7 @@ impl Members {
 
     /// Adds the members that an option gives as `NAME` or `NAME=KEY`, and returns their names. A
     /// `NAME` may also be a member already.
-    pub fn include(&mut self, words: &[String]) -> Result<Vec<MemberName>> {
+    pub(crate) fn include(&mut self, words: &[String]) -> Result<Vec<MemberName>> {
         let mut names = Vec::new();
         for word in words {
             let given = Self::parse(std::slice::from_ref(word))?;
@@ -65,7 +65,7 @@ impl Members {
     }
 
     /// If all members have keys, the one with this clone's `own` key is here.
-    pub fn find_own(&mut self, own: Option<PublicKey>) {
+    pub(crate) fn find_own(&mut self, own: Option<PublicKey>) {
         if self.here.is_empty()
             && let Some(index) = self.elsewhere.iter().position(|it| Some(it.key) == own)
         {
@@ -78,7 +78,7 @@ impl Members {
     }
 
     /// Parses names that an option gives. Each must be one of these members.
-    pub fn named(&self, words: &[String]) -> Result<Vec<MemberName>> {
+    pub(crate) fn named(&self, words: &[String]) -> Result<Vec<MemberName>> {
         let mut names = Vec::new();
         for word in words {
             let name = parse_name(word)?;

@@ -14,7 +14,7 @@ use crate::cli::table::{Commands as _, Data, Examples, command_table};
 
 /// Create a team of people or agents, and keep it running.
 #[derive(Debug, clap::Args)]
-pub struct TeamArgs {
+pub(crate) struct TeamArgs {
     #[command(subcommand)]
     command: TeamCommand,
 }
@@ -33,7 +33,7 @@ command_table! {
     Remove(remove::RemoveArgs) "remove";
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum team new alice bob carol dave",
         "Keys, a ledger, and a worktree for each member.",
@@ -44,8 +44,8 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::Subcommands(TeamCommand::TABLE);
+pub(crate) const DATA: Data = Data::Subcommands(TeamCommand::TABLE);
 
-pub fn run(args: TeamArgs) -> CommandResult {
+pub(crate) fn run(args: TeamArgs) -> CommandResult {
     args.command.run()
 }

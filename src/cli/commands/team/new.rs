@@ -66,7 +66,7 @@ use crate::cli::{CommandResult, Failure, shell};
 /// worktree, name only its member.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("tests").args(["check", "workflows", "statuses"]).multiple(true))]
-pub struct NewArgs {
+pub(crate) struct NewArgs {
     /// The members: NAME, or NAME=KEY with a public key or its file. With four, one may be faulty.
     #[arg(value_name = "NAME", required = true)]
     names: Vec<String>,
@@ -124,7 +124,7 @@ pub struct NewArgs {
     passphrase: PassphraseArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum team new box --approver ann=ann.pub --approver ben=ben.pub \\\n    --author coder=coder.pub --approvals 1 --check 'make test'",
         "The tests must pass, and one other person must approve. This machine tests and votes.",
@@ -170,9 +170,9 @@ struct MadeTeam {
     may_be_away: Option<usize>,
 }
 
-pub const DATA: Data = Data::of::<MadeTeam>();
+pub(crate) const DATA: Data = Data::of::<MadeTeam>();
 
-pub fn run(args: NewArgs) -> CommandResult {
+pub(crate) fn run(args: NewArgs) -> CommandResult {
     // `charter set` takes a value there, and here it would become a member.
     if args.policy.objections
         && args

@@ -16,7 +16,7 @@ use crate::cli::{CommandResult, shell};
 /// deletes nothing while the worktree has changed, untracked or ignored files. Branches and stashes
 /// stay, and other commits are kept under refs/removed/NAME/. A clone is never deleted.
 #[derive(Debug, clap::Args)]
-pub struct RemoveArgs {
+pub(crate) struct RemoveArgs {
     /// The member. Its name and key can never be used again.
     name: String,
     /// The member that proposes and approves the removal [default: the one of this directory].
@@ -24,7 +24,7 @@ pub struct RemoveArgs {
     proposer: Option<String>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum team remove dave --as alice",
         "Propose it. The other members judge.",
@@ -35,9 +35,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Departure>();
+pub(crate) const DATA: Data = Data::of::<Departure>();
 
-pub fn run(args: RemoveArgs) -> CommandResult {
+pub(crate) fn run(args: RemoveArgs) -> CommandResult {
     let request = RemoveFromTeam {
         member: parse_name(&args.name)?,
         proposer: args.proposer.as_deref().map(parse_name).transpose()?,

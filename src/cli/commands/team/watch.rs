@@ -32,12 +32,12 @@ use crate::cli::table::{Data, Examples};
     mut_arg("land", |it| it.help("Has no effect, because a team lands by default")),
     mut_arg("checks", |it| it.help("Has no effect, because a team always runs its checks")),
 )]
-pub struct TeamWatchArgs {
+pub(crate) struct TeamWatchArgs {
     #[command(flatten)]
     pub(super) options: WatchOptions,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum team watch --genesis ID",
         "Join the team that has your key, and keep voting and testing.",
@@ -52,9 +52,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data =
+pub(crate) const DATA: Data =
     Data::any_of::<TeamEvent, Summary, TaskEvent, WithdrawnEvent, WaitingEvent>();
 
-pub fn run(args: TeamWatchArgs) -> CommandResult {
+pub(crate) fn run(args: TeamWatchArgs) -> CommandResult {
     run_as(WatchCommand::TeamWatch, args.options)
 }

@@ -53,12 +53,12 @@ use supervisor::Supervisor;
         .env("GIT_QUORUM_MEMBER")
         .help("The member to write as [default: quorum.member of this clone]")),
 )]
-pub struct WatchArgs {
+pub(crate) struct WatchArgs {
     #[command(flatten)]
     pub(super) options: WatchOptions,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum watch",
         "Vote as soon as votes are due, and see what happens.",
@@ -77,10 +77,10 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data =
+pub(crate) const DATA: Data =
     Data::any_of::<WatchedEvent, Summary, TaskEvent, WithdrawnEvent, WaitingEvent>();
 
-pub fn run(args: WatchArgs) -> CommandResult {
+pub(crate) fn run(args: WatchArgs) -> CommandResult {
     run_as(WatchCommand::Watch, args.options)
 }
 

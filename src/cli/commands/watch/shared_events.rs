@@ -32,7 +32,7 @@ pub(super) struct SharedEvents(BTreeMap<Key, BTreeMap<MemberName, usize>>);
 
 impl SharedEvents {
     /// Records what a watcher has found. Returns `false` if another member's has found it before.
-    pub fn insert(&mut self, subject: &Subject, found: &Found) -> bool {
+    pub(crate) fn insert(&mut self, subject: &Subject, found: &Found) -> bool {
         let (Some(member), Some(key)) = (subject.member(), key_of(found)) else {
             return true;
         };

@@ -18,7 +18,7 @@ pub(super) enum Subject {
 }
 
 impl Subject {
-    pub fn member(&self) -> Option<&MemberName> {
+    pub(crate) fn member(&self) -> Option<&MemberName> {
         match self {
             Self::Here => None,
             Self::Member(directory) => Some(&directory.member),
@@ -26,28 +26,28 @@ impl Subject {
     }
 
     /// Returns whether it works in the working tree of `repo`, where the command was started.
-    pub fn is_in(&self, repo: &Repo) -> bool {
+    pub(crate) fn is_in(&self, repo: &Repo) -> bool {
         match self {
             Self::Here => true,
             Self::Member(directory) => directory.is_tree_of(repo),
         }
     }
 
-    pub fn open(&self, repo: &Repo) -> Result<Repo> {
+    pub(crate) fn open(&self, repo: &Repo) -> Result<Repo> {
         match self {
             Self::Here => Ok(repo.clone()),
             Self::Member(directory) => directory.open(repo),
         }
     }
 
-    pub fn with_hint_for_here(&self, error: Error, repo: &Repo) -> Error {
+    pub(crate) fn with_hint_for_here(&self, error: Error, repo: &Repo) -> Error {
         match self {
             Self::Here => error,
             Self::Member(directory) => directory.with_hint_for_here(error, repo),
         }
     }
 
-    pub fn write_options(&self, options: &WatchOptions) -> WriteOptions {
+    pub(crate) fn write_options(&self, options: &WatchOptions) -> WriteOptions {
         let mut write = options.write_options();
         if let Some(member) = self.member() {
             write.member = Some(member.to_string());
@@ -55,14 +55,14 @@ impl Subject {
         write
     }
 
-    pub fn lander(&self, options: &WatchOptions) -> Option<Lander> {
+    pub(crate) fn lander(&self, options: &WatchOptions) -> Option<Lander> {
         match self {
             Self::Here => options.land.then(Lander::default),
             Self::Member(_) => Some(Lander::of_member()),
         }
     }
 
-    pub fn runs_checks(&self, options: &WatchOptions) -> bool {
+    pub(crate) fn runs_checks(&self, options: &WatchOptions) -> bool {
         options.checks || *self != Self::Here
     }
 }

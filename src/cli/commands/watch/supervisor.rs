@@ -60,7 +60,7 @@ pub(super) struct Supervisor<'a> {
 
 impl Supervisor<'_> {
     /// Returns when no watcher runs any more. Fails with the last failure of a member.
-    pub fn run(
+    pub(crate) fn run(
         &self,
         repo: &Repo,
         subjects: Vec<Subject>,

@@ -38,7 +38,7 @@ use text::Story;
 /// decision, not in the protected ref, or came there without a decision. It also means that the
 /// commits of a decision differ from what was approved, or that this clone cannot compare them.
 #[derive(Debug, clap::Args)]
-pub struct WhyArgs {
+pub(crate) struct WhyArgs {
     /// A file, lines of it as an editor or a compiler prints them, a commit, a protected tag, or the
     /// id of a proposal.
     #[arg(value_name = "PATH[:LINE[,LINE]]|COMMIT|ID")]
@@ -55,7 +55,7 @@ pub struct WhyArgs {
     all: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum why src/main.rs:12",
         "Who approved line 12, and who rejected it.",
@@ -70,9 +70,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<WhyView>();
+pub(crate) const DATA: Data = Data::of::<WhyView>();
 
-pub fn run(args: WhyArgs) -> CommandResult {
+pub(crate) fn run(args: WhyArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let fetched = fetch_published(&repo, args.genesis.as_deref())?;
     let session = match args.genesis.as_deref() {

@@ -21,7 +21,7 @@ use crate::cli::texts::{decision_record, defects, merges, records};
 /// How many ranges of lines a sentence names.
 const RANGES_NAMED: usize = 8;
 
-pub struct Story<'a> {
+pub(crate) struct Story<'a> {
     pub session: &'a Session,
     pub found: &'a Explanation,
     /// Whether to add every commit, review and vote.
@@ -37,7 +37,7 @@ struct Group<'a> {
 }
 
 impl<'a> Story<'a> {
-    pub fn text(&self) -> Text {
+    pub(crate) fn text(&self) -> Text {
         let Explanation {
             decisions,
             records,

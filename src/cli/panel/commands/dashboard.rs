@@ -25,7 +25,7 @@ use crate::cli::{CommandResult, Failure, Reply, shell};
 /// While a page is open, the command fetches the ledger, and the page updates by itself. It signs
 /// nothing and lands nothing.
 #[derive(Debug, clap::Args)]
-pub struct DashboardArgs {
+pub(crate) struct DashboardArgs {
     /// The port [default: a free one].
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     port: u16,
@@ -38,7 +38,7 @@ pub struct DashboardArgs {
     panel: Option<PathBuf>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum dashboard",
         "Print the address of the dashboard.",
@@ -56,9 +56,9 @@ struct DashboardAddress {
     url: String,
 }
 
-pub const DATA: Data = Data::of::<DashboardAddress>();
+pub(crate) const DATA: Data = Data::of::<DashboardAddress>();
 
-pub fn run(args: DashboardArgs) -> CommandResult {
+pub(crate) fn run(args: DashboardArgs) -> CommandResult {
     let repo = shell::open_repo()?.watched(Default::default());
     if args.port == 0
         && args.panel.is_none()

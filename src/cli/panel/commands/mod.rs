@@ -1,9 +1,9 @@
 //! The commands that only a panel has. Their rows are in the table of `cli/commands/mod.rs`.
 
-pub mod dashboard;
-pub mod machines;
-pub mod pause;
-pub mod preview;
+pub(crate) mod dashboard;
+pub(crate) mod machines;
+pub(crate) mod pause;
+pub(crate) mod preview;
 mod request_args;
-pub mod serve;
-pub mod start;
+pub(crate) mod serve;
+pub(crate) mod start;

@@ -16,7 +16,7 @@ use crate::cli::table::{Data, Examples};
 ///
 /// Only a member that holds `override` can do this. Without --as, the owner of this clone signs.
 #[derive(Debug, clap::Args)]
-pub struct PauseArgs {
+pub(crate) struct PauseArgs {
     /// The reviewer.
     name: String,
     /// End the pause.
@@ -26,14 +26,14 @@ pub struct PauseArgs {
     write: WriteArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum pause codex", "Go on without codex."),
     ("git quorum pause codex --resume", "Let it review again."),
 ];
 
-pub const DATA: Data = Data::of::<Pauses>();
+pub(crate) const DATA: Data = Data::of::<Pauses>();
 
-pub fn run(args: PauseArgs) -> CommandResult {
+pub(crate) fn run(args: PauseArgs) -> CommandResult {
     let reviewer = parse_name(&args.name)?;
     let context = shell::context();
     let session = shell::open_session(&context)?;

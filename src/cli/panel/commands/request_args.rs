@@ -33,7 +33,7 @@ pub(super) struct RequestArgs {
 }
 
 impl RequestArgs {
-    pub fn into_options(self) -> Result<RequestOptions, Failure> {
+    pub(crate) fn into_options(self) -> Result<RequestOptions, Failure> {
         Ok(RequestOptions {
             auto_merge: list(self.auto_merge),
             expect: list(self.expect),

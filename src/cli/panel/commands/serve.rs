@@ -43,7 +43,7 @@ const GRACE: Duration = Duration::from_secs(5);
 /// links to all settings, and to the contract for your own program.
 #[derive(Debug, clap::Args)]
 #[command(verbatim_doc_comment)]
-pub struct ServeArgs {
+pub(crate) struct ServeArgs {
     /// The settings file of each panel [default: the panels that `git quorum start` has made].
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
@@ -61,7 +61,7 @@ pub struct ServeArgs {
     detached: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum serve panel.toml",
         "Review, test and land what authors propose.",
@@ -72,9 +72,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<PanelEvent>();
+pub(crate) const DATA: Data = Data::of::<PanelEvent>();
 
-pub fn run(args: ServeArgs) -> CommandResult {
+pub(crate) fn run(args: ServeArgs) -> CommandResult {
     if args.detached {
         interrupt::leave_session();
     }

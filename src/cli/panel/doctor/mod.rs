@@ -9,7 +9,7 @@ use git_quorum_team::{Result, Session};
 
 use super::home::home;
 
-pub fn findings(session: &Session) -> Result<Vec<Finding>> {
+pub(crate) fn findings(session: &Session) -> Result<Vec<Finding>> {
     let mut findings = reviewers::findings(&home()?.panel(session.ledger()));
     let (_, charter) = session.charter()?;
     findings.extend(guarded_files::finding(charter)?);

@@ -9,7 +9,7 @@ use crate::cli::web::Ticket;
 ///
 /// The browser gets no terminal, because that is where she confirms. So a machine without a desktop
 /// starts none, although `xdg-open` would find one for the terminal.
-pub fn open(ticket: &Ticket, port: u16) -> bool {
+pub(crate) fn open(ticket: &Ticket, port: u16) -> bool {
     let variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
     let program = match variable("BROWSER") {
         Some(list) => list.split(':').next().unwrap_or_default().replace("%s", ""),

@@ -39,7 +39,7 @@ struct Finished {
 }
 
 /// Fails only if the terminal is gone. After any other failure she can try again from the page.
-pub fn confirm_and_sign(
+pub(crate) fn confirm_and_sign(
     repo: &Repo,
     reviewer: &Reviewer,
     desk: &Desk,

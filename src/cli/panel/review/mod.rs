@@ -35,7 +35,7 @@ const INTERVAL: Duration = Duration::from_secs(4);
 const LAST_RESPONSE: Duration = Duration::from_millis(300);
 
 /// Serves the page until she has signed what she was asked for.
-pub fn review_in_page(request: PageReview) -> CommandResult {
+pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
     let repo = shell::open_repo()?.watched(Default::default());
     let mut session = Session::open(repo.clone(), &shell::context())?;
     shell::fetch(&mut session)?;

@@ -15,7 +15,7 @@ use git_quorum_team::{
 
 use crate::cli::shell;
 
-pub struct Reviewer {
+pub(crate) struct Reviewer {
     pub member: MemberName,
     pub options: WriteOptions,
     pub context: Context,
@@ -24,7 +24,7 @@ pub struct Reviewer {
 impl Reviewer {
     /// Takes the member that the options or the working tree name. Where that is nobody, or somebody
     /// who cannot approve, takes the owner or the only approver whose key is on this machine.
-    pub fn choose(session: &Session, mut options: WriteOptions) -> Result<Self> {
+    pub(crate) fn choose(session: &Session, mut options: WriteOptions) -> Result<Self> {
         let (_, charter) = session.charter()?;
         let mut context = shell::context();
         // A progress bar would stand between the lines that she confirms.

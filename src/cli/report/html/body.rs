@@ -11,7 +11,7 @@ use crate::cli::style::Role;
 /// Dates and ids are at most this long, and stay in one line.
 const UNBROKEN: usize = 12;
 
-pub fn document(document: &Document, anchors: &Anchors) -> Markup {
+pub(crate) fn document(document: &Document, anchors: &Anchors) -> Markup {
     let verdict = &document.verdict;
     html! {
         header {
@@ -26,7 +26,7 @@ pub fn document(document: &Document, anchors: &Anchors) -> Markup {
     }
 }
 
-pub fn section(section: &Section, anchors: &Anchors) -> Markup {
+pub(crate) fn section(section: &Section, anchors: &Anchors) -> Markup {
     html! {
         section {
             h2 { (said(&section.heading)) }

@@ -16,7 +16,7 @@ use crate::cli::report::document::{Decision, Emphasis};
 const CERTIFICATE_BYTES: usize = 2_000_000;
 
 /// The list, with a field that filters it.
-pub fn decisions(list: &[Decision], anchors: &Anchors) -> Markup {
+pub(crate) fn decisions(list: &[Decision], anchors: &Anchors) -> Markup {
     let certificates = list.iter().filter_map(|it| it.certificate.as_ref());
     let with_certificates = certificates.map(String::len).sum::<usize>() <= CERTIFICATE_BYTES;
     html! {

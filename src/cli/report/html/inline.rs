@@ -9,14 +9,14 @@ use maud::{Markup, html};
 use crate::cli::report::document::{Cell, Link};
 
 /// The numbers of the decisions that the page lists.
-pub type Anchors = HashMap<EntryId, usize>;
+pub(crate) type Anchors = HashMap<EntryId, usize>;
 
 /// Shows untrusted text in one line. It cannot change the writing direction of the text beside it.
-pub fn said(text: &str) -> Markup {
+pub(crate) fn said(text: &str) -> Markup {
     html! { bdi { (quote::line(text)) } }
 }
 
-pub fn cell(cell: &Cell, anchors: &Anchors) -> Markup {
+pub(crate) fn cell(cell: &Cell, anchors: &Anchors) -> Markup {
     let address = match &cell.link {
         Some(Link::Web(url)) => Some(url.clone()),
         Some(Link::Decision(id)) => anchors.get(id).map(|number| format!("#d{number}")),

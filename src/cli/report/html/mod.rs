@@ -20,7 +20,7 @@ const STYLE: &str = include_str!("report.css");
 const SCRIPT: &str = include_str!("report.js");
 
 /// Returns the page. The protocol's details follow the report, and are folded unless `is_unfolded`.
-pub fn page(document: &Document, is_unfolded: bool) -> String {
+pub(crate) fn page(document: &Document, is_unfolded: bool) -> String {
     let decisions = decisions_in(document);
     let listed = decisions.iter().flat_map(|it| &it.list);
     let anchors = Anchors::from_iter(listed.map(|it| (it.id, it.number)));

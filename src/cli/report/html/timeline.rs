@@ -136,7 +136,7 @@ fn tracks(rows: &[Decision]) -> Vec<Track<'_>> {
 }
 
 /// The section with the drawing. Empty if nothing was decided.
-pub fn timeline(decisions: &Decisions) -> Markup {
+pub(crate) fn timeline(decisions: &Decisions) -> Markup {
     let times = decisions.list.iter().filter_map(|it| seconds(&it.time));
     let Some(axis) = Axis::around(times.collect()) else {
         return html! {};

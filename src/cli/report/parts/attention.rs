@@ -10,7 +10,7 @@ use crate::cli::report::document::{Block, Cell, Item, Link, Section, Severity};
 use crate::cli::texts::{defects, records};
 
 /// Lists the first `limit` findings that are at least as serious as `least`.
-pub fn section(findings: &[AuditFinding], least: Severity, limit: usize) -> Option<Section> {
+pub(crate) fn section(findings: &[AuditFinding], least: Severity, limit: usize) -> Option<Section> {
     let listed = findings.iter().filter(|it| it.severity <= least);
     let Bounded { shown, more } = Bounded::first(listed.collect(), limit).map(item);
     Section::of(

@@ -20,7 +20,7 @@ use git_quorum_team::evidence::wording::rules;
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::texts::machines;
 
-pub fn section(view: &Audited) -> Option<Section> {
+pub(crate) fn section(view: &Audited) -> Option<Section> {
     let table = &view.table;
     let mut lines = Vec::from_iter(view.authority.maintainers.iter().map(maintainers));
     if table.maintainers.is_empty() && !view.forge.forge_branches.is_empty() {
@@ -52,7 +52,7 @@ pub fn section(view: &Audited) -> Option<Section> {
 }
 
 /// States the earliest rules of the period, and how often they changed in it.
-pub fn first_rules(view: &Audited) -> Option<String> {
+pub(crate) fn first_rules(view: &Audited) -> Option<String> {
     let ((id, charter), later) = view.authority.charters.split_first()?;
     let period = view.register.charters.iter().find(|it| it.charter == *id)?;
     let mut text = format!(

@@ -29,7 +29,7 @@ const MARKS: [(IsMarked, &str); 2] = [
 ];
 
 /// The changes that came in during the period.
-pub struct Census<'a> {
+pub(crate) struct Census<'a> {
     records: Vec<&'a ChangeRecord>,
     /// Each of these is one change without a record.
     bypasses: Vec<&'a AuditFinding>,
@@ -59,7 +59,7 @@ impl Grounds {
 }
 
 impl<'a> Census<'a> {
-    pub fn of(examined: &'a Examination) -> Self {
+    pub(crate) fn of(examined: &'a Examination) -> Self {
         let mut findings = examined.findings.iter();
         Self {
             records: examined.of_period(),
@@ -91,7 +91,7 @@ impl<'a> Census<'a> {
     }
 
     /// Says how many changes on some refs have their approvals. Has no full stop.
-    pub fn approvals(&self, place: &str) -> String {
+    pub(crate) fn approvals(&self, place: &str) -> String {
         if self.records.is_empty() {
             return format!("no approved change has landed on {place}");
         }
@@ -109,7 +109,7 @@ impl<'a> Census<'a> {
     }
 
     /// Accounts for each change that [`Self::approvals`] does not count.
-    pub fn without_approvals(&self) -> Vec<String> {
+    pub(crate) fn without_approvals(&self) -> Vec<String> {
         let mut lines = Vec::new();
         let replaced = self.on(Grounds::StandIn);
         if !replaced.is_empty() {
@@ -140,7 +140,7 @@ impl<'a> Census<'a> {
     }
 
     /// Says which rule applied to how many changes. Empty if the quorum applied to all.
-    pub fn applied_rules(&self) -> Vec<String> {
+    pub(crate) fn applied_rules(&self) -> Vec<String> {
         let mut counts: BTreeMap<_, usize> = BTreeMap::new();
         for record in self.those(|it| it.quorum.is_some()) {
             let rule = record.approval_rule.as_ref();
@@ -158,7 +158,7 @@ impl<'a> Census<'a> {
     }
 
     /// Counts the changes that came in although a member, or a person, had rejected them.
-    pub fn outvoted(&self) -> Option<String> {
+    pub(crate) fn outvoted(&self) -> Option<String> {
         let all = self.those(ChangeRecord::is_outvoted);
         if all.is_empty() {
             return None;
@@ -181,7 +181,7 @@ impl<'a> Census<'a> {
     }
 
     /// Counts the changes that a person other than their authors approved, and names the others.
-    pub fn other_people(&self) -> Option<String> {
+    pub(crate) fn other_people(&self) -> Option<String> {
         if self.records.is_empty() {
             return None;
         }
@@ -206,7 +206,7 @@ impl<'a> Census<'a> {
     }
 
     /// Counts the changes that passed their tests, and names the others.
-    pub fn tests(&self) -> Option<String> {
+    pub(crate) fn tests(&self) -> Option<String> {
         if self.records.is_empty() {
             return None;
         }

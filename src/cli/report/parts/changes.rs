@@ -47,7 +47,11 @@ const COUNTED: [Question; 5] = [
 ];
 
 /// Returns a table for each ref. It has every bypass and irregular change, and the last `limit` others.
-pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usize) -> Vec<Section> {
+pub(crate) fn on_each_ref(
+    examined: &Examination,
+    exceptions: &[Exception],
+    limit: usize,
+) -> Vec<Section> {
     let mut by_ref: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for record in &examined.changes.records {
         by_ref.entry(&record.name).or_default().push(record);
@@ -149,7 +153,7 @@ fn follows(record: &ChangeRecord, bypass: &AuditFinding) -> bool {
 }
 
 /// Returns whether a person other than its author has approved any change.
-pub fn has_other_people(examined: &Examination) -> bool {
+pub(crate) fn has_other_people(examined: &Examination) -> bool {
     let mut records = examined.changes.records.iter();
     records.any(|it| !it.other_people.is_empty())
 }
@@ -285,7 +289,7 @@ fn title(record: &ChangeRecord) -> Cell {
 }
 
 /// Lists the last `limit` of these changes, which no ref has.
-pub fn outside(heading: &str, changes: &[ChangeRecord], limit: usize) -> Option<Section> {
+pub(crate) fn outside(heading: &str, changes: &[ChangeRecord], limit: usize) -> Option<Section> {
     let Bounded { shown, more } = Bounded::last(Vec::from_iter(changes), limit).map(|record| {
         let approvers = match records::approvers(record).as_slice() {
             [only] if *only == record.author => "only its author".to_owned(),

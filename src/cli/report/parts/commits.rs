@@ -14,7 +14,7 @@ use git_quorum_team::evidence::wording::rows;
 use crate::cli::report::document::{Block, Row, Section, Table};
 
 /// Returns `None` for an account without counts or without commits.
-pub fn summary(account: &AccountView) -> Option<String> {
+pub(crate) fn summary(account: &AccountView) -> Option<String> {
     let counts = account.counts.as_ref()?;
     let parts = with_commas(
         counts
@@ -65,7 +65,7 @@ fn status_words(status: CommitStatus) -> &'static str {
 }
 
 /// Returns a table for each ref, if the commits were asked for.
-pub fn tables(examined: &Examination) -> Vec<Section> {
+pub(crate) fn tables(examined: &Examination) -> Vec<Section> {
     let mut by_ref = examined
         .commits
         .as_deref()
@@ -135,7 +135,7 @@ fn row(commit: &ListedCommit, index: &FindingIndex<'_>) -> Row {
 }
 
 /// Says what qualifies the status of a commit.
-pub fn remarks(commit: &ListedCommit) -> Vec<String> {
+pub(crate) fn remarks(commit: &ListedCommit) -> Vec<String> {
     let mut lines = rows::remarks(&commit.row, &commit.earlier_verdicts);
     if commit.status == CommitStatus::Bypass && commit.accepted.is_none() {
         lines.push(OPEN.to_owned());

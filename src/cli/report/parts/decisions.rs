@@ -17,7 +17,11 @@ use crate::cli::texts::merges;
 use crate::cli::texts::proposal::ref_value;
 
 /// Returns `None` if nothing was decided.
-pub fn section(register: &Register, changes: &Records, forge: &ForgeReport) -> Option<Section> {
+pub(crate) fn section(
+    register: &Register,
+    changes: &Records,
+    forge: &ForgeReport,
+) -> Option<Section> {
     let records = changes.by_proposal();
     let clearances = forge.clearances_by_proposal();
     let mut list = Vec::new();
@@ -48,7 +52,7 @@ pub fn section(register: &Register, changes: &Records, forge: &ForgeReport) -> O
 }
 
 /// Returns `None` unless a sample was asked for.
-pub fn sample(register: &Register) -> Option<Section> {
+pub(crate) fn sample(register: &Register) -> Option<Section> {
     let sample = register.sample.as_ref()?;
     let drawn: HashSet<_> = sample.drawn.iter().collect();
     let all = counted(sample.of, "decision");

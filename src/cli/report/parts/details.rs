@@ -15,7 +15,7 @@ use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::texts::{flow, merges};
 
 /// Returns the details before the list of decisions. They begin with `values`.
-pub fn tables(register: &Register, table: &MergeTable, values: Vec<String>) -> Vec<Section> {
+pub(crate) fn tables(register: &Register, table: &MergeTable, values: Vec<String>) -> Vec<Section> {
     let sections = [
         ledger(register, values),
         members::section(&register.charters),
@@ -74,7 +74,7 @@ fn flow(register: &Register) -> Option<Section> {
 }
 
 /// Names the ledger, and each value of a protected ref with the decision behind it.
-pub fn values(examined: &Examination) -> Vec<String> {
+pub(crate) fn values(examined: &Examination) -> Vec<String> {
     let entries = counted(examined.entries, "entry");
     let mut lines = vec![format!(
         "ledger {}: {entries}, every signature checked",
@@ -172,7 +172,7 @@ fn undecided(register: &Register, table: &MergeTable) -> Option<Section> {
     )
 }
 
-pub fn ref_line(audit: &RefAudit) -> String {
+pub(crate) fn ref_line(audit: &RefAudit) -> String {
     let value = audit.value.map_or("absent".to_owned(), |oid| oid.short());
     let found = match audit.backing {
         Backing::Backed => {
@@ -218,7 +218,7 @@ fn delay(seconds: i64) -> String {
 }
 
 /// A number of seconds in the largest unit that fits.
-pub fn duration(seconds: i64) -> String {
+pub(crate) fn duration(seconds: i64) -> String {
     let sign = if seconds < 0 { "-" } else { "" };
     format!(
         "{sign}{}",

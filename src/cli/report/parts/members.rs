@@ -57,7 +57,7 @@ fn properties(member: &CharterMember) -> String {
     text
 }
 
-pub fn section(charters: &[CharterPeriod]) -> Option<Section> {
+pub(crate) fn section(charters: &[CharterPeriod]) -> Option<Section> {
     let since = |index: usize| charters.get(index).map_or("", |it| day(&it.since));
     let rows = tenures(charters).into_iter().map(|it| {
         Row::new([

@@ -1,16 +1,16 @@
 //! What the report says. Its five parts are the verdict, what needs attention, all changes, who had
 //! authority, and what it cannot prove.
 
-pub mod attention;
-pub mod authority;
+pub(crate) mod attention;
+pub(crate) mod authority;
 mod census;
-pub mod changes;
-pub mod commits;
-pub mod decisions;
-pub mod details;
+pub(crate) mod changes;
+pub(crate) mod commits;
+pub(crate) mod decisions;
+pub(crate) mod details;
 mod members;
 mod reviewers;
-pub mod verdict;
+pub(crate) mod verdict;
 
 use git_quorum_core::charter::MemberKind;
 use git_quorum_core::id::EntryId;
@@ -28,7 +28,7 @@ use super::terminal;
 use census::Census;
 
 /// Returns the report. Long lists are cut after `limit` items.
-pub fn audit(view: &Audited, limit: usize) -> Document {
+pub(crate) fn audit(view: &Audited, limit: usize) -> Document {
     let Audited {
         register,
         examination: examined,
@@ -96,7 +96,7 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
 }
 
 /// Returns the whole report, with its details.
-pub fn detailed(view: &Audited) -> Document {
+pub(crate) fn detailed(view: &Audited) -> Document {
     let register = &view.register;
     let examined = &view.examination;
     let mut details = details::tables(register, &view.table, details::values(examined));
@@ -108,7 +108,7 @@ pub fn detailed(view: &Audited) -> Document {
 }
 
 /// The same for a reader who has no manual, so it also explains the terms that it uses.
-pub fn self_contained(view: &Audited) -> Document {
+pub(crate) fn self_contained(view: &Audited) -> Document {
     let mut document = detailed(view);
     document.scope += " Its terms are explained at the end.";
     let terms = used_in(&terminal::page(&document).plain());
@@ -121,7 +121,7 @@ pub fn self_contained(view: &Audited) -> Document {
 }
 
 /// Returns the sections that follow the changes.
-pub fn closing(
+pub(crate) fn closing(
     register: &Register,
     authority: Option<Section>,
     not_shown: &[&str],
@@ -137,7 +137,7 @@ pub fn closing(
 }
 
 /// Returns the measures of the reviewers, after the verdict and any breach of the rules.
-pub fn only_reviewers(view: &Audited) -> Document {
+pub(crate) fn only_reviewers(view: &Audited) -> Document {
     let mut sections = Vec::from_iter(attention::section(
         &view.examination.findings,
         Severity::Unknown,
@@ -151,7 +151,7 @@ pub fn only_reviewers(view: &Audited) -> Document {
 }
 
 /// Uses no clock, so that one ledger always gives the same report.
-pub fn scope(register: &Register, records: &[ChangeRecord], ledger: EntryId) -> String {
+pub(crate) fn scope(register: &Register, records: &[ChangeRecord], ledger: EntryId) -> String {
     let charters = register.charters.iter().map(|it| it.since.as_str());
     let changes = records.iter().map(|it| it.time.as_str());
     let mut times = Vec::from_iter(charters.chain(changes));

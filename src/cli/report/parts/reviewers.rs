@@ -20,7 +20,7 @@ found, missed, faulty: it rejected, approved or proposed a change that was given
 undone: it approved a change that was reverted, or rejected after its decision. spot: spot checks.";
 
 /// Returns `None` unless the measures were asked for.
-pub fn section(register: &Register) -> Option<Section> {
+pub(crate) fn section(register: &Register) -> Option<Section> {
     let mut rows = Vec::new();
     for reviewer in register.reviewers.as_ref()? {
         let signs = reviewer

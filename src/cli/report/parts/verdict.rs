@@ -23,10 +23,10 @@ use crate::cli::style::Role;
 const REFS_NAMED: usize = 3;
 
 /// What no report checks.
-pub const THE_GATE: &str = "whether the server is set up to refuse unapproved pushes";
+pub(crate) const THE_GATE: &str = "whether the server is set up to refuse unapproved pushes";
 
 /// The first `limit` notes stand here, because they need no attention.
-pub fn of(examined: &Examination, limit: usize) -> Verdict {
+pub(crate) fn of(examined: &Examination, limit: usize) -> Verdict {
     let entries = counted(examined.entries, "signed entry");
     let census = Census::of(examined);
     let place = match examined.extent {
@@ -192,7 +192,7 @@ fn concerns(examined: &Examination) -> Option<String> {
 }
 
 /// Says what the verdict has not looked at.
-pub fn not_checked(examined: &Examination) -> Option<String> {
+pub(crate) fn not_checked(examined: &Examination) -> Option<String> {
     let mut own = BTreeSet::from_iter(
         examined
             .branches
@@ -255,7 +255,7 @@ pub fn not_checked(examined: &Examination) -> Option<String> {
 }
 
 /// Lists what a command has `omitted`, and what this copy of the ledger leaves open.
-pub fn omissions(
+pub(crate) fn omissions(
     mut omitted: Vec<String>,
     freshness: &Freshness,
     is_pinned: bool,

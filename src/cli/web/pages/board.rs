@@ -27,7 +27,7 @@ const REQUESTS: usize = 50;
 /// How many landed changes the page has.
 const LANDED: usize = 8;
 
-pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
+pub(crate) fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     let (board, history) = (reader.board()?, reader.history(0, LANDED)?);
     let (changes, cards) = (&board.changes, cards(&board));
     let mut rows = Vec::from_iter(&changes.shown);
@@ -140,7 +140,7 @@ fn headline_of(board: &Board) -> String {
 }
 
 /// Says how many things need the owner.
-pub fn headline(needs: usize) -> String {
+pub(crate) fn headline(needs: usize) -> String {
     match needs {
         0 => "Nothing needs you".to_owned(),
         1 => "One thing needs you".to_owned(),

@@ -23,7 +23,7 @@ use crate::cli::texts::{self, decision_record};
 use crate::cli::web::frame::{Document, Place};
 use crate::cli::web::parts::{ago, author, branch, hint, line, notice, request, seconds};
 
-pub fn change(
+pub(crate) fn change(
     reader: &Reader,
     place: &Place<'_>,
     id: &str,

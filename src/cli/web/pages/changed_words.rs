@@ -14,7 +14,7 @@ const LOOKAHEAD: usize = 4;
 
 /// Returns the changed bytes of lines, by the indexes of those lines. The bytes are those of the text
 /// after [`visible`].
-pub fn changed_words(lines: &[NumberedLine]) -> BTreeMap<usize, Vec<Range<usize>>> {
+pub(crate) fn changed_words(lines: &[NumberedLine]) -> BTreeMap<usize, Vec<Range<usize>>> {
     let mut marks = BTreeMap::new();
     let indexed = Vec::from_iter(lines.iter().enumerate());
     let is_changed = |line: &NumberedLine| !matches!(line.kind, LineKind::Kept { .. });

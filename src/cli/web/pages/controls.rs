@@ -25,7 +25,7 @@ const KEYS: [(&str, &str); 11] = [
 ];
 
 /// The bar of a change's page. It is outside of what updates replace, so it keeps its version.
-pub fn change_bar(change: &ProposalView, desk: &Desk, place: &Place<'_>) -> Markup {
+pub(crate) fn change_bar(change: &ProposalView, desk: &Desk, place: &Place<'_>) -> Markup {
     let start = json!({
         "change": change.change_id,
         "version": change.id,
@@ -44,7 +44,7 @@ pub fn change_bar(change: &ProposalView, desk: &Desk, place: &Place<'_>) -> Mark
 }
 
 /// The bar of the list.
-pub fn list_bar(desk: &Desk, place: &Place<'_>) -> Markup {
+pub(crate) fn list_bar(desk: &Desk, place: &Place<'_>) -> Markup {
     bar(&json!({}), &html! {}, desk, place)
 }
 
@@ -70,7 +70,7 @@ fn bar(start: &serde_json::Value, fields: &Markup, desk: &Desk, place: &Place<'_
 }
 
 /// What the script must know after each update. `shown` is the change of the page.
-pub fn live_state(
+pub(crate) fn live_state(
     waiting: &Waiting,
     shown: Option<&ProposalView>,
     place: &Place<'_>,
@@ -90,7 +90,7 @@ pub fn live_state(
     html! { div #state hidden data-state=(state) {} }
 }
 
-pub fn bypasses(waiting: &Waiting) -> Markup {
+pub(crate) fn bypasses(waiting: &Waiting) -> Markup {
     html! {
         @for it in &waiting.bypasses {
             (notice(&format!("{}\n{}", it.sentence(), it.ways_out())))

@@ -17,7 +17,7 @@ const PAGE: usize = 50;
 /// How many characters of a choice a row begins with.
 const TITLE_CHARS: usize = 100;
 
-pub fn design(reader: &Reader, place: &Place<'_>, number: u16) -> Document {
+pub(crate) fn design(reader: &Reader, place: &Place<'_>, number: u16) -> Document {
     let decisions = reader.design(usize::from(number) * PAGE, PAGE);
     let main = html! {
         header.heading { h1 { "Design decisions" } }

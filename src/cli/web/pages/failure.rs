@@ -7,12 +7,12 @@ use crate::cli::error_hints;
 use crate::cli::web::frame::Document;
 use crate::cli::web::parts::{hint, prose};
 
-pub fn not_found() -> Document {
+pub(crate) fn not_found() -> Document {
     let title = "There is no such page";
     Document::new(title, html! { h1 { (title) } })
 }
 
-pub fn failure(error: &Error) -> Document {
+pub(crate) fn failure(error: &Error) -> Document {
     let title = "This page cannot be shown";
     let main = html! {
         h1 { (title) }

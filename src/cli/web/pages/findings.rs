@@ -14,7 +14,7 @@ use crate::cli::web::parts::{Tone, line, sentence};
 const SHOWN: (usize, usize) = (50, 10);
 
 /// Returns a section, or nothing if there is no finding.
-pub fn findings(heading: &str, findings: &[TrackedFinding], place: &Place<'_>) -> Markup {
+pub(crate) fn findings(heading: &str, findings: &[TrackedFinding], place: &Place<'_>) -> Markup {
     html! {
         @if !findings.is_empty() {
             section #findings {
@@ -26,7 +26,7 @@ pub fn findings(heading: &str, findings: &[TrackedFinding], place: &Place<'_>) -
 }
 
 /// Returns a section, or nothing if there is no known defect.
-pub fn known_defects(defects: &[KnownDefect], place: &Place<'_>) -> Markup {
+pub(crate) fn known_defects(defects: &[KnownDefect], place: &Place<'_>) -> Markup {
     html! {
         @if !defects.is_empty() {
             section #defects {

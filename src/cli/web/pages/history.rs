@@ -15,7 +15,7 @@ use crate::cli::web::parts::{Tone, ago, author, line, request, seconds};
 /// How many changes a page has.
 const PAGE: usize = 50;
 
-pub fn history(reader: &Reader, place: &Place<'_>, number: u16) -> Result<Document> {
+pub(crate) fn history(reader: &Reader, place: &Place<'_>, number: u16) -> Result<Document> {
     let history = reader.history(usize::from(number) * PAGE, PAGE)?;
     let main = html! {
         header.heading { h1 { "All that landed" } }
@@ -28,7 +28,7 @@ pub fn history(reader: &Reader, place: &Place<'_>, number: u16) -> Result<Docume
     Ok(Document::new(format!("Landed in {}", place.name), main))
 }
 
-pub fn landed_list(history: &History, place: &Place<'_>) -> Markup {
+pub(crate) fn landed_list(history: &History, place: &Place<'_>) -> Markup {
     html! {
         @if history.landed.is_empty() {
             p.card.empty { "Nothing has landed yet." }

@@ -10,7 +10,7 @@ use crate::cli::web::parts::{Tone, line};
 use crate::cli::web::route::Links;
 use crate::cli::web::source::Source;
 
-pub fn index(base: &str, sources: &[Source]) -> Document {
+pub(crate) fn index(base: &str, sources: &[Source]) -> Document {
     let (mut rows, mut needs) = (Vec::new(), 0);
     for source in sources {
         let (tone, words) = match source.read(|reader| reader.board()) {

@@ -13,7 +13,7 @@ use crate::cli::web::frame::Place;
 use crate::cli::web::parts::{Tone, line, paragraphs, prose};
 
 /// Shows each warning and each computed fact, in the words of `show`.
-pub fn cautions(change: &Change) -> Markup {
+pub(crate) fn cautions(change: &Change) -> Markup {
     html! {
         @for caution in all_cautions(&change.view, change.patch.as_ref()) {
             @let tone = Tone::from(caution.role);
@@ -35,7 +35,7 @@ pub fn cautions(change: &Change) -> Markup {
 }
 
 /// Shows the description, the commits, and whatever else the author has proposed beside files.
-pub fn authors_words(change: &Change, place: &Place<'_>) -> Markup {
+pub(crate) fn authors_words(change: &Change, place: &Place<'_>) -> Markup {
     let Some(about) = &change.view.shown.about else {
         return html! {};
     };

@@ -12,7 +12,7 @@ use crate::cli::web::frame::Place;
 use crate::cli::web::parts::{Tone, ago, hint, line, output, prose, request, sentence};
 
 /// A thing that the person has to do or to know.
-pub struct Card<'a> {
+pub(crate) struct Card<'a> {
     tone: Tone,
     /// What kind of thing it is, in a word or two.
     label: &'static str,
@@ -26,7 +26,7 @@ pub struct Card<'a> {
 }
 
 /// Returns the cards of a board, the most urgent one first.
-pub fn cards(board: &Board) -> Vec<Card<'_>> {
+pub(crate) fn cards(board: &Board) -> Vec<Card<'_>> {
     let mut cards = Vec::new();
     for need in &board.needs {
         let mut changes = board.changes.shown.iter();
@@ -40,12 +40,12 @@ pub fn cards(board: &Board) -> Vec<Card<'_>> {
 }
 
 /// Returns how many things need the owner. A notice needs nobody.
-pub fn count(board: &Board) -> usize {
+pub(crate) fn count(board: &Board) -> usize {
     board.needs.iter().filter(|it| !it.is_notice()).count() + board.turns.len()
 }
 
 impl<'a> Card<'a> {
-    pub fn of_need(need: &'a Need) -> Self {
+    pub(crate) fn of_need(need: &'a Need) -> Self {
         let (tone, label) = match need.kind {
             NeedKind::Takeover => (Tone::Bad, "New keys"),
             NeedKind::RedMain => (Tone::Bad, "Red branch"),
@@ -101,7 +101,7 @@ impl<'a> Card<'a> {
         }
     }
 
-    pub fn render(&self, place: &Place<'_>) -> Markup {
+    pub(crate) fn render(&self, place: &Place<'_>) -> Markup {
         // An update pairs cards by this id, so a button that has the focus keeps its command.
         let subject = format!("{} {} {:?}", self.label, self.title, self.change);
         html! {

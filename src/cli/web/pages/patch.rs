@@ -21,7 +21,7 @@ use crate::cli::web::parts::{line, paragraphs};
 /// Returns what the section of the patch depends on. A page that has this key need not load it again.
 ///
 /// A reviewer keeps the version that she is reading, whatever happens, until she reloads the page.
-pub fn key(change: &Change, place: &Place<'_>) -> String {
+pub(crate) fn key(change: &Change, place: &Place<'_>) -> String {
     match place.desk {
         Some(_) => "pinned".to_owned(),
         None => format!(
@@ -32,7 +32,7 @@ pub fn key(change: &Change, place: &Place<'_>) -> String {
     }
 }
 
-pub fn content(change: &Change, place: &Place<'_>) -> Markup {
+pub(crate) fn content(change: &Change, place: &Place<'_>) -> Markup {
     let key = key(change, place);
     if place.known_patch == Some(&key) {
         return html! { section #patch data-key=(key) data-kept {} };
@@ -52,7 +52,7 @@ pub fn content(change: &Change, place: &Place<'_>) -> Markup {
 }
 
 /// Returns the id of the element that shows a remark in the patch. `None` if there is none.
-pub fn anchor(change: &Change, remark: &Remark) -> Option<String> {
+pub(crate) fn anchor(change: &Change, remark: &Remark) -> Option<String> {
     let mut annotations = change.annotations.iter();
     let index = annotations.position(|it| it.remark == *remark)?;
     let path = remark.place.file.trim_start_matches("./");

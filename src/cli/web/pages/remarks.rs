@@ -28,7 +28,7 @@ struct Row<'a> {
     evidence: &'a [String],
 }
 
-pub fn remarks(change: &Change, place: &Place<'_>) -> Markup {
+pub(crate) fn remarks(change: &Change, place: &Place<'_>) -> Markup {
     let Some(about) = &change.view.shown.about else {
         return html! {};
     };

@@ -14,7 +14,7 @@ use crate::cli::texts::machines::{NO_QUORUM, details, tolerance};
 use crate::cli::web::frame::Place;
 use crate::cli::web::parts::{Tone, ago, branch, line, seconds};
 
-pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
+pub(crate) fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
     html! {
         aside {
             @if let Some(health) = &board.health {

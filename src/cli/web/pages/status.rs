@@ -10,10 +10,10 @@ use maud::{Markup, html};
 use crate::cli::web::parts::{Tone, line};
 
 /// How many steps a row or a card has.
-pub const STEPS: usize = 6;
+pub(crate) const STEPS: usize = 6;
 
 /// Returns the status in a word or two.
-pub fn label(view: &ProposalView) -> (Tone, &'static str) {
+pub(crate) fn label(view: &ProposalView) -> (Tone, &'static str) {
     match view.status.blocker {
         _ if view.status.waits_for_turn() => (Tone::Waiting, "In the conflict queue"),
         _ if view.status.line.is_some() => (Tone::Busy, "Resolving"),
@@ -46,7 +46,7 @@ fn tone_of(blocker: Blocker) -> Tone {
 }
 
 /// Shows the steps in order. Of more than `most`, shows those that say most.
-pub fn steps(steps: &[Step], most: usize) -> Markup {
+pub(crate) fn steps(steps: &[Step], most: usize) -> Markup {
     let mut shown = Vec::from_iter(steps.iter().enumerate());
     shown.sort_by_key(|(_, step)| (step.kind == StepKind::Review, step.state));
     shown.truncate(most);
@@ -65,7 +65,7 @@ pub fn steps(steps: &[Step], most: usize) -> Markup {
 }
 
 /// Returns the words that follow the name of a step.
-pub fn step_words(step: &Step) -> (Tone, &'static str) {
+pub(crate) fn step_words(step: &Step) -> (Tone, &'static str) {
     match (step.state, step.kind) {
         (StepState::Passed, StepKind::Check) => match &step.result {
             Some(result) if result.no_ci.is_some() => (Tone::Quiet, "needed no run"),
@@ -88,6 +88,6 @@ pub fn step_words(step: &Step) -> (Tone, &'static str) {
 }
 
 /// Shows the file and the line of a finding.
-pub fn location(finding: &Finding) -> Markup {
+pub(crate) fn location(finding: &Finding) -> Markup {
     html! { code { (line(&finding.file)) @if let Some(number) = finding.line { ":" (number) } } }
 }

@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use crate::cli::web::frame::{Document, Place};
 use crate::cli::web::parts::{line, output};
 
-pub fn transcript(
+pub(crate) fn transcript(
     reader: &Reader,
     place: &Place<'_>,
     change: &str,
@@ -27,7 +27,7 @@ pub fn transcript(
     Ok(document(title, link, &tail))
 }
 
-pub fn branch_log(reader: &Reader, check: &str) -> Result<Document> {
+pub(crate) fn branch_log(reader: &Reader, check: &str) -> Result<Document> {
     let tail = reader.branch_log(check)?;
     let about = html! { span { "It fails on the protected branch." } };
     Ok(document(format!("The log of {check}"), about, &tail))

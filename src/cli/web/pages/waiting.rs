@@ -11,7 +11,7 @@ use crate::cli::web::desk::Desk;
 use crate::cli::web::frame::{Document, Place};
 use crate::cli::web::parts::{ago, author, command, line};
 
-pub fn waiting(reader: &Reader, place: &Place<'_>, desk: &Desk) -> Result<Document> {
+pub(crate) fn waiting(reader: &Reader, place: &Place<'_>, desk: &Desk) -> Result<Document> {
     let waiting = reader.waiting(&desk.member)?;
     let count = waiting.changes.len();
     let main = html! {
@@ -47,7 +47,7 @@ pub fn waiting(reader: &Reader, place: &Place<'_>, desk: &Desk) -> Result<Docume
 }
 
 /// Says how many changes wait for the reviewer.
-pub fn headline(count: usize) -> String {
+pub(crate) fn headline(count: usize) -> String {
     match count {
         0 => "No change waits for you".to_owned(),
         1 => "1 change waits for you".to_owned(),

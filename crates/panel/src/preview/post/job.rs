@@ -49,7 +49,7 @@ pub(super) struct Branch {
 }
 
 impl Job {
-    pub fn of(host: &Host) -> Result<Self> {
+    pub(crate) fn of(host: &Host) -> Result<Self> {
         // Other events, such as `pull_request_target`, would give secrets to a stranger's request.
         let event = variable(host, "GITHUB_EVENT_NAME")?;
         if event != "pull_request" {
@@ -68,7 +68,7 @@ impl Job {
     ///
     /// The event's value can be old. So can the copy of a runner that keeps its clone, and the
     /// branch of a fork is whatever its owner likes.
-    pub fn target_in(&self, repo: &Repo) -> Result<Oid> {
+    pub(crate) fn target_in(&self, repo: &Repo) -> Result<Oid> {
         let Branch { name, commit } = &self.request.base;
         if !repo.objects()?.contains(*commit)? {
             let message = format!(
@@ -101,7 +101,7 @@ impl Job {
 
 impl EventRequest {
     /// Fails if a review of this version would say nothing about the request as it is now.
-    pub fn require_current(&self, now: &Request) -> Result<()> {
+    pub(crate) fn require_current(&self, now: &Request) -> Result<()> {
         let (why, next) = if now.state != RequestState::Open {
             ("is no longer open", "to have it reviewed, open it again")
         } else if now.head != self.head.commit.to_string() {

@@ -71,28 +71,28 @@ impl Service<'_> {
 
     /// Returns whether the service has its port, and does not respond there. A sandbox that refuses
     /// the connection shows nothing about the service.
-    pub fn is_frozen(&self) -> bool {
+    pub(crate) fn is_frozen(&self) -> bool {
         self.listening()
             .is_some_and(|it| is_silent(it.port, response_time()))
     }
 
     /// Ends the service until the next `start`. Returns whether it ran.
-    pub fn stop(&self) -> Result<bool> {
+    pub(crate) fn stop(&self) -> Result<bool> {
         Registration::of(self).stop()
     }
 
     /// Ends the process, and leaves its unit as it is.
-    pub fn end_process(&self) -> Result<()> {
+    pub(crate) fn end_process(&self) -> Result<()> {
         Daemon::end_process(self)
     }
 
     /// Returns what keeps the running service alive.
-    pub fn manager(&self) -> Manager {
+    pub(crate) fn manager(&self) -> Manager {
         Registration::of(self).manager()
     }
 
     /// Returns whether the service would last longer if the user lingered. `false` if unknown.
-    pub fn lacks_lingering(&self, manager: Manager) -> bool {
+    pub(crate) fn lacks_lingering(&self, manager: Manager) -> bool {
         Registration::of(self).lacks_lingering(manager)
     }
 

@@ -12,6 +12,7 @@ use git_quorum_team::changes::forge::roster::MachineRoster;
 use git_quorum_team::changes::state::dormant::Dormant;
 use git_quorum_team::changes::state::pending::{Knowledge, Waits};
 use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::proposal_step::next_hint;
 use git_quorum_team::changes::state::status::Duty;
 use git_quorum_team::design::is_design_decision;
 use git_quorum_team::evidence::fault_view::{FaultView, first_faults};
@@ -133,7 +134,7 @@ impl Reader {
         for view in views {
             if let Some(duty) = view.status.duties_of(&member).next()
                 && !matches!(duty, Duty::Vote | Duty::Renew)
-                && let Some(step) = self.session.next_hint(view, Some(&member))
+                && let Some(step) = next_hint(&self.session, view, Some(&member))
             {
                 turns.push(OwnTurn {
                     change_id: view.change_id,

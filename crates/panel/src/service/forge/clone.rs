@@ -54,7 +54,7 @@ pub(super) struct OpenClone<'s, 'a> {
 
 impl<'a> CloneState<'a> {
     /// `options` say how the member of the mirror writes.
-    pub fn new(
+    pub(crate) fn new(
         settings: DriverSettings,
         directory: &Path,
         context: &'a Context,

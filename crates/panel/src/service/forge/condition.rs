@@ -103,7 +103,7 @@ impl MirrorCondition {
     }
 
     /// Returns whether the forge has refused a push because it protects the branch.
-    pub fn is_protection(&self) -> bool {
+    pub(crate) fn is_protection(&self) -> bool {
         let Self::Refused { words } = self else {
             return false;
         };

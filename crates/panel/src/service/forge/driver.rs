@@ -34,7 +34,7 @@ pub(crate) trait PanelClone: MirrorClone + RequestClone {
 
 /// What the settings of a panel say about its forge.
 #[derive(Clone)]
-pub struct DriverSettings {
+pub(crate) struct DriverSettings {
     pub mirror: MirrorSettings,
     pub requests: Option<RequestSettings>,
     /// The members whose keys the panel has.
@@ -85,7 +85,7 @@ pub(crate) struct Driver {
 
 impl Driver {
     /// Without a gate, nothing would take the lanes of others, so there is no relay.
-    pub fn new(settings: DriverSettings, has_gate: bool) -> Self {
+    pub(crate) fn new(settings: DriverSettings, has_gate: bool) -> Self {
         let mirror = &settings.mirror;
         let mut schedule = Schedule::new(mirror.poll_interval(), mirror.push_interval());
         if let Some(requests) = &settings.requests
@@ -105,7 +105,7 @@ impl Driver {
     }
 
     /// Compares the ledger with what the forge showed last, and begins a task if one is due.
-    pub fn step(&mut self, clone: &mut impl PanelClone, step: Step<'_>) -> Effects {
+    pub(crate) fn step(&mut self, clone: &mut impl PanelClone, step: Step<'_>) -> Effects {
         let now = step.now;
         let mut effects = Effects::default();
         self.prepare_relay(step.tally);
@@ -144,14 +144,14 @@ impl Driver {
     }
 
     /// Tells the relay what to poll for. Each step does that, but the first poll comes earlier.
-    pub fn prepare_relay(&mut self, tally: &Tally) {
+    pub(crate) fn prepare_relay(&mut self, tally: &Tally) {
         if let Some(relay) = &mut self.relay {
             relay.choose_branches(tally);
         }
     }
 
     /// Begins a poll of the relay if one is due. It needs no step, so it goes on while steps fail.
-    pub fn begin_relay(&mut self, now: i64) -> Option<Task> {
+    pub(crate) fn begin_relay(&mut self, now: i64) -> Option<Task> {
         if self.until_relay(now) != Some(Duration::ZERO) {
             return None;
         }
@@ -159,7 +159,7 @@ impl Driver {
     }
 
     /// Takes the report of a task. A step should follow.
-    pub fn finish(&mut self, report: Report, now: i64) {
+    pub(crate) fn finish(&mut self, report: Report, now: i64) {
         match report {
             Report::Mirror(report) => {
                 if let Mode::Direct(mirror) = &mut self.mode {
@@ -205,7 +205,7 @@ impl Driver {
     }
 
     /// Returns the time until a step would begin a task. `None` if no timer leads to one.
-    pub fn until_step(&self, now: i64) -> Option<Duration> {
+    pub(crate) fn until_step(&self, now: i64) -> Option<Duration> {
         if self.writing.is_some() {
             return None;
         }
@@ -214,18 +214,18 @@ impl Driver {
     }
 
     /// The same for [`Driver::begin_relay`].
-    pub fn until_relay(&self, now: i64) -> Option<Duration> {
+    pub(crate) fn until_relay(&self, now: i64) -> Option<Duration> {
         let pace = self.requests().map_or(Pace::Idle, |it| it.pace(now));
         self.relay.as_ref()?.pause(&self.schedule, pace, now)
     }
 
     /// Brings the next poll forward.
-    pub fn poll_soon(&mut self) {
+    pub(crate) fn poll_soon(&mut self) {
         self.schedule.poll_soon();
     }
 
     /// Returns `None` unless the branch is in pull-request mode.
-    pub fn requests(&self) -> Option<&RequestTracker> {
+    pub(crate) fn requests(&self) -> Option<&RequestTracker> {
         match &self.mode {
             Mode::Requests(requests) => Some(requests),
             Mode::Unknown | Mode::Direct(_) => None,
@@ -233,19 +233,19 @@ impl Driver {
     }
 
     /// Returns an entry that another copy of the panel has signed. The panel must stop then.
-    pub fn rival(&self) -> Option<&Rival> {
+    pub(crate) fn rival(&self) -> Option<&Rival> {
         self.relay.as_ref()?.findings.rival.as_ref()
     }
 
     /// Returns the ledgers on the forge that claim to continue this one.
-    pub fn rival_ledgers(&self) -> Vec<EntryId> {
+    pub(crate) fn rival_ledgers(&self) -> Vec<EntryId> {
         self.relay
             .as_ref()
             .map_or_else(Vec::new, |it| it.findings.rival_ledgers.clone())
     }
 
     /// Says what keeps all changes from the forge. `None` if nothing is known to.
-    pub fn outage(&self) -> Option<String> {
+    pub(crate) fn outage(&self) -> Option<String> {
         match &self.mode {
             Mode::Unknown => None,
             Mode::Direct(mirror) => mirror.denial(),
@@ -257,7 +257,7 @@ impl Driver {
     }
 
     /// Says which proposed commits the forge refuses.
-    pub fn unpublished(&self) -> Option<String> {
+    pub(crate) fn unpublished(&self) -> Option<String> {
         self.publishing.describe_refused()
     }
 

@@ -37,7 +37,7 @@ struct KnownApp {
 
 impl GitLogin {
     /// Returns a login that never prompts. Sends nothing.
-    pub fn new(repo: &Repo, url: &str, login: Login<'_>) -> Result<Self> {
+    pub(crate) fn new(repo: &Repo, url: &str, login: Login<'_>) -> Result<Self> {
         let token_file = match login {
             Login::Token(file) => Some(file.to_owned()),
             Login::OfUser | Login::SshKey(_) => None,
@@ -49,7 +49,7 @@ impl GitLogin {
     }
 
     /// Leaves the login to the settings of a repository.
-    pub fn unchanged(repo: Repo, url: &str) -> Self {
+    pub(crate) fn unchanged(repo: Repo, url: &str) -> Self {
         Self {
             repo,
             url: url.to_owned(),
@@ -61,7 +61,7 @@ impl GitLogin {
     /// Runs a command, and repeats it if the forge refuses an App's token.
     ///
     /// The outer error says that the App got no token.
-    pub fn run<T>(&self, command: impl Fn(&Repo) -> Transfer<T>) -> Result<Transfer<T>> {
+    pub(crate) fn run<T>(&self, command: impl Fn(&Repo) -> Transfer<T>) -> Result<Transfer<T>> {
         let Some(installation) = self.load_installation().map_err(failed_login)? else {
             return Ok(command(&self.repo));
         };
@@ -74,7 +74,7 @@ impl GitLogin {
     }
 
     /// Returns `text` without the token that Git sends. Sends nothing.
-    pub fn redact(&self, text: &str) -> String {
+    pub(crate) fn redact(&self, text: &str) -> String {
         if let Ok(Some(installation)) = self.load_installation() {
             return installation.redact(text);
         }

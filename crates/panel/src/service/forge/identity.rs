@@ -24,18 +24,18 @@ pub(crate) enum Identity {
 }
 
 impl Identity {
-    pub fn read(file: &Path) -> Result<Self> {
+    pub(crate) fn read(file: &Path) -> Result<Self> {
         let text = Self::read_secret(file).map_err(|error| Error::input(error, Code::BadConfig))?;
         Self::parse(&text).map_err(|error| {
             Error::new(Code::BadConfig, format!("{}: {error}.", quote::path(file)))
         })
     }
 
-    pub fn read_secret(file: &Path) -> std::result::Result<Zeroizing<String>, ReadError> {
+    pub(crate) fn read_secret(file: &Path) -> std::result::Result<Zeroizing<String>, ReadError> {
         read_text(file, FILE_BYTES).map(Zeroizing::new)
     }
 
-    pub fn parse(text: &str) -> api::Result<Self> {
+    pub(crate) fn parse(text: &str) -> api::Result<Self> {
         match Self::app_in(text)? {
             Some(app) => Ok(Self::App(app)),
             None => Token::new(Self::token_in(text)).map(Self::Token),
@@ -62,16 +62,20 @@ impl Identity {
     }
 
     /// Returns whether the text of a file is meant for an App, even if its key is damaged.
-    pub fn is_of_app(text: &str) -> bool {
+    pub(crate) fn is_of_app(text: &str) -> bool {
         text.starts_with(APP_PREFIX)
     }
 
-    pub fn text_of_app(id: u64, private_key: &str) -> Zeroizing<String> {
+    pub(crate) fn text_of_app(id: u64, private_key: &str) -> Zeroizing<String> {
         Zeroizing::new(format!("{APP_PREFIX}{id}\n{private_key}"))
     }
 
     /// Returns the forge's API, reached with the proxy and certificates of `git`. Sends nothing.
-    pub fn connect(self, address: &Address, git: &Environment) -> api::Result<Box<dyn Forge>> {
+    pub(crate) fn connect(
+        self,
+        address: &Address,
+        git: &Environment,
+    ) -> api::Result<Box<dyn Forge>> {
         match self {
             Self::Token(token) => api::connect_through(address, token, &network_of(git)),
             Self::App(app) => api::connect_as_app(address, app, &network_of(git)),

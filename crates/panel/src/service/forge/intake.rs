@@ -63,7 +63,7 @@ pub(crate) struct Findings {
 }
 
 impl<'a> Intake<'a> {
-    pub fn new(
+    pub(crate) fn new(
         session: Session,
         forge: &'a ForgeRemote,
         home: &'a str,
@@ -82,7 +82,7 @@ impl<'a> Intake<'a> {
     }
 
     /// `own` are the members whose keys the panel has.
-    pub fn run(mut self, own: &[MemberName]) -> Result<Findings> {
+    pub(crate) fn run(mut self, own: &[MemberName]) -> Result<Findings> {
         let listed = self.listed;
         self.findings.has_open_change = !self.session.open_proposals(1)?.shown.is_empty();
         let lanes = unknown_lanes(&self.session.loaded, listed);

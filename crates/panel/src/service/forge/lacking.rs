@@ -30,13 +30,13 @@ pub(super) struct GateView<'a> {
 }
 
 impl GateView<'_> {
-    pub fn value(&self, name: &str) -> Option<Oid> {
+    pub(crate) fn value(&self, name: &str) -> Option<Oid> {
         let fetched = self.loaded.refs.incoming(self.home, name);
         self.loaded.tips.get(&fetched).copied()
     }
 
     /// Returns the entry that the gate should get of a lane which ends at `tip` on the forge.
-    pub fn wanted_end(&self, mut tip: EntryIndex) -> Option<EntryIndex> {
+    pub(crate) fn wanted_end(&self, mut tip: EntryIndex) -> Option<EntryIndex> {
         let dag = self.loaded.tally.dag();
         let member = &dag.entry(tip).member;
         let charter = self.loaded.charter()?;
@@ -62,7 +62,7 @@ impl GateView<'_> {
 
     /// Returns what the gate lacks, in an order in which it can take the groups one by one. `ends`
     /// are the new ends of lanes, and `chains` are the fetched `kept/` refs.
-    pub fn lacking(&self, ends: &[EntryIndex], chains: &[String]) -> Vec<RefGroup> {
+    pub(crate) fn lacking(&self, ends: &[EntryIndex], chains: &[String]) -> Vec<RefGroup> {
         let dag = self.loaded.tally.dag();
         let mut groups = Vec::new();
         for member in dag.authors() {

@@ -41,7 +41,7 @@ pub(super) struct Network {
 }
 
 impl Network {
-    pub fn new(
+    pub(crate) fn new(
         settings: &DriverSettings,
         clone: &Repo,
         home: Option<String>,

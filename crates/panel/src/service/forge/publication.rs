@@ -58,7 +58,7 @@ pub(crate) enum Selection {
 }
 
 impl Selection {
-    pub fn allows(&self, proposal: EntryId) -> bool {
+    pub(crate) fn allows(&self, proposal: EntryId) -> bool {
         match self {
             Self::Except(ids) => !ids.contains(&proposal),
             Self::Only(ids) => ids.contains(&proposal),
@@ -88,11 +88,11 @@ pub(crate) struct Publisher {
 }
 
 impl Publisher {
-    pub fn publication(&self) -> &Publication {
+    pub(crate) fn publication(&self) -> &Publication {
         &self.publication
     }
 
-    pub fn update(&mut self, session: &Session) -> Result<()> {
+    pub(crate) fn update(&mut self, session: &Session) -> Result<()> {
         let loaded = &session.loaded;
         if self.tips == loaded.tips {
             return Ok(());

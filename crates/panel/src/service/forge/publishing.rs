@@ -35,7 +35,7 @@ pub(crate) enum Reception {
 
 impl Reception {
     /// Judges a push that brought the commits of `proposals`.
-    pub fn of_push(pushed: ForgeResult<()>, proposals: BTreeSet<EntryId>) -> Self {
+    pub(crate) fn of_push(pushed: ForgeResult<()>, proposals: BTreeSet<EntryId>) -> Self {
         match pushed {
             Ok(()) => Self::Complete,
             Err(MirrorCondition::Pending) => Self::Incomplete,
@@ -73,7 +73,7 @@ pub(crate) struct Publishing {
 }
 
 impl Publishing {
-    pub fn set(&mut self, publication: &Publication, now: i64) {
+    pub(crate) fn set(&mut self, publication: &Publication, now: i64) {
         if self.publication != *publication {
             self.publication = publication.clone();
             self.lacking_since.get_or_insert(now);
@@ -82,7 +82,7 @@ impl Publishing {
 
     /// Returns the time until a push is due, if new entries wait for `delay`. `None` if the forge
     /// has everything.
-    pub fn pause(&self, schedule: &Schedule, delay: Duration, now: i64) -> Option<Duration> {
+    pub(crate) fn pause(&self, schedule: &Schedule, delay: Duration, now: i64) -> Option<Duration> {
         let mut pauses = Vec::new();
         if self.lacking_since.is_some() {
             pauses.push(time_left(self.lacking_since, delay, now));
@@ -98,12 +98,12 @@ impl Publishing {
     }
 
     /// Keeps held-back commits out of the next offer, because its push must not be refused for them.
-    pub fn put_trial_off(&mut self) {
+    pub(crate) fn put_trial_off(&mut self) {
         self.is_trial_next = false;
     }
 
     /// Returns what a visit that begins now offers.
-    pub fn offer(&self, schedule: &Schedule, now: i64) -> Offer {
+    pub(crate) fn offer(&self, schedule: &Schedule, now: i64) -> Offer {
         let may_push = schedule.until_publishing(now).is_zero();
         let selection = match self.due_trial(schedule, now) {
             Some(trial) if self.is_trial_next && may_push => trial,
@@ -136,7 +136,7 @@ impl Publishing {
         })
     }
 
-    pub fn record(
+    pub(crate) fn record(
         &mut self,
         offer: &Offer,
         reception: Reception,
@@ -194,7 +194,7 @@ impl Publishing {
     }
 
     /// Says which commits the forge refuses. Its untrusted words follow the first line.
-    pub fn describe_refused(&self) -> Option<String> {
+    pub(crate) fn describe_refused(&self) -> Option<String> {
         let mut refused = BTreeMap::new();
         for (id, hold) in &self.held {
             if let Hold::Refused(words) = hold {

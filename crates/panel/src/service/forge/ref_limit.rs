@@ -13,7 +13,7 @@ pub(super) struct RefLimit(Arc<AtomicUsize>);
 
 impl RefLimit {
     /// Sends the updates in their order, in as few pushes as the forge allows.
-    pub fn push<T>(
+    pub(crate) fn push<T>(
         &self,
         updates: &[T],
         send: impl Fn(&[T]) -> ForgeResult<()>,

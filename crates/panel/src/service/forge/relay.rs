@@ -96,7 +96,7 @@ impl RelayPoll {
 
 impl Relay {
     /// Takes charge of the gate's branches while other machines can sign newer values of them.
-    pub fn choose_branches(&mut self, tally: &Tally) {
+    pub(crate) fn choose_branches(&mut self, tally: &Tally) {
         if charter_in_force(tally).is_some_and(|it| !Machine::all_in(it).is_empty()) {
             self.poll.follow_branches(tally);
         } else {
@@ -105,7 +105,7 @@ impl Relay {
     }
 
     /// Returns the time until the next poll. `None` while one runs, and after a rival was found.
-    pub fn pause(&self, schedule: &Schedule, mut pace: Pace, now: i64) -> Option<Duration> {
+    pub(crate) fn pause(&self, schedule: &Schedule, mut pace: Pace, now: i64) -> Option<Duration> {
         if self.activity != Activity::Idle || self.findings.rival.is_some() {
             return None;
         }
@@ -120,19 +120,19 @@ impl Relay {
 
     /// Returns whether the panel knows the lanes on the forge. That takes two polls, because what
     /// the first one brings must still get from the gate into the panel's clone.
-    pub fn is_current(&self, now: i64) -> bool {
+    pub(crate) fn is_current(&self, now: i64) -> bool {
         self.read_at
             .iter()
             .all(|it| !time_left(*it, CURRENT, now).is_zero())
     }
 
-    pub fn begin_visit(&mut self) {
+    pub(crate) fn begin_visit(&mut self) {
         self.has_overtaken_visit = self.activity == Activity::Listing;
     }
 
     /// Gives the next poll the listing of the visit that has just ended. Drops one that may be
     /// older than the relay's own, or lacks a branch: the gate's branch would look rewritten.
-    pub fn end_visit(&mut self, mut listed: Listing) {
+    pub(crate) fn end_visit(&mut self, mut listed: Listing) {
         let branches = Vec::from_iter(self.poll.branches.iter().map(RefName::as_str));
         if self.has_overtaken_visit || !branches.iter().all(|it| listed.contains_key(*it)) {
             return;
@@ -143,7 +143,7 @@ impl Relay {
         self.poll.listed = Some(listed);
     }
 
-    pub fn begin_poll(&mut self) -> RelayPoll {
+    pub(crate) fn begin_poll(&mut self) -> RelayPoll {
         let listed = self.poll.listed.take();
         if listed.is_some() {
             self.activity = Activity::Reusing;
@@ -157,7 +157,12 @@ impl Relay {
         }
     }
 
-    pub fn record(&mut self, polled: Result<Option<RelayNews>>, schedule: &mut Schedule, now: i64) {
+    pub(crate) fn record(
+        &mut self,
+        polled: Result<Option<RelayNews>>,
+        schedule: &mut Schedule,
+        now: i64,
+    ) {
         self.activity = Activity::Idle;
         self.read_at = [self.read_at[1], polled.is_ok().then_some(now)];
         schedule.end_relay(polled.is_err(), now);

@@ -30,7 +30,7 @@ pub(crate) struct ForgeRemote {
 }
 
 impl ForgeRemote {
-    pub fn new(clone: &Repo, settings: &MirrorSettings) -> Result<Self> {
+    pub(crate) fn new(clone: &Repo, settings: &MirrorSettings) -> Result<Self> {
         let login = GitLogin::new(clone, &settings.url, settings.login())?;
         Ok(Self {
             repo: login.repo.clone(),
@@ -41,35 +41,35 @@ impl ForgeRemote {
     }
 
     /// Returns the values of the branch and of all ledgers.
-    pub fn list(&self, branch: &RefName) -> ForgeResult<BTreeMap<String, Oid>> {
+    pub(crate) fn list(&self, branch: &RefName) -> ForgeResult<BTreeMap<String, Oid>> {
         self.list_matching(&[branch.as_str(), LEDGERS])
     }
 
     /// Returns the values of the refs that match these patterns. After [`Repo::polling`], the forge
     /// sends its other refs only once.
-    pub fn list_matching(&self, patterns: &[&str]) -> ForgeResult<BTreeMap<String, Oid>> {
+    pub(crate) fn list_matching(&self, patterns: &[&str]) -> ForgeResult<BTreeMap<String, Oid>> {
         self.run(|repo| repo.list_by_prefix(&self.url, patterns))
     }
 
     /// Returns the values of the refs below a prefix.
-    pub fn poll(&self, prefix: &str) -> Result<BTreeMap<String, Oid>> {
+    pub(crate) fn poll(&self, prefix: &str) -> Result<BTreeMap<String, Oid>> {
         let list = |repo: &Repo| repo.list_by_prefix(&self.url, &[&format!("{prefix}*")]);
         Ok(self.login.run(list)??)
     }
 
     /// Fetches the commits of these refs. No ref gets them, so a crash leaves no lock behind.
-    pub fn fetch_refs(&self, names: &[String]) -> ForgeResult<()> {
+    pub(crate) fn fetch_refs(&self, names: &[String]) -> ForgeResult<()> {
         self.run(|repo| repo.fetch(&self.url, names))
     }
 
     /// Fetches as many of these refs as possible. Returns the others, each with its failure.
-    pub fn fetch_each(&self, names: &[String]) -> BTreeMap<String, MirrorCondition> {
+    pub(crate) fn fetch_each(&self, names: &[String]) -> BTreeMap<String, MirrorCondition> {
         fetch_each(names, |some| self.fetch_refs(some))
     }
 
     /// The same for refs in a listing, but without a transfer if their values are here already.
     /// Visits and the relay need the same lanes, and a fetch can bring more than was listed.
-    pub fn fetch_listed(
+    pub(crate) fn fetch_listed(
         &self,
         names: &[String],
         listed: &BTreeMap<String, Oid>,
@@ -83,13 +83,18 @@ impl ForgeRemote {
     }
 
     /// Uploads the files of Git LFS that a move of the branch needs.
-    pub fn push_lfs_files(&self, branch: &RefName, old: Option<Oid>, new: Oid) -> ForgeResult<()> {
+    pub(crate) fn push_lfs_files(
+        &self,
+        branch: &RefName,
+        old: Option<Oid>,
+        new: Oid,
+    ) -> ForgeResult<()> {
         self.run(|repo| repo.push_lfs_files(&self.url, branch.as_str(), (old, new)))
     }
 
     /// Updates refs in one push if the forge allows that, but not atomically. Fails with `Pending`
     /// if somebody has just moved one of them.
-    pub fn push(&self, updates: &[RefPush]) -> ForgeResult<()> {
+    pub(crate) fn push(&self, updates: &[RefPush]) -> ForgeResult<()> {
         self.ref_limit.push(updates, |part| self.push_once(part))
     }
 
@@ -137,7 +142,7 @@ impl ForgeRemote {
     }
 
     /// Logs in as for a push, and sends nothing.
-    pub fn rehearse_push(&self, branch: &RefName, commit: Oid) -> ForgeResult<()> {
+    pub(crate) fn rehearse_push(&self, branch: &RefName, commit: Oid) -> ForgeResult<()> {
         let pushed = forward(branch.as_str(), commit);
         self.run(|repo| repo.rehearse_push(&self.url, &pushed))
             .map(drop)

@@ -43,7 +43,7 @@ impl<'a> RunningDriver<'a> {
     /// Starts the threads. `home` is the panel's remote, if its settings name one.
     ///
     /// Waits briefly for the relay, so that an old copy of a panel finds its rival before it signs.
-    pub fn start(
+    pub(crate) fn start(
         clone: CloneState<'a>,
         session: &Session,
         home: Option<&str>,
@@ -69,7 +69,7 @@ impl<'a> RunningDriver<'a> {
     }
 
     /// Takes the reports of the tasks that have ended, and keeps the relay polling.
-    pub fn collect_reports(&mut self) {
+    pub(crate) fn collect_reports(&mut self) {
         let now = self.now();
         for worker in [&mut self.writer, &mut self.relay] {
             if let Some(report) = worker.report(Duration::ZERO) {
@@ -83,7 +83,7 @@ impl<'a> RunningDriver<'a> {
 
     /// Takes a step, and returns what the members sign. `reading` are the proposals that a reviewer
     /// is reading. `announce` gets each new condition of the mirror, with the owner's next step.
-    pub fn step(
+    pub(crate) fn step(
         &mut self,
         session: &Session,
         reading: BTreeSet<EntryId>,

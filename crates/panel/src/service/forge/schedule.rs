@@ -90,7 +90,7 @@ pub(crate) struct Contact {
 }
 
 impl Schedule {
-    pub fn new(poll_interval: Duration, push_interval: Duration) -> Self {
+    pub(crate) fn new(poll_interval: Duration, push_interval: Duration) -> Self {
         Self {
             poll_interval,
             push_interval,
@@ -106,23 +106,28 @@ impl Schedule {
     }
 
     /// Keeps GitHub's limits on writes from now on.
-    pub fn limit_writes(&mut self) {
+    pub(crate) fn limit_writes(&mut self) {
         self.writes = Some(VecDeque::new());
     }
 
     /// Makes the first visit of another mode due. The forge's limits go on.
-    pub fn begin_mode(&mut self) {
+    pub(crate) fn begin_mode(&mut self) {
         self.visits = Polls::default();
         self.refusal = None;
     }
 
-    pub fn poll_soon(&mut self) {
+    pub(crate) fn poll_soon(&mut self) {
         self.is_poll_wanted = true;
     }
 
     /// Returns the time until the next visit, for a mode that polls at this `interval`, and that
     /// has something to write after the time `work`.
-    pub fn until_visit(&self, interval: Duration, work: Option<Duration>, now: i64) -> Duration {
+    pub(crate) fn until_visit(
+        &self,
+        interval: Duration,
+        work: Option<Duration>,
+        now: i64,
+    ) -> Duration {
         if let Some(outage) = self.visits.outage {
             return outage.left(now);
         }
@@ -141,7 +146,7 @@ impl Schedule {
     }
 
     /// Records that a visit begins. Returns whether it is also a poll.
-    pub fn begin_visit(&mut self, interval: Duration, now: i64) -> bool {
+    pub(crate) fn begin_visit(&mut self, interval: Duration, now: i64) -> bool {
         let is_poll = self.until_poll(interval, now).is_zero();
         if is_poll {
             self.visits.last = None;
@@ -150,7 +155,7 @@ impl Schedule {
         is_poll
     }
 
-    pub fn end_visit(&mut self, contact: Contact, now: i64) {
+    pub(crate) fn end_visit(&mut self, contact: Contact, now: i64) {
         self.visits.outage = self.outage_after(&self.visits, contact.has_failed, now);
         if !contact.has_failed {
             // Visits for writes do not put the next poll off.
@@ -167,7 +172,7 @@ impl Schedule {
         }
     }
 
-    pub fn until_relay(&self, pace: Pace, now: i64) -> Duration {
+    pub(crate) fn until_relay(&self, pace: Pace, now: i64) -> Duration {
         let usual = Duration::from_secs(match pace {
             Pace::Idle => 60,
             Pace::Busy => 15,
@@ -178,7 +183,7 @@ impl Schedule {
         poll.max(self.relay.outage.unwrap_or_default().left(now))
     }
 
-    pub fn end_relay(&mut self, has_failed: bool, now: i64) {
+    pub(crate) fn end_relay(&mut self, has_failed: bool, now: i64) {
         self.relay.outage = self.outage_after(&self.relay, has_failed, now);
         self.relay.last = Some(now);
     }
@@ -193,52 +198,52 @@ impl Schedule {
     }
 
     /// Returns the time until the panel may push anything.
-    pub fn until_push(&self, now: i64) -> Duration {
+    pub(crate) fn until_push(&self, now: i64) -> Duration {
         time_left(self.last_push, self.push_interval, now)
     }
 
-    pub fn last_push(&self) -> Option<i64> {
+    pub(crate) fn last_push(&self) -> Option<i64> {
         self.last_push
     }
 
     /// `time` is the end of the push, because the forge may have received it only then.
-    pub fn record_push(&mut self, time: i64) {
+    pub(crate) fn record_push(&mut self, time: i64) {
         self.last_push = Some(time);
     }
 
     /// Returns the time until the panel may push the protected branch or the ledger.
-    pub fn until_publishing(&self, now: i64) -> Duration {
+    pub(crate) fn until_publishing(&self, now: i64) -> Duration {
         self.until_retry(now).max(self.until_push(now))
     }
 
     /// Returns the rest of the pause after a refusal.
-    pub fn until_retry(&self, now: i64) -> Duration {
+    pub(crate) fn until_retry(&self, now: i64) -> Duration {
         self.refusal.unwrap_or_default().left(now)
     }
 
-    pub fn refuse(&mut self, now: i64) {
+    pub(crate) fn refuse(&mut self, now: i64) {
         self.refusal = Some(self.after_refusal(self.refusal.unwrap_or_default(), now));
     }
 
     /// Records a push that has not arrived, although polls do. It gets the pauses of an outage.
-    pub fn lose_push(&mut self, now: i64) {
+    pub(crate) fn lose_push(&mut self, now: i64) {
         let backoff = self.refusal.get_or_insert_default();
         backoff.fail(now, self.push_interval, self.poll_interval);
     }
 
-    pub fn forget_refusals(&mut self) {
+    pub(crate) fn forget_refusals(&mut self) {
         self.refusal = None;
     }
 
-    pub fn until_refused_commit(&self, now: i64) -> Duration {
+    pub(crate) fn until_refused_commit(&self, now: i64) -> Duration {
         self.refused_commit.left(now)
     }
 
-    pub fn refuse_commit(&mut self, now: i64) {
+    pub(crate) fn refuse_commit(&mut self, now: i64) {
         self.refused_commit = self.after_refusal(self.refused_commit, now);
     }
 
-    pub fn forget_refused_commits(&mut self) {
+    pub(crate) fn forget_refused_commits(&mut self) {
         self.refused_commit = Backoff::default();
     }
 
@@ -249,23 +254,23 @@ impl Schedule {
         backoff
     }
 
-    pub fn until_deletion(&self, now: i64) -> Duration {
+    pub(crate) fn until_deletion(&self, now: i64) -> Duration {
         let least = self.push_interval.saturating_mul(DELETION_PAUSE);
         let pause = time_left(self.last_deletion, self.poll_interval.max(least), now);
         pause.max(self.until_push(now))
     }
 
     /// Returns whether a deletion would wait for no more than the limit on pushes.
-    pub fn is_deletion_near(&self, now: i64) -> bool {
+    pub(crate) fn is_deletion_near(&self, now: i64) -> bool {
         self.until_deletion(now) <= self.push_interval
     }
 
-    pub fn record_deletion(&mut self, now: i64) {
+    pub(crate) fn record_deletion(&mut self, now: i64) {
         self.last_deletion = Some(now);
     }
 
     /// Returns the time until the hourly limit allows a write that follows `earlier` other ones.
-    pub fn until_write(&self, urgency: Urgency, earlier: usize, now: i64) -> Duration {
+    pub(crate) fn until_write(&self, urgency: Urgency, earlier: usize, now: i64) -> Duration {
         let Some(writes) = &self.writes else {
             return Duration::ZERO;
         };
@@ -281,14 +286,14 @@ impl Schedule {
     }
 
     /// Returns whether a visit that begins now may make a write after `earlier` other ones.
-    pub fn admits_write(&self, urgency: Urgency, earlier: usize, now: i64) -> bool {
+    pub(crate) fn admits_write(&self, urgency: Urgency, earlier: usize, now: i64) -> bool {
         let has_room =
             self.writes.is_none() || urgency == Urgency::Urgent || earlier < WRITES_PER_VISIT;
         has_room && self.until_write(urgency, earlier, now).is_zero()
     }
 
     /// Returns how long a visit waits after each write.
-    pub fn write_pause(&self) -> Duration {
+    pub(crate) fn write_pause(&self) -> Duration {
         match self.writes {
             Some(_) => WRITE_PAUSE,
             None => Duration::ZERO,

@@ -19,7 +19,7 @@ const PUSH_INTERVAL: u64 = 10;
 /// Where a panel pushes what has landed.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct MirrorSettings {
+pub(crate) struct MirrorSettings {
     /// The address of the repository on the forge.
     pub url: String,
     /// The protected branch. `None` means the only one.
@@ -44,7 +44,7 @@ pub struct MirrorSettings {
 
 impl MirrorSettings {
     /// Returns why the settings cannot work. The reason never repeats the address.
-    pub fn check(&self) -> Result<(), &'static str> {
+    pub(crate) fn check(&self) -> Result<(), &'static str> {
         let url = &self.url;
         let http = GitAddress::parse(url).http();
         let is_http = http.is_some();
@@ -62,7 +62,7 @@ impl MirrorSettings {
     }
 
     /// Returns the files with which the panel logs in. Jobs must never read them.
-    pub fn secrets(&self) -> impl Iterator<Item = &PathBuf> {
+    pub(crate) fn secrets(&self) -> impl Iterator<Item = &PathBuf> {
         self.ssh_key.iter().chain(&self.token_file)
     }
 

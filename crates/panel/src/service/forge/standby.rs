@@ -24,7 +24,11 @@ pub(crate) struct Standby {
 }
 
 impl Standby {
-    pub fn new(settings: &DriverSettings, session: &Session, context: &Context) -> Result<Self> {
+    pub(crate) fn new(
+        settings: &DriverSettings,
+        session: &Session,
+        context: &Context,
+    ) -> Result<Self> {
         let home = choose_remote(&session.repo, None)?;
         Ok(Self {
             poll_interval: settings.mirror.poll_interval().min(POLL_INTERVAL),
@@ -34,7 +38,7 @@ impl Standby {
     }
 
     /// Offers the gate the forge's branches and lanes. Returns `false` if the forge has no news.
-    pub fn take_lanes(&mut self, session: &Session) -> Result<bool> {
+    pub(crate) fn take_lanes(&mut self, session: &Session) -> Result<bool> {
         self.poll.follow_branches(&session.loaded.tally);
         let Some(mut news) = self.poll.run(&self.network)? else {
             return Ok(false);
@@ -49,7 +53,7 @@ impl Standby {
 
     /// Pushes the lanes as the gate has them. The others may need this machine's last vote to learn
     /// that its removal is decided.
-    pub fn publish_lanes(&self, session: &Session) -> Result<()> {
+    pub(crate) fn publish_lanes(&self, session: &Session) -> Result<()> {
         let mut lanes = present_refs(session)?;
         lanes.retain(|name, _| session.loaded.refs.owner(name).is_some());
         for (name, value) in lanes {

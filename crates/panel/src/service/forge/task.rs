@@ -31,7 +31,7 @@ pub(crate) enum Report {
 }
 
 impl Task {
-    pub fn run(self, connection: &dyn Connection) -> Report {
+    pub(crate) fn run(self, connection: &dyn Connection) -> Report {
         match self {
             Self::Mirror(visit) => Report::Mirror(Box::new(visit.run(connection))),
             Self::Requests(visit) => Report::Requests(Box::new(visit.run(connection))),
@@ -43,7 +43,7 @@ impl Task {
 
 impl Report {
     /// Returns whether the gate has taken entries, which the panel must fetch.
-    pub fn has_relayed(&self) -> bool {
+    pub(crate) fn has_relayed(&self) -> bool {
         matches!(self, Self::Relay(Ok(Some(news))) if news.findings.has_relayed)
     }
 }

@@ -3,11 +3,11 @@
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_core::ledger::{RefProposal, Statement};
 
-pub const MAIN: &str = "refs/heads/main";
+pub(crate) const MAIN: &str = "refs/heads/main";
 
 /// Proposes the commit `to`, which adds `file` to main. The digests do not match the objects,
 /// because these tests never compare them.
-pub fn proposal_of_file(file: &str, charter: EntryId, from: Oid, to: Oid) -> Statement {
+pub(crate) fn proposal_of_file(file: &str, charter: EntryId, from: Oid, to: Oid) -> Statement {
     Statement::Propose(RefProposal {
         base: charter,
         because: vec![],

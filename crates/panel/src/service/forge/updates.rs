@@ -42,7 +42,7 @@ struct Comparison<'a> {
 
 impl Offer {
     /// Returns the updates that a forge with these refs needs. Fetches the values that it must judge.
-    pub fn updates(
+    pub(crate) fn updates(
         &self,
         forge: &ForgeRemote,
         listed: &BTreeMap<String, Oid>,

@@ -21,7 +21,7 @@ pub(super) struct Caches {
 
 impl Caches {
     /// Opens the caches in a panel's directory, and removes the copies of a killed process.
-    pub fn open(directory: &Path) -> Result<Self> {
+    pub(crate) fn open(directory: &Path) -> Result<Self> {
         let (copies, lasting) = (directory.join("cache-copies"), directory.join("caches"));
         // What cannot be removed does no harm: each copy gets a new name.
         let _ = remove_all(&copies);
@@ -37,13 +37,13 @@ impl Caches {
     }
 
     /// Removes the caches of a panel whose checks have all got fixed directories.
-    pub fn remove(directory: &Path) -> Result<()> {
+    pub(crate) fn remove(directory: &Path) -> Result<()> {
         let lasting = directory.join("caches");
         remove_all(&lasting).map_err(|error| Error::file(&lasting, error))
     }
 
     /// Creates the empty directory for a copy of a check's cache.
-    pub fn new_copy(&self, check: &MemberName) -> Result<CacheCopy> {
+    pub(crate) fn new_copy(&self, check: &MemberName) -> Result<CacheCopy> {
         Ok(CacheCopy {
             directory: self.new_directory()?,
             lasting: self.lasting.join(check.as_str()),
@@ -65,12 +65,12 @@ pub(super) struct CacheCopy {
 }
 
 impl CacheCopy {
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         self.directory.0.path()
     }
 
     /// Copies the lasting cache here.
-    pub fn fill(&self) -> Result<()> {
+    pub(crate) fn fill(&self) -> Result<()> {
         let _reading = self
             .caches
             .lock
@@ -83,7 +83,7 @@ impl CacheCopy {
     }
 
     /// Makes this the lasting cache.
-    pub fn keep(self) -> Result<()> {
+    pub(crate) fn keep(self) -> Result<()> {
         let old = self.caches.new_directory()?;
         let _writing = self
             .caches

@@ -58,7 +58,7 @@ struct Origin {
 }
 
 impl CheckDirectory {
-    pub fn open(place: PathBuf, store: PathBuf, keeping: Keeping) -> Result<Self> {
+    pub(crate) fn open(place: PathBuf, store: PathBuf, keeping: Keeping) -> Result<Self> {
         Ok(Self {
             origin: StateFile::WARM.read(&store)?.unwrap_or_default(),
             files: WarmDirectory::open(place, store.clone(), keeping),
@@ -69,7 +69,7 @@ impl CheckDirectory {
 
     /// Takes note of the command that will run. The ignored files of another command are of no use.
     /// Its cache stays, unless secrets may be in it, or more than the tester may keep.
-    pub fn adopt(&mut self, command: Digest, has_secrets: bool) -> Result<()> {
+    pub(crate) fn adopt(&mut self, command: Digest, has_secrets: bool) -> Result<()> {
         let is_pruned = self.files.keeping() == Keeping::Dependencies;
         if self.origin.command == Some(command) && self.origin.is_pruned == is_pruned {
             return Ok(());
@@ -96,7 +96,7 @@ impl CheckDirectory {
 
     /// Makes the last run the warm state if it passed on `main`, the tree of the main branch. Nothing
     /// else ever becomes that state, so a change that has not landed leaves nothing.
-    pub fn keep_if_landed(&mut self, repo: &Repo, main: Oid) {
+    pub(crate) fn keep_if_landed(&mut self, repo: &Repo, main: Oid) {
         let Some(pass) = self.last_pass.take_if(|pass| pass.tree == main) else {
             return;
         };
@@ -125,7 +125,7 @@ impl CheckDirectory {
     }
 
     /// Takes note that a tree fails.
-    pub fn forget_pass(&mut self, tree: Oid) -> Result<()> {
+    pub(crate) fn forget_pass(&mut self, tree: Oid) -> Result<()> {
         if !self.has_passed(tree) {
             return Ok(());
         }
@@ -135,26 +135,26 @@ impl CheckDirectory {
         })
     }
 
-    pub fn has_warm_state(&self) -> bool {
+    pub(crate) fn has_warm_state(&self) -> bool {
         self.origin.tree.is_some()
     }
 
-    pub fn has_passed(&self, tree: Oid) -> bool {
+    pub(crate) fn has_passed(&self, tree: Oid) -> bool {
         self.origin.tree == Some(tree) && self.origin.passed.is_some()
     }
 
-    pub fn has_passed_lately(&self, tree: Oid) -> bool {
+    pub(crate) fn has_passed_lately(&self, tree: Oid) -> bool {
         self.has_passed(tree)
             && self.origin.process == std::process::id()
             && is_within(self.origin.passed, PASS_LASTS)
     }
 
     /// Returns how long a run on the main branch takes at most. `None` before the first one.
-    pub fn longest_run(&self) -> Option<Duration> {
+    pub(crate) fn longest_run(&self) -> Option<Duration> {
         self.origin.tree.and(Some(self.origin.longest))
     }
 
-    pub fn is_cold_run_due(&self) -> bool {
+    pub(crate) fn is_cold_run_due(&self) -> bool {
         self.origin.is_from_warm_run && !is_within(self.origin.cold, COLD_INTERVAL)
     }
 }

@@ -57,7 +57,7 @@ impl Checks {
     }
 
     /// Waits until a run may begin, or until `stop` is set.
-    pub fn enter(&self, company: Company, stop: &AtomicBool) -> Turn<'_> {
+    pub(crate) fn enter(&self, company: Company, stop: &AtomicBool) -> Turn<'_> {
         let mut counts = self.counts();
         counts.solitary += usize::from(company == Company::Alone);
         while !stop.load(Ordering::Relaxed)
@@ -81,7 +81,7 @@ impl Checks {
 
 impl Turn<'_> {
     /// Returns whether no other check has run since this one began.
-    pub fn was_alone(&self) -> bool {
+    pub(crate) fn was_alone(&self) -> bool {
         self.alone_since == Some(self.checks.counts().begun)
     }
 }

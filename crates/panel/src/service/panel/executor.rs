@@ -96,7 +96,7 @@ pub(crate) struct Panel<'a> {
 }
 
 impl<'a> Panel<'a> {
-    pub fn open(
+    pub(crate) fn open(
         settings: &Settings,
         context: &'a Context,
         request: &Serve,
@@ -182,7 +182,12 @@ impl<'a> Panel<'a> {
 
     /// Runs until the queue says stop, or until a sync fails for good. Calls `ready` after the
     /// first round: until then, the recorded health is that of an earlier run.
-    pub fn run(mut self, link: &Link, polling: Polling, ready: Ready<'_>) -> Result<LoopEnd> {
+    pub(crate) fn run(
+        mut self,
+        link: &Link,
+        polling: Polling,
+        ready: Ready<'_>,
+    ) -> Result<LoopEnd> {
         let result = self.run_loop(link, polling, ready);
         if let Err(error) = &result {
             let stopped = Event::of_remote(EventKind::Stopped, error.to_string());

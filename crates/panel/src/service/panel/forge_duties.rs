@@ -33,7 +33,12 @@ pub(super) struct ForgeDuties {
 
 impl ForgeDuties {
     /// Replaces the duties by those in a new plan.
-    pub fn take_from(&mut self, signing: &mut SigningPlan, tally: &Tally, member: &MemberName) {
+    pub(crate) fn take_from(
+        &mut self,
+        signing: &mut SigningPlan,
+        tally: &Tally,
+        member: &MemberName,
+    ) {
         let refused = &self.refused;
         self.entries = signing.entries.remove(member).unwrap_or_default();
         self.entries.retain(|it| !refused.contains(&digest(it)));
@@ -44,7 +49,7 @@ impl ForgeDuties {
     }
 
     /// Returns whether the member has something to sign, or a vote that no new entry would prompt.
-    pub fn are_due(&self, tally: &Tally, is_voter: bool) -> bool {
+    pub(crate) fn are_due(&self, tally: &Tally, is_voter: bool) -> bool {
         let mut newly_ready = self.ready.difference(&self.known_ready);
         !self.entries.is_empty()
             || !self.statements.is_empty()
@@ -52,7 +57,7 @@ impl ForgeDuties {
     }
 
     /// Returns the proposals that the member is about to review.
-    pub fn reviewed(&self) -> impl Iterator<Item = EntryId> {
+    pub(crate) fn reviewed(&self) -> impl Iterator<Item = EntryId> {
         self.statements.iter().filter_map(|it| match it {
             Statement::Review(review) => Some(review.proposal),
             _ => None,
@@ -63,7 +68,7 @@ impl ForgeDuties {
     ///
     /// Signs nothing if the member or an owner has signed since the plan was made. The
     /// statements could then be in the ledger already, or answer a veto that came after the fetch.
-    pub fn sign<W: Workspace, R: Remote<W>>(
+    pub(crate) fn sign<W: Workspace, R: Remote<W>>(
         &mut self,
         writer: &mut Writer<W, R>,
     ) -> Result<Vec<Error>> {

@@ -50,7 +50,7 @@ struct Question {
 }
 
 impl Guards {
-    pub fn new(mirror: Option<MirrorSettings>, guards_binaries: bool) -> Self {
+    pub(crate) fn new(mirror: Option<MirrorSettings>, guards_binaries: bool) -> Self {
         Self {
             mirror,
             binaries: BinaryGuard {
@@ -62,7 +62,7 @@ impl Guards {
 
     /// Sets the guard of each change, and starts the fetches that are due. A change that cannot be
     /// inspected waits, and its error is added to `errors`.
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         session: &Session,
         changes: &mut [OpenChange],
@@ -86,7 +86,7 @@ impl Guards {
     }
 
     /// Returns when a submodule is asked again. `None` if none is, or if the end of a job comes first.
-    pub fn pause(&self, now: i64) -> Option<Duration> {
+    pub(crate) fn pause(&self, now: i64) -> Option<Duration> {
         if !self.has_room() {
             return None;
         }

@@ -65,7 +65,7 @@ pub(super) struct Permit {
 
 impl Permit {
     /// Adds a job to `locked`, which is the value of `load`.
-    pub fn new(load: &Shared<Load>, locked: &mut Load, job: &NewJob) -> Self {
+    pub(crate) fn new(load: &Shared<Load>, locked: &mut Load, job: &NewJob) -> Self {
         locked.add(job.priority);
         Self {
             load: load.clone(),
@@ -84,7 +84,7 @@ impl Drop for Permit {
 type Task = Box<dyn FnOnce(&AtomicBool) -> JobResult + Send>;
 
 impl Jobs {
-    pub fn new(programs: Programs, stand_ins: Programs, testers: Testers) -> Self {
+    pub(crate) fn new(programs: Programs, stand_ins: Programs, testers: Testers) -> Self {
         Self {
             programs,
             stand_ins,
@@ -94,13 +94,13 @@ impl Jobs {
         }
     }
 
-    pub fn descriptions(&self) -> Vec<RunningJob> {
+    pub(crate) fn descriptions(&self) -> Vec<RunningJob> {
         let running = self.running.values();
         running.map(|it| it.description.clone()).collect()
     }
 
     /// Returns how many reviews run.
-    pub fn reviews(&self) -> usize {
+    pub(crate) fn reviews(&self) -> usize {
         self.running
             .keys()
             .filter(|id| matches!(id, JobId::Review(_)))
@@ -108,12 +108,12 @@ impl Jobs {
     }
 
     /// Ends a job, and waits until its files are gone.
-    pub fn end(&mut self, id: &JobId) {
+    pub(crate) fn end(&mut self, id: &JobId) {
         self.running.remove(id);
     }
 
     /// Starts a job. If that fails, the failure is its result.
-    pub fn start(&mut self, work: Work, permit: Permit, around: &mut Surroundings<'_>) {
+    pub(crate) fn start(&mut self, work: Work, permit: Permit, around: &mut Surroundings<'_>) {
         match self.prepare(&work, around) {
             Ok((task, description)) => {
                 let job = Job::start_with_alarm(around.alarm.clone(), move |stop| {
@@ -233,7 +233,7 @@ impl Jobs {
     }
 
     /// Keeps and reports the results of the jobs that have ended. Returns the reviews among them.
-    pub fn collect(&mut self, around: &mut Surroundings<'_>) -> Vec<RunningJob> {
+    pub(crate) fn collect(&mut self, around: &mut Surroundings<'_>) -> Vec<RunningJob> {
         let mut reviews = Vec::new();
         for (id, mut running) in std::mem::take(&mut self.running) {
             if let Some(result) = running.job.take() {
@@ -248,7 +248,7 @@ impl Jobs {
         reviews
     }
 
-    pub fn take_results(&mut self) -> Vec<JobResult> {
+    pub(crate) fn take_results(&mut self) -> Vec<JobResult> {
         std::mem::take(&mut self.results)
     }
 

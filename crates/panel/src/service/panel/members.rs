@@ -86,7 +86,7 @@ struct MemberState {
 }
 
 impl Members {
-    pub fn new(names: impl IntoIterator<Item = MemberName>) -> Self {
+    pub(crate) fn new(names: impl IntoIterator<Item = MemberName>) -> Self {
         let mut members = BTreeMap::new();
         for name in names {
             let state = MemberState {
@@ -102,14 +102,14 @@ impl Members {
     }
 
     /// Sets what the members sign about pull requests at their next ticks.
-    pub fn assign(&mut self, mut signing: SigningPlan, tally: &Tally) {
+    pub(crate) fn assign(&mut self, mut signing: SigningPlan, tally: &Tally) {
         for (name, state) in &mut self.states {
             state.forge.take_from(&mut signing, tally, name);
         }
     }
 
     /// Tells the members how the panel's tests stand.
-    pub fn set_queue(&mut self, queue: &TestQueue) {
+    pub(crate) fn set_queue(&mut self, queue: &TestQueue) {
         for state in self.states.values_mut().filter(|it| it.queue != *queue) {
             state.queue = queue.clone();
             state.has_new_queue = true;
@@ -117,7 +117,7 @@ impl Members {
     }
 
     /// Ticks each member from which something is due, once. Returns the failures.
-    pub fn tick(
+    pub(crate) fn tick(
         &mut self,
         keys: &mut impl Keys,
         mut statements: BTreeMap<MemberName, Vec<Statement>>,
@@ -165,7 +165,7 @@ impl Members {
     }
 
     /// Returns why the last ticks of members failed.
-    pub fn failures(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn failures(&self) -> impl Iterator<Item = &str> {
         let states = self.states.values();
         states
             .flat_map(|it| it.ticker.failures().chain(it.reported.as_deref()))
@@ -173,7 +173,7 @@ impl Members {
     }
 
     /// Returns how long it takes until a timer of a member ends.
-    pub fn pause(&self, uptime: Duration) -> Option<Duration> {
+    pub(crate) fn pause(&self, uptime: Duration) -> Option<Duration> {
         let first = self.states.values().filter_map(|state| state.timer).min()?;
         Some(first.saturating_sub(uptime))
     }

@@ -17,7 +17,7 @@ pub(super) struct Overlaps {
 }
 
 impl Overlaps {
-    pub fn forget_outdated(&mut self, tally: &Tally) {
+    pub(crate) fn forget_outdated(&mut self, tally: &Tally) {
         let basis = Some((tally.charter_in_force(), tally.next_ref_slots().collect()));
         if self.basis != basis {
             *self = Self {
@@ -27,7 +27,7 @@ impl Overlaps {
         }
     }
 
-    pub fn between(&mut self, session: &Session, one: EntryId, other: EntryId) -> bool {
+    pub(crate) fn between(&mut self, session: &Session, one: EntryId, other: EntryId) -> bool {
         if let Some(known) = self.answers.get(&(one, other)) {
             return *known;
         }

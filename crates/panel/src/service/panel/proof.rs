@@ -75,12 +75,12 @@ impl Proof {
         trials.all(|trial| *trial == Trial::Passed)
     }
 
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.holds() && matches!(self.mirror, None | Some(DryPush::Possible { .. }))
     }
 
     /// Records what jobs can reach on this kernel, and what reviewers cannot read. Runs no job.
-    pub fn record_limits(&mut self, settings: &Settings, isolation: &Isolation) {
+    pub(crate) fn record_limits(&mut self, settings: &Settings, isolation: &Isolation) {
         self.still_reachable = isolation.gaps();
         self.patch_only.clear();
         for (name, reviewer) in &settings.reviewers {

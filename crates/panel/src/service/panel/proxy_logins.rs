@@ -17,7 +17,7 @@ pub(crate) struct ProxyLogins(Vec<String>);
 
 impl ProxyLogins {
     /// Reads those of the panel in a directory.
-    pub fn read(directory: &Path) -> Result<Self> {
+    pub(crate) fn read(directory: &Path) -> Result<Self> {
         let text: Option<String> = StateFile::PROXY_LOGINS.read(directory)?;
         let text = text.unwrap_or_default();
         Ok(Self(text.lines().map(str::to_owned).collect()))
@@ -25,7 +25,7 @@ impl ProxyLogins {
 
     /// Saves the logins of this shell, if it has any. Returns whether they are new. The panel must
     /// then be opened again.
-    pub fn renew(directory: &Path, host: &Host) -> Result<bool> {
+    pub(crate) fn renew(directory: &Path, host: &Host) -> Result<bool> {
         let mut addresses = addresses_with_login(&host.environment);
         addresses.sort();
         addresses.dedup();
@@ -38,7 +38,11 @@ impl ProxyLogins {
 
     /// Returns a recorded value, with its login if it is the address of a known proxy. `of_process`
     /// is the value of the same variable in this process, which counts if no login is saved.
-    pub fn complete<'a>(&'a self, recorded: &'a str, of_process: Option<&'a str>) -> &'a str {
+    pub(crate) fn complete<'a>(
+        &'a self,
+        recorded: &'a str,
+        of_process: Option<&'a str>,
+    ) -> &'a str {
         let mut known = self.0.iter().map(String::as_str).chain(of_process);
         known
             .find(|it| without_login(it) == recorded)

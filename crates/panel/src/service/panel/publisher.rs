@@ -31,7 +31,7 @@ pub(crate) struct Publisher<'a> {
 
 impl<'a> Publisher<'a> {
     /// Returns the publisher of the panel with this name and directory.
-    pub fn new(
+    pub(crate) fn new(
         (name, directory): (String, PathBuf),
         context: &'a Context,
         is_interrupted: fn() -> bool,
@@ -50,21 +50,21 @@ impl<'a> Publisher<'a> {
     }
 
     /// Gives all further events to the command `notify` too, if the settings have one.
-    pub fn notify_as_set(&mut self, settings: &Settings, host: &Host) -> Result<()> {
+    pub(crate) fn notify_as_set(&mut self, settings: &Settings, host: &Host) -> Result<()> {
         if let Some(words) = &settings.notify {
             self.notifier = Some(Notifier::start(words, settings.base().to_owned(), host)?);
         }
         Ok(())
     }
 
-    pub fn publish(&self, link: &Link, events: impl IntoIterator<Item = Event>) {
+    pub(crate) fn publish(&self, link: &Link, events: impl IntoIterator<Item = Event>) {
         for event in events {
             self.send(link, event, None);
         }
     }
 
     /// Publishes that the panel does not run, and why.
-    pub fn publish_stop(&self, link: &Link, reason: String) {
+    pub(crate) fn publish_stop(&self, link: &Link, reason: String) {
         let health = Readiness::failing(&reason);
         self.send(
             link,

@@ -42,7 +42,7 @@ pub(crate) struct Waker {
 }
 
 impl Queue {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let (sender, receiver) = channel();
         let waker = Waker {
             sender,
@@ -54,7 +54,7 @@ impl Queue {
 
     /// Waits for events, takes all, and returns the one that asks for most. Returns `None` after
     /// the `limit`.
-    pub fn wait(&self, limit: Duration) -> Option<Wake> {
+    pub(crate) fn wait(&self, limit: Duration) -> Option<Wake> {
         if self.waker.stop.load(Ordering::Relaxed) {
             return Some(Wake::Stop);
         }
@@ -64,7 +64,7 @@ impl Queue {
 }
 
 impl Waker {
-    pub fn send(&self, wake: Wake) {
+    pub(crate) fn send(&self, wake: Wake) {
         if wake == Wake::Stop {
             self.stop.store(true, Ordering::Relaxed);
         }
@@ -73,7 +73,7 @@ impl Waker {
     }
 
     /// Records that somebody waits for a change, and wakes the panel if that is news.
-    pub fn record_wait(&self, change: EntryId) {
+    pub(crate) fn record_wait(&self, change: EntryId) {
         let is_news = self.waiters.saw(change);
         if is_news {
             self.send(Wake::Awaited);
@@ -82,14 +82,14 @@ impl Waker {
 
     /// Records that the author of a change has got this conflict queue. The time of her turn begins
     /// with that.
-    pub fn record_answer(&self, change: EntryId, conflicts: &ConflictQueue) {
+    pub(crate) fn record_answer(&self, change: EntryId, conflicts: &ConflictQueue) {
         if conflicts.holders().contains(&change) {
             self.waiters.saw(change);
             self.send(Wake::Awaited);
         }
     }
 
-    pub fn stop_flag(&self) -> &AtomicBool {
+    pub(crate) fn stop_flag(&self) -> &AtomicBool {
         &self.stop
     }
 

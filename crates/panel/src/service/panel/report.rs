@@ -44,17 +44,17 @@ impl Report {
     }
 
     /// Returns whether this process of the service has written it after the latest request.
-    pub fn is_current(&self, directory: &Path, process: Option<u32>) -> bool {
+    pub(crate) fn is_current(&self, directory: &Path, process: Option<u32>) -> bool {
         Some(self.process) == process && self.request == request_in(directory)
     }
 
     /// Returns whether the panel runs, and all trials have passed.
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.failure.is_none() && self.proof.is_complete()
     }
 
     /// Returns what the service has tried after an earlier report.
-    pub fn tried_since(&self, earlier: Option<&Self>) -> TriedNow {
+    pub(crate) fn tried_since(&self, earlier: Option<&Self>) -> TriedNow {
         let known = match earlier {
             _ if self.basis.is_none() => return TriedNow::default(),
             Some(earlier) if earlier.basis == self.basis => {

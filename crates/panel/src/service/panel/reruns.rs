@@ -60,7 +60,7 @@ pub(crate) enum Candidate {
 }
 
 impl Candidate {
-    pub fn of(tally: &Tally, run: &CheckId) -> Self {
+    pub(crate) fn of(tally: &Tally, run: &CheckId) -> Self {
         if !tally.parts(run.proposal).is_empty() {
             Self::Batch
         } else if run.is_retry || repeats_failed_batch(tally, run.proposal, &run.check) {

@@ -81,7 +81,7 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    pub fn report(&self, news: PanelNews) {
+    pub(crate) fn report(&self, news: PanelNews) {
         // Nobody listens once the process ends.
         let _ = self.news.send(news);
     }
@@ -101,11 +101,11 @@ impl<T> Shared<T> {
 pub(crate) type Wakers = Shared<BTreeMap<PathBuf, Waker>>;
 
 impl Wakers {
-    pub fn get(&self, file: &Path) -> Option<Waker> {
+    pub(crate) fn get(&self, file: &Path) -> Option<Waker> {
         self.lock().get(file).cloned()
     }
 
-    pub fn send(&self, file: &Path, wake: Wake) {
+    pub(crate) fn send(&self, file: &Path, wake: Wake) {
         if let Some(waker) = self.lock().get(file) {
             waker.send(wake);
         }
@@ -123,7 +123,7 @@ pub(crate) struct Runner<'scope, 'env> {
 }
 
 impl<'scope, 'env> Runner<'scope, 'env> {
-    pub fn new(scope: &'scope Scope<'scope, 'env>, request: &Serve, wakers: Wakers) -> Self {
+    pub(crate) fn new(scope: &'scope Scope<'scope, 'env>, request: &Serve, wakers: Wakers) -> Self {
         Self {
             scope,
             threads: BTreeMap::new(),
@@ -135,7 +135,7 @@ impl<'scope, 'env> Runner<'scope, 'env> {
     }
 
     /// Returns the link for a new panel.
-    pub fn link(&self) -> Link {
+    pub(crate) fn link(&self) -> Link {
         Link {
             queue: Queue::new(),
             load: self.load.clone(),
@@ -144,7 +144,7 @@ impl<'scope, 'env> Runner<'scope, 'env> {
     }
 
     /// Starts the thread of a panel. `waker` is that of its link.
-    pub fn spawn(
+    pub(crate) fn spawn(
         &mut self,
         file: &Path,
         waker: Waker,
@@ -154,13 +154,13 @@ impl<'scope, 'env> Runner<'scope, 'env> {
         self.threads.insert(file.to_owned(), self.scope.spawn(work));
     }
 
-    pub fn is_running(&self, file: &Path) -> bool {
+    pub(crate) fn is_running(&self, file: &Path) -> bool {
         self.threads.get(file).is_some_and(|it| !it.is_finished())
     }
 
     /// Waits for news, no longer than `limit`, and reports all. Breaks if `report` does, or if the
     /// process is asked to end.
-    pub fn pass_on_news(
+    pub(crate) fn pass_on_news(
         &self,
         limit: Duration,
         report: impl FnMut(PanelNews) -> ControlFlow<()>,
@@ -174,7 +174,7 @@ impl<'scope, 'env> Runner<'scope, 'env> {
     }
 
     /// Ends all panels, and reports their last news. Returns the first failure of a panel.
-    pub fn stop(self, report: impl FnMut(PanelNews) -> ControlFlow<()>) -> Result<()> {
+    pub(crate) fn stop(self, report: impl FnMut(PanelNews) -> ControlFlow<()>) -> Result<()> {
         for file in self.threads.keys() {
             self.wakers.send(file, Wake::Stop);
         }

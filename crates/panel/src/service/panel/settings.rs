@@ -35,7 +35,7 @@ const FILE_BYTES: usize = 1 << 20;
 /// The settings of a panel. Its paths are absolute.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Settings {
+pub(crate) struct Settings {
     /// The settings file.
     #[serde(skip)]
     pub file: PathBuf,
@@ -97,7 +97,7 @@ pub struct Settings {
 /// A member that runs the commands of the charter's checks.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct TesterSettings {
+pub(crate) struct TesterSettings {
     key: PathBuf,
     /// Variables, each as `NAME` or `NAME=VALUE`.
     #[serde(default)]
@@ -135,19 +135,19 @@ pub struct TesterSettings {
 
 impl TesterSettings {
     /// Returns whether its variables or files could be secrets.
-    pub fn has_secrets(&self) -> bool {
+    pub(crate) fn has_secrets(&self) -> bool {
         let inherits = self.env.iter().any(|variable| !variable.contains('='));
         inherits || !self.files.is_empty() || !self.secrets.is_empty()
     }
 
-    pub fn keeping(&self) -> Keeping {
+    pub(crate) fn keeping(&self) -> Keeping {
         match self.warm {
             Some(true) => Keeping::Everything,
             Some(false) | None => Keeping::Dependencies,
         }
     }
 
-    pub fn time_limit(&self, host: &Host) -> Duration {
+    pub(crate) fn time_limit(&self, host: &Host) -> Duration {
         let own = self.timeout.map(|it| Duration::from_secs(it.get()));
         own.unwrap_or(host.options.time_limit)
     }
@@ -168,7 +168,7 @@ fn wait_for_reviewer() -> u64 {
 impl Settings {
     /// Reads a settings file. `file` must be absolute. A path in it may begin with `~/`, which
     /// stands for the home of `host`.
-    pub fn read(file: &Path, host: &Host) -> Result<Self> {
+    pub(crate) fn read(file: &Path, host: &Host) -> Result<Self> {
         if SignedSettings::exists(file) {
             let message = format!("Only the service runs the panel of {}.", quote::path(file));
             let hint = Hint::after("start the service", "git quorum start");
@@ -179,7 +179,7 @@ impl Settings {
     }
 
     /// Parses the text of a settings file.
-    pub fn parse(text: &str, file: &Path, host: &Host) -> Result<Self> {
+    pub(crate) fn parse(text: &str, file: &Path, host: &Host) -> Result<Self> {
         let mut settings: Self = toml::from_str(text).map_err(|error| {
             let start = error.span().map_or(0, |span| span.start);
             let line = text.get(..start).unwrap_or_default().split('\n').count();
@@ -246,12 +246,12 @@ impl Settings {
     }
 
     /// Returns `None` unless the charter in force lists this panel as a machine.
-    pub fn assignment(&self, tally: &Tally) -> Option<TeamDuties> {
+    pub(crate) fn assignment(&self, tally: &Tally) -> Option<TeamDuties> {
         TeamDuties::of(tally, &self.mirror.as_ref()?.member)
     }
 
     /// Returns the settings with which the panel runs under a ledger.
-    pub fn under(&self, tally: &Tally, host: &Host) -> Result<Self> {
+    pub(crate) fn under(&self, tally: &Tally, host: &Host) -> Result<Self> {
         let Some(assignment) = self.assignment(tally) else {
             return Ok(self.clone());
         };
@@ -264,7 +264,7 @@ impl Settings {
     }
 
     /// Returns `None` for a panel without a forge.
-    pub fn of_driver(&self) -> Option<DriverSettings> {
+    pub(crate) fn of_driver(&self) -> Option<DriverSettings> {
         Some(DriverSettings {
             mirror: self.mirror.clone()?,
             requests: self.pull_requests.clone(),
@@ -273,7 +273,7 @@ impl Settings {
     }
 
     /// Returns what the process provides to the jobs of this panel.
-    pub fn host(&self, process: &Host) -> Host {
+    pub(crate) fn host(&self, process: &Host) -> Host {
         let mut host = process.with(&self.environment);
         host.is_unconfined |= !self.confine;
         host
@@ -281,7 +281,7 @@ impl Settings {
 
     /// Returns what the process provides to the reviewers of this panel. Unlike tests, they get the
     /// login of a proxy and the owner's default versions.
-    pub fn host_of_reviewers(&self, process: &Host) -> Result<Host> {
+    pub(crate) fn host_of_reviewers(&self, process: &Host) -> Result<Host> {
         let mut host = process.clone();
         let is_signed = SignedSettings::exists(&self.file);
         host.environment.retain(|(name, _)| {
@@ -304,7 +304,7 @@ impl Settings {
     }
 
     /// Returns how a member of the panel writes.
-    pub fn options_of(&self, member: &MemberName) -> WriteOptions {
+    pub(crate) fn options_of(&self, member: &MemberName) -> WriteOptions {
         WriteOptions {
             member: Some(member.to_string()),
             key: self.keys.get(member).cloned(),
@@ -315,7 +315,7 @@ impl Settings {
 
     /// Returns the environment of the panel's own Git. The service has none of the variables of the
     /// owner's shell, so it takes those that `start` has recorded.
-    pub fn git(&self, process: &Environment) -> Result<Environment> {
+    pub(crate) fn git(&self, process: &Environment) -> Result<Environment> {
         let mut git = process.clone();
         if !SignedSettings::exists(&self.file) {
             return Ok(git);
@@ -334,19 +334,19 @@ impl Settings {
     }
 
     /// Returns how long the slowest review or run of a check may take.
-    pub fn longest_job(&self, host: &Host) -> Duration {
+    pub(crate) fn longest_job(&self, host: &Host) -> Duration {
         let tests = self.testers.values().map(|it| it.time_limit(host));
         let reviews = self.reviewers.values().map(ReviewerSettings::time_limit);
         tests.chain(reviews).max().unwrap_or(Duration::ZERO)
     }
 
     /// Returns the directory at which relative paths start.
-    pub fn base(&self) -> &Path {
+    pub(crate) fn base(&self) -> &Path {
         directory_of(&self.file)
     }
 
     /// Returns what jobs must never read, beside clone and sign state.
-    pub fn secrets(&self) -> impl Iterator<Item = PathBuf> {
+    pub(crate) fn secrets(&self) -> impl Iterator<Item = PathBuf> {
         let own = [&self.file, &self.directory].into_iter().chain(&self.hide);
         let logins = self.mirror.iter().flat_map(MirrorSettings::secrets);
         let tokens = self.pull_requests.iter().map(|it| &it.token_file);
@@ -355,7 +355,7 @@ impl Settings {
     }
 
     /// Says in an error which settings it is about.
-    pub fn blame(&self, mut error: Error) -> Error {
+    pub(crate) fn blame(&self, mut error: Error) -> Error {
         error.message = format!("{}: {}", quote::path(&self.file), error.message);
         error
     }

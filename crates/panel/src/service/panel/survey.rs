@@ -58,7 +58,7 @@ pub(super) struct Sources<'a> {
 impl Survey {
     /// Returns the situation. An error that concerns one change leaves only that change out, and is
     /// added to `errors`.
-    pub fn situation<'a>(
+    pub(crate) fn situation<'a>(
         &mut self,
         sources: &Sources<'a>,
         uptime: Duration,

@@ -34,14 +34,14 @@ const OF_REQUESTS: [&str; 12] = [
 
 /// What the ledger prescribes for the panel of one machine.
 #[derive(Debug, PartialEq, Eq)]
-pub struct TeamDuties {
+pub(crate) struct TeamDuties {
     voters: Vec<MemberName>,
     team: Option<TeamSettings>,
 }
 
 impl TeamDuties {
     /// Returns `None` unless the member is a witness under the charter in force.
-    pub fn of(tally: &Tally, member: &MemberName) -> Option<Self> {
+    pub(crate) fn of(tally: &Tally, member: &MemberName) -> Option<Self> {
         let charter = charter_in_force(tally)?;
         let witness = charter.member(member).filter(|it| is_witness(it))?;
         let voters = charter.voters().filter(|it| it.domain == witness.domain);
@@ -52,7 +52,7 @@ impl TeamDuties {
     }
 
     /// Returns the settings with which a panel runs, given the text of its own.
-    pub fn apply(&self, local: &str) -> Result<String> {
+    pub(crate) fn apply(&self, local: &str) -> Result<String> {
         let mut settings = parse_toml(local)?;
         settings.remove("testers");
         if let Some(reviewers) = settings.get_mut("reviewers").and_then(Item::as_table_mut) {

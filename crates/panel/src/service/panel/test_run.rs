@@ -38,7 +38,7 @@ pub(super) struct NewDirectoryRun {
 
 impl TestRun {
     /// Returns the name of the check, and the file that grows while it runs.
-    pub fn name_and_log(&self) -> (&MemberName, Option<&Path>) {
+    pub(crate) fn name_and_log(&self) -> (&MemberName, Option<&Path>) {
         match self {
             Self::InFixedDirectory(run) => (&run.check, run.log.path()),
             Self::InNewDirectory(run) => (&run.check.name, run.check.log.path()),
@@ -47,7 +47,7 @@ impl TestRun {
 
     /// Runs the command. Ends early when `stop` is set. Also returns how long a run on the main
     /// branch takes at most, if that is known.
-    pub fn run(self, stop: &AtomicBool) -> Result<(CheckOutcome, Option<Duration>)> {
+    pub(crate) fn run(self, stop: &AtomicBool) -> Result<(CheckOutcome, Option<Duration>)> {
         let note = self.note_on_reuse();
         let (mut outcome, longest) = match self {
             Self::InFixedDirectory(run) => run.run(stop)?,

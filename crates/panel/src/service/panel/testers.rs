@@ -54,7 +54,7 @@ pub(super) struct Testers {
 impl Testers {
     /// Creates the testers. No others may be at work in the panel's directory, because this removes
     /// the copies of caches.
-    pub fn new(settings: &Settings, host: &Host, isolation: &Isolation) -> Result<Self> {
+    pub(crate) fn new(settings: &Settings, host: &Host, isolation: &Isolation) -> Result<Self> {
         for tester in settings.testers.values() {
             isolation.prefix(&tester.read)?;
         }
@@ -74,7 +74,7 @@ impl Testers {
     }
 
     /// Returns the members that can run a check, as the planner sees them.
-    pub fn roles(&self) -> BTreeMap<MemberName, Tester> {
+    pub(crate) fn roles(&self) -> BTreeMap<MemberName, Tester> {
         let mut roles = BTreeMap::new();
         for name in self.settings.keys().chain(&self.stand_ins) {
             let Some(settings) = self.settings_of(name) else {
@@ -94,7 +94,7 @@ impl Testers {
     }
 
     /// Returns the tester of the main branch. A confined one comes first, because it fills the cache.
-    pub fn for_main(&self) -> Option<&MemberName> {
+    pub(crate) fn for_main(&self) -> Option<&MemberName> {
         self.settings.keys().min_by_key(|it| !self.is_confined(it))
     }
 
@@ -130,7 +130,7 @@ impl Testers {
     }
 
     /// Prepares a run on a proposal.
-    pub fn on_proposal(
+    pub(crate) fn on_proposal(
         &self,
         session: &Session,
         (tester, check): (&MemberName, &MemberName),
@@ -166,7 +166,7 @@ impl Testers {
 
     /// Prepares a run on the head of a pull request. After an update from the branch, the head has
     /// other files than the proposal.
-    pub fn on_head(
+    pub(crate) fn on_head(
         &self,
         session: &Session,
         (tester, check): (&MemberName, &MemberName),
@@ -204,7 +204,7 @@ impl Testers {
 
     /// Prepares a run on the value of the main branch. Unless it `must_run`, a fixed directory may
     /// know its result.
-    pub fn on_main(
+    pub(crate) fn on_main(
         &self,
         session: &Session,
         (tester, check): (&MemberName, &MemberName),

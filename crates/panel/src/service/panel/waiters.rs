@@ -57,7 +57,7 @@ impl State {
 impl Waiters {
     /// Records a request about a change. Returns whether the panel must wake, because nobody has
     /// asked about it lately.
-    pub fn saw(&self, change: EntryId) -> bool {
+    pub(crate) fn saw(&self, change: EntryId) -> bool {
         let mut state = self.lock();
         if let Some(known) = state.changes.get_mut(&change) {
             return std::mem::replace(&mut known.last_seen, Instant::now()).elapsed() >= AWAY;
@@ -72,7 +72,7 @@ impl Waiters {
     }
 
     /// Returns how long ago somebody waited for each change. That is at most a second during a wait.
-    pub fn last_seen(&self) -> BTreeMap<EntryId, Duration> {
+    pub(crate) fn last_seen(&self) -> BTreeMap<EntryId, Duration> {
         self.lock()
             .changes
             .iter()
@@ -81,7 +81,7 @@ impl Waiters {
     }
 
     /// Makes the waiters of a change fetch, although its status may be the same.
-    pub fn announce(&self, change: EntryId) {
+    pub(crate) fn announce(&self, change: EntryId) {
         if let Some(awaited) = self.lock().changes.get_mut(&change) {
             awaited.announcements += 1;
         }
@@ -89,7 +89,12 @@ impl Waiters {
     }
 
     /// Blocks while the stamp is the one `seen` and `may_hold` allows it. Returns the present stamp.
-    pub fn wait(&self, change: Option<EntryId>, seen: &str, may_hold: impl Fn() -> bool) -> String {
+    pub(crate) fn wait(
+        &self,
+        change: Option<EntryId>,
+        seen: &str,
+        may_hold: impl Fn() -> bool,
+    ) -> String {
         let mut state = self.lock();
         while state.stamp(change) == seen && may_hold() {
             if let Some(awaited) = change.and_then(|id| state.changes.get_mut(&id)) {

@@ -66,7 +66,7 @@ struct Running<'a> {
 impl WarmRun {
     /// Runs the job. Ends early when `stop` is set. Also returns how long a run on the main branch
     /// takes at most.
-    pub fn run(mut self, stop: &AtomicBool) -> Result<(CheckOutcome, Option<Duration>)> {
+    pub(crate) fn run(mut self, stop: &AtomicBool) -> Result<(CheckOutcome, Option<Duration>)> {
         let directories = self.directories.clone();
         let mut directory = take_one(&directories)?;
         let (top, cache) = (directory.files.top(), directory.files.cache());

@@ -33,12 +33,12 @@ pub(super) struct Watchdog {
 impl Watchdog {
     /// Makes the next inspection read the settings, in which the user may have defined a new hook.
     /// That starts processes, which an idle panel avoids.
-    pub fn note_push(&mut self) {
+    pub(crate) fn note_push(&mut self) {
         self.settings_read = None;
     }
 
     /// Inspects the panel's own repositories if that is due. Returns the time until the next call.
-    pub fn inspect_if_due(&mut self, directory: &Path, clone: &Repo) -> Duration {
+    pub(crate) fn inspect_if_due(&mut self, directory: &Path, clone: &Repo) -> Duration {
         if let Some(left) = self
             .inspected
             .and_then(|it| INTERVAL.checked_sub(it.elapsed()))
@@ -51,7 +51,7 @@ impl Watchdog {
         INTERVAL
     }
 
-    pub fn record_round(&mut self, has_failed: bool) {
+    pub(crate) fn record_round(&mut self, has_failed: bool) {
         if has_failed {
             self.failing_since.get_or_insert_with(Instant::now);
         } else {
@@ -59,7 +59,7 @@ impl Watchdog {
         }
     }
 
-    pub fn keeps_failing(&self) -> bool {
+    pub(crate) fn keeps_failing(&self) -> bool {
         self.failing_since.is_some_and(|it| it.elapsed() >= GRACE)
     }
 

@@ -74,7 +74,7 @@ impl Directory {
     ///
     /// Jobs run there and not in the user's home, because build tools read the settings of all
     /// directories above a project. A confined tool fails on those.
-    pub fn open(path: &Path, temporary: &Path) -> Result<Self> {
+    pub(crate) fn open(path: &Path, temporary: &Path) -> Result<Self> {
         create_private_directory(path)?;
         let Some(lock) = lock::acquire(&path.join(LOCK))? else {
             let message = format!("The panel in {} is served already.", quote::path(path));
@@ -101,19 +101,19 @@ impl Directory {
     }
 
     /// Writes the health of the panel, unless the file has it already.
-    pub fn record(&mut self, health: Health) -> Result<()> {
+    pub(crate) fn record(&mut self, health: Health) -> Result<()> {
         self.is_written &= self.recorded.health == health;
         self.recorded.health = health;
         self.write()
     }
 
     /// Returns the health that was recorded last.
-    pub fn health(&self) -> &Health {
+    pub(crate) fn health(&self) -> &Health {
         &self.recorded.health
     }
 
     /// Adds to the health what has failed in the last round, and what follows from that.
-    pub fn record_round(&mut self, failures: BTreeSet<String>, readiness: Readiness) {
+    pub(crate) fn record_round(&mut self, failures: BTreeSet<String>, readiness: Readiness) {
         self.is_written &=
             self.recorded.failures == failures && self.recorded.readiness == readiness;
         self.recorded.failures = failures;
@@ -134,17 +134,17 @@ impl Directory {
 
     /// Packs objects, and prunes old prompts and caches. Call it in each round: it returns at once
     /// unless a run is due, and the slow part has a thread of its own.
-    pub fn keep_up(&mut self, session: &Session) -> Result<()> {
+    pub(crate) fn keep_up(&mut self, session: &Session) -> Result<()> {
         self.upkeep.run_if_due(&self.path, session)
     }
 
     /// Returns the directory in which jobs run.
-    pub fn scratch(&self) -> &Path {
+    pub(crate) fn scratch(&self) -> &Path {
         self.scratch.0.path()
     }
 
     /// Makes that directory again if it is gone. Shells and systems clear temporary directories.
-    pub fn keep_scratch(&self) -> Result<()> {
+    pub(crate) fn keep_scratch(&self) -> Result<()> {
         let path = self.scratch();
         create_private_directory(path)?;
         // Once it was gone, another user could take its name.

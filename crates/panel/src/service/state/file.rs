@@ -52,7 +52,7 @@ enum Damage {
 macro_rules! files {
     ($($(#[$doc:meta])* $constant:ident $name:literal $version:literal $format:ident $damage:expr;)*) => {
         impl StateFile {
-            $($(#[$doc])* pub const $constant: Self = {
+            $($(#[$doc])* pub(crate) const $constant: Self = {
                 use Damage::*;
                 Self { name: $name, version: $version, format: Format::$format, damage: $damage }
             };)*
@@ -108,7 +108,7 @@ files! {
 }
 
 impl StateFile {
-    pub fn path(self, directory: &Path) -> PathBuf {
+    pub(crate) fn path(self, directory: &Path) -> PathBuf {
         directory.join(self.name)
     }
 
@@ -116,7 +116,7 @@ impl StateFile {
     ///
     /// # Errors
     /// [`Code::StateDamaged`], [`Code::StateNewer`] for a newer version, and [`Code::Io`].
-    pub fn read<T: DeserializeOwned>(self, directory: &Path) -> Result<Option<T>> {
+    pub(crate) fn read<T: DeserializeOwned>(self, directory: &Path) -> Result<Option<T>> {
         let path = self.path(directory);
         let Some(bytes) = self.known_bytes(&path)? else {
             return Ok(None);
@@ -131,7 +131,7 @@ impl StateFile {
     ///
     /// # Errors
     /// [`Code::StateNewer`] if the file has a newer version, and [`Code::Io`].
-    pub fn write(self, directory: &Path, value: &impl Serialize) -> Result<()> {
+    pub(crate) fn write(self, directory: &Path, value: &impl Serialize) -> Result<()> {
         let path = self.path(directory);
         self.known_bytes(&path)?;
         let value = serde_json::to_value(value).map_err(|it| Error::internal(it.to_string()))?;
@@ -148,7 +148,7 @@ impl StateFile {
     }
 
     /// Removes the file, unless it is missing. Fails if it has a newer version.
-    pub fn remove(self, directory: &Path) -> Result<()> {
+    pub(crate) fn remove(self, directory: &Path) -> Result<()> {
         let path = self.path(directory);
         self.known_bytes(&path)?;
         remove_if_present(&path)

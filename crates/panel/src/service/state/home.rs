@@ -73,11 +73,11 @@ impl Home {
 
     /// Where copies of reviewer scripts and of files for checks are. Jobs may read some, so they
     /// are outside of the panels.
-    pub fn copies(&self) -> PathBuf {
+    pub(crate) fn copies(&self) -> PathBuf {
         self.0.join("copies")
     }
 
-    pub fn address(&self) -> Result<Option<Address>> {
+    pub(crate) fn address(&self) -> Result<Option<Address>> {
         StateFile::ADDRESS.read(&self.0)
     }
 
@@ -86,7 +86,7 @@ impl Home {
     }
 
     /// Writes the address of the running service again, if its file is lost or damaged.
-    pub fn keep_address(&self, address: &Address) {
+    pub(crate) fn keep_address(&self, address: &Address) {
         if let Ok(None) = self.address()
             && let Err(error) = self.set_address(address)
         {
@@ -95,7 +95,7 @@ impl Home {
     }
 
     /// Gives each panel that has a token a new one. Its clones get that from `start`.
-    pub fn replace_tokens(&self) -> Result<()> {
+    pub(crate) fn replace_tokens(&self) -> Result<()> {
         for ledger in self.ledgers()? {
             let panel = self.panel(ledger);
             if StateFile::TOKEN.path(&panel.0).exists() {
@@ -106,7 +106,7 @@ impl Home {
     }
 
     /// Returns whether a process of the service exists.
-    pub fn is_served(&self) -> bool {
+    pub(crate) fn is_served(&self) -> bool {
         // Whoever cannot read the lock cannot use the service either.
         lock::is_held(&self.lock_file()).unwrap_or(false)
     }
@@ -159,7 +159,7 @@ impl InUse {
 
 impl PanelHome {
     /// Returns the data directory that holds this panel. `None` if `serve` runs it by its file.
-    pub fn service(&self) -> Option<Home> {
+    pub(crate) fn service(&self) -> Option<Home> {
         let parent = self.0.parent()?;
         // A panel that was moved by hand has no signed settings, and may have kept its marker.
         let has_marker = self.is_in_use() && parent.ends_with(PANELS);
@@ -193,7 +193,7 @@ impl PanelHome {
 
     /// Returns whether the panel has this key of a member. A member that has moved elsewhere with a
     /// new key leaves its old file behind, and must not pass for a rival.
-    pub fn has_key(&self, member: &MemberName, key: PublicKey) -> bool {
+    pub(crate) fn has_key(&self, member: &MemberName, key: PublicKey) -> bool {
         let file = self.key(member);
         match public_key(&file) {
             Ok(found) => found == key,
@@ -203,47 +203,47 @@ impl PanelHome {
     }
 
     /// The key that signs the local settings of one of several machines.
-    pub fn operator_key(&self) -> PathBuf {
+    pub(crate) fn operator_key(&self) -> PathBuf {
         self.0.join("operator/key")
     }
 
     /// The owner's encrypted key, unless she has brought her own.
-    pub fn owner_key(&self) -> PathBuf {
+    pub(crate) fn owner_key(&self) -> PathBuf {
         self.0.join("owner/key")
     }
 
     /// Returns what opens the repository over HTTP. `None` until it has its gate.
-    pub fn token(&self) -> Result<Option<Token>> {
+    pub(crate) fn token(&self) -> Result<Option<Token>> {
         StateFile::TOKEN.read(&self.0)
     }
 
     /// Makes a token, unless the panel has a whole one.
-    pub fn ensure_token(&self) -> Result<()> {
+    pub(crate) fn ensure_token(&self) -> Result<()> {
         if for_repair(self.token())?.is_none() {
             StateFile::TOKEN.write(&self.0, &Token::random()?)?;
         }
         Ok(())
     }
 
-    pub fn is_in_use(&self) -> bool {
+    pub(crate) fn is_in_use(&self) -> bool {
         StateFile::MARKER.path(&self.0).exists()
     }
 
     /// Returns whether no trial has passed yet. Such a panel guards nothing, and pushes nothing.
-    pub fn is_untried(&self) -> bool {
+    pub(crate) fn is_untried(&self) -> bool {
         StateFile::UNTRIED.path(&self.0).exists()
     }
 
     /// Returns what the panel guards. `None` if it is not in use.
-    pub fn label(&self) -> Result<Option<Label>> {
+    pub(crate) fn label(&self) -> Result<Option<Label>> {
         StateFile::MARKER.read(&self.0)
     }
 
-    pub fn put_in_use(&self, label: &Label) -> Result<()> {
+    pub(crate) fn put_in_use(&self, label: &Label) -> Result<()> {
         StateFile::MARKER.write(&self.0, label)
     }
 
-    pub fn retire(&self) -> Result<()> {
+    pub(crate) fn retire(&self) -> Result<()> {
         StateFile::MARKER.remove(&self.0)
     }
 }
@@ -253,7 +253,7 @@ impl Address {
         format!("{}/git/{ledger}", origin(self.port))
     }
 
-    pub fn dashboard(&self) -> String {
+    pub(crate) fn dashboard(&self) -> String {
         self.token.url(self.port)
     }
 }

@@ -34,7 +34,7 @@ pub(crate) struct Rejection {
 }
 
 impl Rejection {
-    pub fn is_recent(&self, now: i64) -> bool {
+    pub(crate) fn is_recent(&self, now: i64) -> bool {
         now.saturating_sub(self.time) < RECENT_MILLIS
     }
 }
@@ -74,21 +74,21 @@ pub(crate) struct Memory {
 pub(crate) struct Record(pub PathBuf);
 
 impl Record {
-    pub fn of(directory: &Path, change: Digest, reviewer: &MemberName) -> Self {
+    pub(crate) fn of(directory: &Path, change: Digest, reviewer: &MemberName) -> Self {
         Self(directory.join(format!("reviews/{change}/{reviewer}")))
     }
 
-    pub fn reading(&self) -> Result<Option<Reading>> {
+    pub(crate) fn reading(&self) -> Result<Option<Reading>> {
         StateFile::VERDICT.read(&self.0)
     }
 
-    pub fn save(&self, reading: &Reading) -> Result<()> {
+    pub(crate) fn save(&self, reading: &Reading) -> Result<()> {
         StateFile::VERDICT.write(&self.0, reading)
     }
 }
 
 impl Memory {
-    pub fn open(directory: &Path) -> Result<Self> {
+    pub(crate) fn open(directory: &Path) -> Result<Self> {
         Ok(Self {
             directory: directory.to_owned(),
             rejections: StateFile::REJECTIONS.read(directory)?.unwrap_or_default(),
@@ -96,29 +96,29 @@ impl Memory {
         })
     }
 
-    pub fn record(&self, change: Digest, reviewer: &MemberName) -> Record {
+    pub(crate) fn record(&self, change: Digest, reviewer: &MemberName) -> Record {
         Record::of(&self.directory, change, reviewer)
     }
 
     /// See [`last_rejections`].
-    pub fn rejections(&self) -> impl Iterator<Item = &Rejection> {
+    pub(crate) fn rejections(&self) -> impl Iterator<Item = &Rejection> {
         last_rejections(&self.rejections)
     }
 
-    pub fn add_rejection(&mut self, rejection: Rejection) -> Result<()> {
+    pub(crate) fn add_rejection(&mut self, rejection: Rejection) -> Result<()> {
         self.rejections.push(rejection);
         StateFile::REJECTIONS.write(&self.directory, &self.rejections)
     }
 
     /// Returns how many runs the changes of an author have had today.
-    pub fn runs_today(&self, author: &MemberName, now: i64) -> u32 {
+    pub(crate) fn runs_today(&self, author: &MemberName, now: i64) -> u32 {
         match self.runs.by_author.get(author) {
             Some(runs) if self.runs.day == now / DAY_MILLIS => *runs,
             _ => 0,
         }
     }
 
-    pub fn usage_today(&self, reviewer: &MemberName, now: i64) -> Usage {
+    pub(crate) fn usage_today(&self, reviewer: &MemberName, now: i64) -> Usage {
         match self.runs.by_reviewer.get(reviewer) {
             Some(usage) if self.runs.day == now / DAY_MILLIS => *usage,
             _ => Usage::default(),
@@ -126,13 +126,13 @@ impl Memory {
     }
 
     /// Returns what reviewers have used for the changes that they read in the last seven days.
-    pub fn usage_of_week(&self, now: i64) -> Usage {
+    pub(crate) fn usage_of_week(&self, now: i64) -> Usage {
         let all = self.runs.by_change.values();
         let recent = all.filter(|(time, _)| now.saturating_sub(*time) < RECENT_MILLIS);
         recent.map(|(_, usage)| *usage).sum()
     }
 
-    pub fn count_run(
+    pub(crate) fn count_run(
         &mut self,
         author: &MemberName,
         run: (&MemberName, EntryId),
@@ -144,7 +144,7 @@ impl Memory {
     }
 
     /// Adds the tokens and the cost of a run.
-    pub fn count_usage(
+    pub(crate) fn count_usage(
         &mut self,
         run: (&MemberName, EntryId),
         reported: &serde_json::Value,

@@ -31,22 +31,22 @@ pub(crate) enum MoveStage {
 
 impl Move {
     /// Returns `None` if the panel has never moved.
-    pub fn read(panel: &PanelHome) -> Result<Option<Self>> {
+    pub(crate) fn read(panel: &PanelHome) -> Result<Option<Self>> {
         StateFile::MOVE.read(&panel.0)
     }
 
     /// Durably records that the move has reached a stage.
-    pub fn advance(self, panel: &PanelHome, stage: MoveStage) -> Result<Self> {
+    pub(crate) fn advance(self, panel: &PanelHome, stage: MoveStage) -> Result<Self> {
         let advanced = Self { stage, ..self };
         StateFile::MOVE.write(&panel.0, &advanced)?;
         Ok(advanced)
     }
 
-    pub fn may_sign(self) -> bool {
+    pub(crate) fn may_sign(self) -> bool {
         self.stage == MoveStage::Arrived
     }
 
-    pub fn ensure_may_sign(self) -> Result<()> {
+    pub(crate) fn ensure_may_sign(self) -> Result<()> {
         let (message, next) = match self.stage {
             MoveStage::Arrived => return Ok(()),
             MoveStage::Exported => (

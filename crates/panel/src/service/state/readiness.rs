@@ -43,7 +43,7 @@ impl Readiness {
         }
     }
 
-    pub fn failing(problem: &str) -> Self {
+    pub(crate) fn failing(problem: &str) -> Self {
         let mut readiness = Self::default();
         readiness.fail(problem.to_owned());
         readiness
@@ -54,13 +54,13 @@ impl Readiness {
     }
 
     /// Adds a problem that holds changes up.
-    pub fn fail(&mut self, problem: String) {
+    pub(crate) fn fail(&mut self, problem: String) {
         self.status = HealthStatus::Failing;
         self.problems.push(problem);
     }
 
     /// Adds a problem that a quorum can tolerate.
-    pub fn degrade(&mut self, problem: String) {
+    pub(crate) fn degrade(&mut self, problem: String) {
         if !self.is_failing() {
             self.status = HealthStatus::Degraded;
         }

@@ -163,7 +163,7 @@ pub enum NotMerged {
 
 impl NotMerged {
     /// Returns who must be told. `None` if the person who caused it knows, or if it ends by itself.
-    pub fn actor(&self) -> Option<Actor> {
+    pub(crate) fn actor(&self) -> Option<Actor> {
         match self {
             Self::ChangesRequested { .. } | Self::ForeignPush { .. } | Self::UnrecordedPush => None,
             Self::Conflict | Self::GitConflict { .. } | Self::LockFileBehind { .. } => {
@@ -176,7 +176,7 @@ impl NotMerged {
     }
 
     /// Says why, and who can end that. The result can hold untrusted text.
-    pub fn sentence(&self, branch: &str) -> String {
+    pub(crate) fn sentence(&self, branch: &str) -> String {
         match self {
             Self::ChangesRequested { by } => format!(
                 "{by} has requested changes. The panel merges once {by} approves, or that review \
@@ -219,7 +219,7 @@ impl NotMerged {
 
 /// The person who must act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Actor {
+pub(crate) enum Actor {
     Author,
     Maintainer,
     Owner,
@@ -248,7 +248,7 @@ impl HeadState {
     }
 
     /// Returns `None` if no person holds the request up.
-    pub fn actor(&self) -> Option<Actor> {
+    pub(crate) fn actor(&self) -> Option<Actor> {
         match self {
             Self::Unknown | Self::NothingToMerge | Self::Deciding => None,
             Self::WaitsForCi { hold, .. } => match (*hold)? {
@@ -270,7 +270,7 @@ impl HeadState {
     }
 
     /// Says who must act, and how. The result can hold untrusted text.
-    pub fn sentence(&self, branch: &str) -> String {
+    pub(crate) fn sentence(&self, branch: &str) -> String {
         match self {
             Self::Unknown => "The panel cannot read this request yet.".to_owned(),
             Self::NothingToMerge => format!("{branch} has this commit already."),

@@ -28,12 +28,12 @@ pub(crate) struct Rival {
 
 impl Rival {
     /// Reads the record in a panel's directory. Returns `None` if the panel has found no rival.
-    pub fn read(directory: &Path) -> Result<Option<Self>> {
+    pub(crate) fn read(directory: &Path) -> Result<Option<Self>> {
         StateFile::RIVAL.read(directory)
     }
 
     /// Fails if the panel in a directory has ever found a rival.
-    pub fn ensure_none(directory: &Path) -> Result<()> {
+    pub(crate) fn ensure_none(directory: &Path) -> Result<()> {
         match Self::read(directory)? {
             Some(rival) => Err(rival.error()),
             None => Ok(()),
@@ -41,7 +41,7 @@ impl Rival {
     }
 
     /// Says why the panel does not run.
-    pub fn reason(&self) -> String {
+    pub(crate) fn reason(&self) -> String {
         format!(
             "Another copy of this panel has signed entry {} as {}, so this copy signs nothing. \
              {REPLACE_MACHINE}",
@@ -50,12 +50,12 @@ impl Rival {
         )
     }
 
-    pub fn next_step() -> Hint {
+    pub(crate) fn next_step() -> Hint {
         Hint::words(WAYS_ON)
     }
 
     /// The message itself says how to go on, because the service passes on only the message.
-    pub fn error(&self) -> Error {
+    pub(crate) fn error(&self) -> Error {
         let message = format!(
             "{} To continue here with new keys, stop the other copy and run `git quorum start \
              --again`.",

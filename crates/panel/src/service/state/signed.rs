@@ -96,7 +96,7 @@ impl Payload {
 
 impl SignedSettings {
     /// Signs `text` as the content of the settings file `file`, with the present content of `files`.
-    pub fn write(
+    pub(crate) fn write(
         file: &Path,
         (ledger, text): (EntryId, &str),
         files: Vec<PathBuf>,
@@ -106,7 +106,7 @@ impl SignedSettings {
     }
 
     /// Signs `text` as these settings on another machine. `signer` is the member `forge`.
-    pub fn write_adapted(
+    pub(crate) fn write_adapted(
         &self,
         file: &Path,
         text: &str,
@@ -120,27 +120,27 @@ impl SignedSettings {
     }
 
     /// Reads the copy of a settings file, and fails if it is missing.
-    pub fn require(file: &Path) -> Result<Self> {
+    pub(crate) fn require(file: &Path) -> Result<Self> {
         let signed = Self::read(file)?;
         signed.ok_or_else(|| unsigned("The signed copy of the panel's settings is missing"))
     }
 
     /// Reads the copy of a settings file. Returns `None` if it is missing.
-    pub fn read(file: &Path) -> Result<Option<Self>> {
+    pub(crate) fn read(file: &Path) -> Result<Option<Self>> {
         StateFile::SIGNED_SETTINGS.read(directory_of(file))
     }
 
     /// Returns whether a settings file has a signed copy, whole or not.
-    pub fn exists(file: &Path) -> bool {
+    pub(crate) fn exists(file: &Path) -> bool {
         file.with_extension("signed").exists()
     }
 
-    pub fn text(&self) -> &str {
+    pub(crate) fn text(&self) -> &str {
         &self.payload.text
     }
 
     /// Returns the paths of the copies that the text names.
-    pub fn files(&self) -> impl Iterator<Item = &PathBuf> {
+    pub(crate) fn files(&self) -> impl Iterator<Item = &PathBuf> {
         self.payload.files.keys()
     }
 

@@ -43,7 +43,7 @@ pub(super) struct Upkeep {
 
 impl Upkeep {
     /// Prunes, and starts the slow part in a thread. Returns the error of an earlier slow part too.
-    pub fn run_if_due(&mut self, directory: &Path, session: &Session) -> Result<()> {
+    pub(crate) fn run_if_due(&mut self, directory: &Path, session: &Session) -> Result<()> {
         if let Some(ended) = self.thread.take_if(|thread| thread.is_finished()) {
             let crashed = |_| Error::internal("The thread of the upkeep crashed.");
             ended.join().map_err(crashed)??;

@@ -15,7 +15,7 @@ use crate::simulator::panel::millis;
 /// How many requests one call lists.
 const PAGE: usize = 100;
 
-pub struct Api<'a> {
+pub(crate) struct Api<'a> {
     site: Mutex<&'a mut Site>,
     /// The account of the panel's token.
     login: &'a str,
@@ -26,12 +26,12 @@ fn oid(text: &str) -> Oid {
 }
 
 impl<'a> Api<'a> {
-    pub fn new(site: &'a mut Site, login: &'a str) -> Self {
+    pub(crate) fn new(site: &'a mut Site, login: &'a str) -> Self {
         let site = Mutex::new(site);
         Self { site, login }
     }
 
-    pub fn site(&self) -> MutexGuard<'_, &'a mut Site> {
+    pub(crate) fn site(&self) -> MutexGuard<'_, &'a mut Site> {
         self.site.try_lock().unwrap()
     }
 

@@ -18,12 +18,12 @@ use crate::simulator::panel::{Ledger, OWNER, name};
 use crate::workflows::{Expectation, Occasion, Versions, Workflows};
 
 /// The text of a line that makes its tree too odd to be merged.
-pub const MALFORMED: &str = "malformed";
+pub(crate) const MALFORMED: &str = "malformed";
 
-pub const LOCK_FILE: &str = "Cargo.lock";
+pub(crate) const LOCK_FILE: &str = "Cargo.lock";
 
 /// The branch at one value.
-pub struct Branch<'a> {
+pub(crate) struct Branch<'a> {
     site: &'a Site,
     ledger: &'a Ledger,
     /// The heads that the panel's clone has.
@@ -39,7 +39,7 @@ pub struct Branch<'a> {
 }
 
 impl<'a> Branch<'a> {
-    pub fn walk(
+    pub(crate) fn walk(
         site: &'a Site,
         ledger: &'a Ledger,
         fetched: &'a BTreeSet<Oid>,
@@ -149,7 +149,7 @@ impl<'a> Branch<'a> {
         }
     }
 
-    pub fn open_gaps(&self) -> Vec<Oid> {
+    pub(crate) fn open_gaps(&self) -> Vec<Oid> {
         let mut ranges = Vec::from_iter(self.chosen.iter().map(|it| (it.before, it.after)));
         for it in self.tally.acknowledgements(self.period) {
             ranges.extend(it.statement.from.zip(it.statement.to));

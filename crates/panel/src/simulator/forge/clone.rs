@@ -24,7 +24,7 @@ use crate::simulator::panel::{MAIN, Machine};
 
 /// What a driver leaves on its machine.
 #[derive(Default)]
-pub struct Files {
+pub(crate) struct Files {
     /// The commits that the clone has.
     pub fetched: BTreeSet<Oid>,
     pub mirror: Option<MirrorState>,
@@ -37,7 +37,7 @@ pub struct Files {
 }
 
 /// The clone during one step.
-pub struct ModelClone<'a> {
+pub(crate) struct ModelClone<'a> {
     pub machine: &'a Machine,
     pub files: &'a mut Files,
     pub site: &'a mut Site,

@@ -19,12 +19,12 @@ use crate::service::forge::publication::{Offer, Selection, Updates};
 use crate::simulator::panel::{Ledger, MAIN, millis};
 
 /// The ref that the relay deletes if it finds it.
-pub const RUBBISH: &str = "rubbish";
+pub(crate) const RUBBISH: &str = "rubbish";
 
 /// How the name of a ref ends that has a commit without its link.
-pub const UNLINKED: &str = "-unlinked";
+pub(crate) const UNLINKED: &str = "-unlinked";
 
-pub struct ModelConnection<'a> {
+pub(crate) struct ModelConnection<'a> {
     pub api: Arc<Api<'a>>,
     /// The member after which the panel is named.
     pub panel: MemberName,

@@ -10,10 +10,10 @@ use git_quorum_core::ledger::RefProposal;
 use crate::simulator::panel::commit;
 
 /// The text of each line, by `PATH:NUMBER`.
-pub type Files = BTreeMap<String, String>;
+pub(crate) type Files = BTreeMap<String, String>;
 
 #[derive(Debug, Clone)]
-pub struct Commit {
+pub(crate) struct Commit {
     pub parents: Vec<Oid>,
     pub tree: Oid,
     pub author: Digest,
@@ -23,12 +23,12 @@ pub struct Commit {
 
 /// All objects, wherever they are.
 #[derive(Default)]
-pub struct Git {
+pub(crate) struct Git {
     pub commits: BTreeMap<Oid, Commit>,
     trees: BTreeMap<Oid, Files>,
 }
 
-pub fn tree_id(files: &Files) -> Oid {
+pub(crate) fn tree_id(files: &Files) -> Oid {
     commit(format!("{files:?}"))
 }
 
@@ -38,18 +38,18 @@ fn path_of(line: &str) -> &str {
 
 impl Git {
     /// Stores a commit with an author line of its own.
-    pub fn commit(&mut self, parents: &[Oid], files: Files) -> Oid {
+    pub(crate) fn commit(&mut self, parents: &[Oid], files: Files) -> Oid {
         let author = Digest::of(&self.commits.len().to_le_bytes());
         self.commit_as(author, parents, files)
     }
 
     /// Stores a commit with the author line of another one.
-    pub fn copy(&mut self, original: Oid, parent: Oid, files: Files) -> Oid {
+    pub(crate) fn copy(&mut self, original: Oid, parent: Oid, files: Files) -> Oid {
         self.commit_as(self.commits[&original].author, &[parent], files)
     }
 
     /// Stores a commit whose id the simulation of panels has made up.
-    pub fn adopt(&mut self, id: Oid, parent: Oid) {
+    pub(crate) fn adopt(&mut self, id: Oid, parent: Oid) {
         let new = Commit {
             parents: vec![parent],
             order: self.commits.len(),
@@ -76,30 +76,30 @@ impl Git {
     }
 
     /// Stores a commit that sets one line. An empty text removes the line.
-    pub fn edit(&mut self, parent: Oid, line: &str, text: &str) -> Oid {
+    pub(crate) fn edit(&mut self, parent: Oid, line: &str, text: &str) -> Oid {
         let mut files = self.files(parent).clone();
         files.insert(line.to_owned(), text.to_owned());
         files.retain(|_, text| !text.is_empty());
         self.commit(&[parent], files)
     }
 
-    pub fn tree(&self, commit: Oid) -> Oid {
+    pub(crate) fn tree(&self, commit: Oid) -> Oid {
         self.commits[&commit].tree
     }
 
-    pub fn files(&self, commit: Oid) -> &Files {
+    pub(crate) fn files(&self, commit: Oid) -> &Files {
         &self.trees[&self.tree(commit)]
     }
 
     /// Returns the first parents of a commit and the commit itself, the oldest first.
-    pub fn line(&self, value: Oid) -> Vec<Oid> {
+    pub(crate) fn line(&self, value: Oid) -> Vec<Oid> {
         let parent = |it: &Oid| self.commits[it].parents.first().copied();
         let mut line = Vec::from_iter(std::iter::successors(Some(value), parent));
         line.reverse();
         line
     }
 
-    pub fn ancestors(&self, commit: Oid) -> BTreeSet<Oid> {
+    pub(crate) fn ancestors(&self, commit: Oid) -> BTreeSet<Oid> {
         let mut found = BTreeSet::new();
         let mut pending = vec![commit];
         while let Some(next) = pending.pop() {
@@ -111,7 +111,7 @@ impl Git {
     }
 
     /// Returns `None` unless there is exactly one merge base.
-    pub fn merge_base(&self, one: Oid, other: Oid) -> Option<Oid> {
+    pub(crate) fn merge_base(&self, one: Oid, other: Oid) -> Option<Oid> {
         let common = &self.ancestors(one) & &self.ancestors(other);
         let parents = common.iter().flat_map(|it| &self.commits[it].parents);
         let best = &common - &parents.copied().collect();
@@ -119,7 +119,7 @@ impl Git {
     }
 
     /// Returns the commits that `head` reaches and `base` does not, parents first.
-    pub fn between(&self, base: Oid, head: Oid) -> Vec<Oid> {
+    pub(crate) fn between(&self, base: Oid, head: Oid) -> Vec<Oid> {
         let mut commits = Vec::from_iter(&self.ancestors(head) - &self.ancestors(base));
         commits.sort_by_key(|it| self.commits[it].order);
         commits
@@ -133,19 +133,19 @@ impl Git {
         lines.filter(|it| old.get(*it) != new.get(*it)).collect()
     }
 
-    pub fn changed_paths(&self, from: Oid, to: Oid) -> BTreeSet<&str> {
+    pub(crate) fn changed_paths(&self, from: Oid, to: Oid) -> BTreeSet<&str> {
         let lines = self.changed_lines(from, to).into_iter();
         lines.map(|it| path_of(it)).collect()
     }
 
     /// Returns whether a change sets a line to this text.
-    pub fn adds(&self, (from, to): (Oid, Oid), text: &str) -> bool {
+    pub(crate) fn adds(&self, (from, to): (Oid, Oid), text: &str) -> bool {
         let mut lines = self.changed_lines(from, to).into_iter();
         lines.any(|line| self.files(to).get(line).is_some_and(|it| it == text))
     }
 
     /// Merges the change from one commit to another onto a third. `None` if there is a conflict.
-    pub fn merge(&self, (from, to): (Oid, Oid), onto: Oid) -> Option<Files> {
+    pub(crate) fn merge(&self, (from, to): (Oid, Oid), onto: Oid) -> Option<Files> {
         let mut merged = self.files(onto).clone();
         for line in self.changed_lines(from, to) {
             let present = merged.remove(line);
@@ -159,7 +159,7 @@ impl Git {
     }
 
     /// Returns the digest of a change. Like the real one, it covers the whole of each changed file.
-    pub fn change(&self, from: Oid, to: Oid) -> Digest {
+    pub(crate) fn change(&self, from: Oid, to: Oid) -> Digest {
         let paths = self.changed_paths(from, to);
         let mut text = String::new();
         for (side, commit) in [('-', from), ('+', to)] {
@@ -173,7 +173,7 @@ impl Git {
     }
 
     /// Stores one commit with this tree on top of `from`, and returns its proposal.
-    pub fn proposal(
+    pub(crate) fn proposal(
         &mut self,
         (charter, period): (&Charter, &Period),
         (from, tree): (Oid, Oid),
@@ -200,7 +200,7 @@ impl Git {
     }
 
     /// Returns the requirements and checks that a change touches.
-    pub fn touched(
+    pub(crate) fn touched(
         &self,
         (charter, period): (&Charter, &Period),
         from: Oid,

@@ -1,10 +1,10 @@
 //! A forge in memory, and the models through which the real driver reaches it.
 
 mod api;
-pub mod branch;
-pub mod clone;
-pub mod connection;
-pub mod git;
-pub mod page;
-pub mod site;
-pub mod tasks;
+pub(crate) mod branch;
+pub(crate) mod clone;
+pub(crate) mod connection;
+pub(crate) mod git;
+pub(crate) mod page;
+pub(crate) mod site;
+pub(crate) mod tasks;

@@ -11,14 +11,14 @@ use crate::service::forge::requests::marker::{Marker, Purpose};
 const POST_CHARS: usize = 65_536;
 
 #[derive(Default)]
-pub struct Page {
+pub(crate) struct Page {
     pub posts: Vec<Post>,
     /// The posts that begin a resolved thread.
     pub resolved: BTreeSet<u64>,
 }
 
 /// Copies a command from a summary, and gives it a reason.
-pub fn offered_in(summary: &str, verb: &str) -> Option<String> {
+pub(crate) fn offered_in(summary: &str, verb: &str) -> Option<String> {
     let command = summary
         .split('`')
         .find(|it| it.starts_with(&format!("/quorum {verb} ")))?;
@@ -27,32 +27,32 @@ pub fn offered_in(summary: &str, verb: &str) -> Option<String> {
 
 impl Page {
     /// Returns the posts of the first panel that have such a marker.
-    pub fn marked(&self, purpose: Purpose) -> Vec<&Post> {
+    pub(crate) fn marked(&self, purpose: Purpose) -> Vec<&Post> {
         let own = self.posts.iter().filter(|it| it.author.login == "forge");
         own.filter(|post| Marker::all_in(&post.body).any(|it| it.purpose == purpose))
             .collect()
     }
 
     #[track_caller]
-    pub fn summary(&self) -> &Post {
+    pub(crate) fn summary(&self) -> &Post {
         let all = self.marked(Purpose::Summary);
         assert_eq!(all.len(), 1, "{:#?}", self.posts);
         all[0]
     }
 
     /// Returns the comments with answers, the oldest first.
-    pub fn answers(&self) -> Vec<&str> {
+    pub(crate) fn answers(&self) -> Vec<&str> {
         let mut all = [self.marked(Purpose::Answer), self.marked(Purpose::Refusal)].concat();
         all.sort_by_key(|it| it.id);
         all.dedup();
         all.iter().map(|it| it.body.as_str()).collect()
     }
 
-    pub fn offered(&self, verb: &str) -> Option<String> {
+    pub(crate) fn offered(&self, verb: &str) -> Option<String> {
         offered_in(&self.marked(Purpose::Summary).pop()?.body, verb)
     }
 
-    pub fn threads(&self) -> Vec<Thread> {
+    pub(crate) fn threads(&self) -> Vec<Thread> {
         let mut threads = Vec::new();
         for post in self.posts.iter().filter(|it| it.kind == PostKind::AtLine) {
             let mut thread = Thread::default();
@@ -65,7 +65,7 @@ impl Page {
     }
 
     /// A panel never posts a marker a second time, or a second summary.
-    pub fn assert_is_new(&self, login: &str, body: &str) {
+    pub(crate) fn assert_is_new(&self, login: &str, body: &str) {
         let own = self.posts.iter().filter(|it| it.author.login == login);
         for old in own.flat_map(|it| Marker::all_in(&it.body)) {
             for new in Marker::all_in(body).filter(|it| it.purpose == old.purpose) {
@@ -79,7 +79,7 @@ impl Page {
 }
 
 impl Site {
-    pub fn comment(&mut self, number: u64, by: &str, body: &str) -> &mut Post {
+    pub(crate) fn comment(&mut self, number: u64, by: &str, body: &str) -> &mut Post {
         assert!(body.chars().count() <= POST_CHARS);
         let mut post = Post::default();
         post.id = self.changes;
@@ -93,14 +93,14 @@ impl Site {
     }
 
     /// Submits a review of the present head.
-    pub fn review(&mut self, number: u64, by: &str, state: ReviewState) -> &mut Post {
+    pub(crate) fn review(&mut self, number: u64, by: &str, state: ReviewState) -> &mut Post {
         let commit = Some(self.head(number).to_string());
         let post = self.comment(number, by, "");
         post.kind = PostKind::Review { state, commit };
         post
     }
 
-    pub fn post(&mut self, id: u64) -> &mut Post {
+    pub(crate) fn post(&mut self, id: u64) -> &mut Post {
         self.page_with(id)
             .posts
             .iter_mut()
@@ -108,18 +108,18 @@ impl Site {
             .unwrap()
     }
 
-    pub fn edit_post(&mut self, id: u64, body: &str) {
+    pub(crate) fn edit_post(&mut self, id: u64, body: &str) {
         assert!(body.chars().count() <= POST_CHARS);
         let post = self.post(id);
         post.body = body.to_owned();
         post.may_be_edited = true;
     }
 
-    pub fn delete_post(&mut self, id: u64) {
+    pub(crate) fn delete_post(&mut self, id: u64) {
         self.page_with(id).posts.retain(|it| it.id != id);
     }
 
-    pub fn resolve(&mut self, id: u64, is_resolved: bool) {
+    pub(crate) fn resolve(&mut self, id: u64, is_resolved: bool) {
         let resolved = &mut self.page_with(id).resolved;
         if is_resolved {
             resolved.insert(id);

@@ -17,22 +17,22 @@ use super::page::Page;
 use crate::service::forge::MirrorCondition;
 use crate::service::forge::requests::view::LABEL;
 
-pub const BRANCH: &str = "main";
+pub(crate) const BRANCH: &str = "main";
 
 /// The workflow that the panel expects.
-pub const WORKFLOW: &str = "ci.yml";
+pub(crate) const WORKFLOW: &str = "ci.yml";
 
 /// The only account that may write, apart from the panel's.
-pub const WRITER: &str = "writer";
+pub(crate) const WRITER: &str = "writer";
 
-pub fn account(login: &str) -> Account {
+pub(crate) fn account(login: &str) -> Account {
     Account {
         id: format!("id-{}", login.replace(['[', ']'], "")),
         login: login.to_owned(),
     }
 }
 
-pub struct Pull {
+pub(crate) struct Pull {
     pub request: Request,
     /// Each head that it has had, the present one last.
     pub heads: Vec<Oid>,
@@ -46,7 +46,7 @@ pub struct Pull {
 
 /// A merge into the branch.
 #[derive(Debug, Clone, Copy)]
-pub struct Merge {
+pub(crate) struct Merge {
     pub number: u64,
     pub head: Oid,
     pub before: Oid,
@@ -55,12 +55,12 @@ pub struct Merge {
 }
 
 /// Something that people do while the panel is between two calls.
-pub type Interruption = Box<dyn FnOnce(&mut Site) + Send>;
+pub(crate) type Interruption = Box<dyn FnOnce(&mut Site) + Send>;
 
 /// Returns whether the forge refuses an update.
-pub type PushRule = Box<dyn Fn(&Git, &RefPush) -> bool + Send>;
+pub(crate) type PushRule = Box<dyn Fn(&Git, &RefPush) -> bool + Send>;
 
-pub struct Site {
+pub(crate) struct Site {
     pub git: Git,
     pub main: Oid,
     pub pulls: BTreeMap<u64, Pull>,
@@ -140,7 +140,7 @@ pub struct Site {
 }
 
 impl Site {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let mut git = Git::default();
         let files = Files::from([("shared:0".to_owned(), "first".to_owned())]);
         Self {
@@ -192,7 +192,7 @@ impl Site {
     }
 
     /// Returns the account that has a login now. A stranger takes each one that is given up.
-    pub fn holder_of(&self, login: &str) -> Account {
+    pub(crate) fn holder_of(&self, login: &str) -> Account {
         let mut holder = account(login);
         let mut renamed = self.new_logins.iter();
         if let Some((id, _)) = renamed.find(|(_, it)| it.as_deref() == Some(login)) {
@@ -203,24 +203,24 @@ impl Site {
         holder
     }
 
-    pub fn request(&self, number: u64) -> &Request {
+    pub(crate) fn request(&self, number: u64) -> &Request {
         &self.pulls[&number].request
     }
 
-    pub fn head(&self, number: u64) -> Oid {
+    pub(crate) fn head(&self, number: u64) -> Oid {
         *self.pulls[&number].heads.last().unwrap()
     }
 
-    pub fn is_open(&self, number: u64) -> bool {
+    pub(crate) fn is_open(&self, number: u64) -> bool {
         self.request(number).state == RequestState::Open
     }
 
-    pub fn is_merged(&self, number: u64) -> bool {
+    pub(crate) fn is_merged(&self, number: u64) -> bool {
         matches!(self.request(number).state, RequestState::Merged { .. })
     }
 
     /// A branch that nobody has created stands where `main` does.
-    pub fn value_of(&self, branch: &str) -> Oid {
+    pub(crate) fn value_of(&self, branch: &str) -> Oid {
         self.branches.get(branch).copied().unwrap_or(self.main)
     }
 
@@ -229,7 +229,7 @@ impl Site {
     }
 
     /// Returns the merge base of a request, and its head.
-    pub fn change_of(&self, number: u64) -> (Oid, Oid) {
+    pub(crate) fn change_of(&self, number: u64) -> (Oid, Oid) {
         let head = self.head(number);
         (
             self.git.merge_base(head, self.target_of(number)).unwrap(),
@@ -237,17 +237,17 @@ impl Site {
         )
     }
 
-    pub fn status(&self, commit: Oid) -> Option<&Status> {
+    pub(crate) fn status(&self, commit: Oid) -> Option<&Status> {
         self.statuses.get(&commit)?.last()
     }
 
-    pub fn is_green(&self, commit: Oid) -> bool {
+    pub(crate) fn is_green(&self, commit: Oid) -> bool {
         let status = self.status(commit);
         status.is_some_and(|it| it.state == CheckState::Success)
     }
 
     /// Returns a request for a change that the next poll reports.
-    pub fn edit(&mut self, number: u64) -> &mut Pull {
+    pub(crate) fn edit(&mut self, number: u64) -> &mut Pull {
         self.changes += 1;
         let pull = self.pulls.get_mut(&number).unwrap();
         pull.request.updated = format!("{:09}", self.changes);
@@ -255,12 +255,12 @@ impl Site {
     }
 
     /// Opens a request that sets one line on top of the branch.
-    pub fn open(&mut self, line: &str, text: &str) -> u64 {
+    pub(crate) fn open(&mut self, line: &str, text: &str) -> u64 {
         let head = self.git.edit(self.main, line, text);
         self.open_with(head)
     }
 
-    pub fn open_with(&mut self, head: Oid) -> u64 {
+    pub(crate) fn open_with(&mut self, head: Oid) -> u64 {
         let number = self.pulls.len() as u64 + 1;
         let pull = Pull {
             request: Request {
@@ -285,22 +285,22 @@ impl Site {
     }
 
     /// Gives a request a branch that the settings let the panel merge.
-    pub fn automate(&mut self, number: u64) {
+    pub(crate) fn automate(&mut self, number: u64) {
         self.edit(number).request.branch = format!("bot/{number}");
     }
 
-    pub fn push(&mut self, number: u64, line: &str, text: &str) {
+    pub(crate) fn push(&mut self, number: u64, line: &str, text: &str) {
         let head = self.git.edit(self.head(number), line, text);
         self.force_push(number, head);
     }
 
-    pub fn force_push(&mut self, number: u64, head: Oid) {
+    pub(crate) fn force_push(&mut self, number: u64, head: Oid) {
         self.move_head(number, head);
         self.edit(number).versions += 1;
     }
 
     /// Merges the branch into a request. Returns `false` if there is a conflict or nothing new.
-    pub fn update(&mut self, number: u64) -> bool {
+    pub(crate) fn update(&mut self, number: u64) -> bool {
         let (base, head) = self.change_of(number);
         match self.git.merge((base, head), self.main) {
             Some(files) if base != self.main => {
@@ -332,11 +332,11 @@ impl Site {
     }
 
     /// Sets the state of the expected workflow for the head of a request.
-    pub fn run_ci(&mut self, number: u64, state: CheckState) {
+    pub(crate) fn run_ci(&mut self, number: u64, state: CheckState) {
         self.run(self.head(number), WORKFLOW, state);
     }
 
-    pub fn run(&mut self, commit: Oid, workflow: &str, state: CheckState) {
+    pub(crate) fn run(&mut self, commit: Oid, workflow: &str, state: CheckState) {
         let runs = self.runs.entry(commit).or_default();
         runs.push(Run {
             id: runs.len() as u64,
@@ -348,7 +348,7 @@ impl Site {
         });
     }
 
-    pub fn label(&mut self, number: u64, by: &str) {
+    pub(crate) fn label(&mut self, number: u64, by: &str) {
         let pull = self.edit(number);
         pull.request.labels = vec![LABEL.to_owned()];
         pull.labelling = Some(Labelling {
@@ -359,28 +359,28 @@ impl Site {
     }
 
     /// Makes the forge name another account for the last push to a request.
-    pub fn credit_push(&mut self, number: u64, login: Option<&str>) {
+    pub(crate) fn credit_push(&mut self, number: u64, login: Option<&str>) {
         self.edit(number).pushes.last_mut().unwrap().by = login.map(account);
     }
 
-    pub fn set_state(&mut self, number: u64, state: RequestState) {
+    pub(crate) fn set_state(&mut self, number: u64, state: RequestState) {
         self.edit(number).request.state = state;
     }
 
-    pub fn retarget(&mut self, number: u64, target: &str) {
+    pub(crate) fn retarget(&mut self, number: u64, target: &str) {
         let pull = self.edit(number);
         pull.request.target = target.to_owned();
         pull.retargeted_at = Some(pull.request.updated.clone());
     }
 
     /// Pushes to the branch itself.
-    pub fn push_directly(&mut self, line: &str, text: &str) -> Oid {
+    pub(crate) fn push_directly(&mut self, line: &str, text: &str) -> Oid {
         self.main = self.git.edit(self.main, line, text);
         self.main
     }
 
     /// Merges a request whatever its status is. Returns `None` if there is a conflict.
-    pub fn merge(&mut self, number: u64) -> Option<Oid> {
+    pub(crate) fn merge(&mut self, number: u64) -> Option<Oid> {
         assert!(self.is_open(number), "#{number} is not open");
         let mut files = self
             .git
@@ -395,7 +395,7 @@ impl Site {
     }
 
     /// Merges a request with Git, which leaves it open. Returns `None` if there is a conflict.
-    pub fn merge_by_hand(&mut self, number: u64, method: MergeMethod) -> Option<Oid> {
+    pub(crate) fn merge_by_hand(&mut self, number: u64, method: MergeMethod) -> Option<Oid> {
         let files = self
             .git
             .merge(self.change_of(number), self.target_of(number))?;
@@ -403,11 +403,11 @@ impl Site {
     }
 
     /// Returns whether the branch has a merge of a request, whatever the forge says.
-    pub fn has_merge_of(&self, number: u64) -> bool {
+    pub(crate) fn has_merge_of(&self, number: u64) -> bool {
         self.merges.iter().any(|it| it.number == number)
     }
 
-    pub fn is_in_branch(&self, commit: Oid) -> bool {
+    pub(crate) fn is_in_branch(&self, commit: Oid) -> bool {
         self.git.ancestors(self.main).contains(&commit)
     }
 
@@ -449,13 +449,13 @@ impl Site {
     }
 
     /// Returns whether it has the commit of a proposal, with or without its link.
-    pub fn has_commit_of(&self, proposal: EntryId) -> bool {
+    pub(crate) fn has_commit_of(&self, proposal: EntryId) -> bool {
         self.ledger_refs
             .keys()
             .any(|it| it.contains(&proposal.to_string()))
     }
 
-    pub fn minutes_between_pushes(&self) -> Vec<i64> {
+    pub(crate) fn minutes_between_pushes(&self) -> Vec<i64> {
         self.pushes
             .windows(2)
             .map(|it| (it[1] - it[0]) / 60_000)
@@ -464,7 +464,7 @@ impl Site {
 
     /// GitHub advises at most six pushes a minute.
     #[track_caller]
-    pub fn check_pace_of_pushes(&self) {
+    pub(crate) fn check_pace_of_pushes(&self) {
         let pushes = &self.pushes;
         assert!(
             pushes.windows(2).all(|it| it[1] - it[0] >= 10_000),
@@ -473,7 +473,7 @@ impl Site {
     }
 
     /// Lets the interruption happen if its call has come.
-    pub fn pass_call(&mut self) {
+    pub(crate) fn pass_call(&mut self) {
         match self.interruption.take() {
             Some((0, interruption)) => interruption(self),
             Some((calls, interruption)) => self.interruption = Some((calls - 1, interruption)),

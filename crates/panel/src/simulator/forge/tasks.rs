@@ -24,13 +24,13 @@ use crate::simulator::panel::{Machine, millis};
 const LATENCY: i64 = 1000;
 
 /// Returns the default settings of a mirror that publishes the ledger.
-pub fn mirror_settings(member: &str) -> MirrorSettings {
+pub(crate) fn mirror_settings(member: &str) -> MirrorSettings {
     let table = json!({"url": "forge", "member": member, "key": "", "publish_ledger": true});
     serde_json::from_value(table).unwrap()
 }
 
 /// A driver with its running tasks. A crash loses all of it.
-pub struct Tasks {
+pub(crate) struct Tasks {
     pub driver: Driver,
     panel: MemberName,
     /// Each with the time of its calls.
@@ -44,7 +44,7 @@ pub struct Tasks {
 }
 
 impl Tasks {
-    pub fn new(settings: DriverSettings) -> Self {
+    pub(crate) fn new(settings: DriverSettings) -> Self {
         Self {
             panel: settings.mirror.member.clone(),
             driver: Driver::new(settings, true),
@@ -56,7 +56,7 @@ impl Tasks {
     }
 
     /// Returns when the next step is due without a new entry.
-    pub fn next_wake(&self, now: i64) -> Option<i64> {
+    pub(crate) fn next_wake(&self, now: i64) -> Option<i64> {
         let pauses = [self.driver.until_step(now), self.driver.until_relay(now)];
         let timers = pauses.into_iter().flatten().map(|it| now + millis(it));
         let calls = self.started.iter().map(|(time, _)| *time);
@@ -68,7 +68,7 @@ impl Tasks {
 
     /// Lets the tasks go on, and the driver take a step. Returns what the members sign, and the task
     /// that the step has begun.
-    pub fn step(
+    pub(crate) fn step(
         &mut self,
         machine: &mut Machine,
         files: &mut Files,

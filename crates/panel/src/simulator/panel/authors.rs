@@ -12,9 +12,9 @@ use super::promises::check_safety;
 use super::world::{AUTHORS, Fate, World};
 
 /// How often an author acts at most.
-pub const BEAT: Duration = Duration::from_secs(5);
+pub(crate) const BEAT: Duration = Duration::from_secs(5);
 
-pub struct Author {
+pub(crate) struct Author {
     /// Her latest revision.
     pub change: EntryId,
     /// How long a resolution or a fix takes her. She makes no call meanwhile.
@@ -34,13 +34,13 @@ pub struct Author {
 
 impl Author {
     /// Proposes a change of some places, and waits for it.
-    pub fn new(world: &mut World, places: &str, quality: Quality) -> Self {
+    pub(crate) fn new(world: &mut World, places: &str, quality: Quality) -> Self {
         let title = format!("change {}", world.changes.len());
         let draft = world.draft(&title, &format!("{SHARED}{places}"), quality);
         Self::proposing(world, draft, quality)
     }
 
-    pub fn proposing(world: &mut World, draft: RefProposal, quality: Quality) -> Self {
+    pub(crate) fn proposing(world: &mut World, draft: RefProposal, quality: Quality) -> Self {
         Self {
             change: world.submit(AUTHORS[0], draft, None),
             needs: Duration::from_secs(30),
@@ -55,12 +55,12 @@ impl Author {
     }
 
     /// Loses her unsent work, and makes no call for a time.
-    pub fn crash(&mut self, world: &World, away: Duration) {
+    pub(crate) fn crash(&mut self, world: &World, away: Duration) {
         self.draft = None;
         self.next_call = world.machine.now + millis(away);
     }
 
-    pub fn has_landed(&self, world: &World) -> bool {
+    pub(crate) fn has_landed(&self, world: &World) -> bool {
         world.fate(self.change) == Fate::Landed
     }
 
@@ -99,14 +99,14 @@ impl Author {
 
 impl World {
     /// Asks for the conflict queue as the author of a change. Returns whether she has her turn.
-    pub fn poll(&mut self, change: EntryId) -> bool {
+    pub(crate) fn poll(&mut self, change: EntryId) -> bool {
         self.process.see_author(change, self.machine.now);
         self.run_for(Duration::ZERO);
         self.process.conflict_queue.holders().contains(&change)
     }
 
     /// Lets each author act once, and a beat pass.
-    pub fn beat(&mut self, authors: &mut [Author]) {
+    pub(crate) fn beat(&mut self, authors: &mut [Author]) {
         for author in authors {
             author.act(self);
         }
@@ -114,7 +114,7 @@ impl World {
     }
 
     /// Lets authors work until something holds, for six hours at most. Returns the seconds.
-    pub fn work_until(
+    pub(crate) fn work_until(
         &mut self,
         authors: &mut [Author],
         is_done: impl Fn(&Self, &[Author]) -> bool,

@@ -6,10 +6,10 @@ use git_quorum_core::id::EntryId;
 
 use super::programs::files_of;
 
-pub const SHARED: &str = "shared:";
+pub(crate) const SHARED: &str = "shared:";
 
 /// The planner is told that all changes of this file overlap. They land all the same.
-pub const CONTESTED: &str = "contested";
+pub(crate) const CONTESTED: &str = "contested";
 
 fn places(tally: &Tally, id: EntryId) -> &str {
     let change = tally.ref_change(id);
@@ -18,7 +18,7 @@ fn places(tally: &Tally, id: EntryId) -> &str {
         .unwrap_or("")
 }
 
-pub fn overlap(tally: &Tally, one: EntryId, other: EntryId) -> bool {
+pub(crate) fn overlap(tally: &Tally, one: EntryId, other: EntryId) -> bool {
     let is_contested = |id| tally.ref_change(id).unwrap().text == CONTESTED;
     (is_contested(one) && is_contested(other))
         || places(tally, one)
@@ -27,7 +27,7 @@ pub fn overlap(tally: &Tally, one: EntryId, other: EntryId) -> bool {
 }
 
 /// Returns whether another change of the same place has landed since the base of this one.
-pub fn conflicts(tally: &Tally, id: EntryId) -> bool {
+pub(crate) fn conflicts(tally: &Tally, id: EntryId) -> bool {
     if places(tally, id).is_empty() {
         return false;
     }

@@ -22,12 +22,12 @@ use git_quorum_team::{Clock, Error, Note, Remote, Result, Timers, Workspace, Wri
 
 use super::edits::conflicts;
 
-pub fn name(text: &str) -> MemberName {
+pub(crate) fn name(text: &str) -> MemberName {
     text.parse().unwrap()
 }
 
 /// Returns the keys of a member. Making them is slow, so they are kept.
-pub fn keys_of(member: &MemberName) -> (SigningKey, PublicKey) {
+pub(crate) fn keys_of(member: &MemberName) -> (SigningKey, PublicKey) {
     static KNOWN: Mutex<BTreeMap<MemberName, (SigningKey, PublicKey)>> =
         Mutex::new(BTreeMap::new());
     let mut known = KNOWN.lock().unwrap();
@@ -40,7 +40,7 @@ pub fn keys_of(member: &MemberName) -> (SigningKey, PublicKey) {
 }
 
 /// Returns a made-up id of a commit.
-pub fn commit(content: impl AsRef<[u8]>) -> Oid {
+pub(crate) fn commit(content: impl AsRef<[u8]>) -> Oid {
     Oid::read_bytes(&Digest::of(content.as_ref()).bytes()[..20]).unwrap()
 }
 
@@ -52,14 +52,14 @@ fn signed(unsigned: &Unsigned, member: &MemberName) -> Arc<[u8]> {
 
 /// A copy of a ledger.
 #[derive(Clone)]
-pub struct Ledger {
+pub(crate) struct Ledger {
     pub tally: Tally,
     /// The commits of the entries after the genesis, parents first.
     pub entries: Vec<Arc<[u8]>>,
 }
 
 impl Ledger {
-    pub fn new(founder: &MemberName, charter: Charter) -> Self {
+    pub(crate) fn new(founder: &MemberName, charter: Charter) -> Self {
         let payload = GenesisPayload {
             succeeds: None,
             v: charter.version().number,
@@ -75,27 +75,27 @@ impl Ledger {
         }
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.entries.len()
     }
 
-    pub fn charter(&self) -> &Charter {
+    pub(crate) fn charter(&self) -> &Charter {
         let id = self.tally.charter_in_force();
         &self.tally.dag().charter(id).unwrap().charter
     }
 
     /// Returns the `from` and the `to` of a proposal.
-    pub fn commits_of(&self, id: EntryId) -> (Oid, Oid) {
+    pub(crate) fn commits_of(&self, id: EntryId) -> (Oid, Oid) {
         let change = self.tally.ref_change(id).unwrap();
         (change.from.unwrap(), change.to.unwrap())
     }
 
     /// Adds the entries of another copy.
-    pub fn take_in(&mut self, other: &Self) {
+    pub(crate) fn take_in(&mut self, other: &Self) {
         self.take_entries(&other.entries);
     }
 
-    pub fn take_entries(&mut self, entries: &[Arc<[u8]>]) {
+    pub(crate) fn take_entries(&mut self, entries: &[Arc<[u8]>]) {
         for raw in entries {
             if self.tally.dag().find_oid(commit(raw)).is_none() {
                 self.insert(raw.clone());
@@ -110,7 +110,13 @@ impl Ledger {
     }
 
     /// Returns the writer of a member on a copy of this ledger.
-    pub fn writer(&self, member: &MemberName, now: i64, timers: Timers, power: Power) -> SimWriter {
+    pub(crate) fn writer(
+        &self,
+        member: &MemberName,
+        now: i64,
+        timers: Timers,
+        power: Power,
+    ) -> SimWriter {
         let desk = Desk {
             ledger: self.clone(),
             member: member.clone(),
@@ -122,27 +128,27 @@ impl Ledger {
 
 /// Counts durable writes, and ends the process before one of them. Clones share the count.
 #[derive(Clone, Default)]
-pub struct Power {
+pub(crate) struct Power {
     writes: Rc<Cell<usize>>,
     fails_at: Rc<Cell<Option<usize>>>,
 }
 
 impl Power {
-    pub fn writes(&self) -> usize {
+    pub(crate) fn writes(&self) -> usize {
         self.writes.get()
     }
 
     /// Lets so many more writes succeed. `None` lets all succeed.
-    pub fn fail_after(&self, writes: Option<usize>) {
+    pub(crate) fn fail_after(&self, writes: Option<usize>) {
         self.fails_at.set(writes.map(|it| self.writes() + it + 1));
     }
 
-    pub fn is_off(&self) -> bool {
+    pub(crate) fn is_off(&self) -> bool {
         self.fails_at.get().is_some_and(|at| self.writes() >= at)
     }
 
     /// Begins a write. Fails if the process ends before it, or has ended.
-    pub fn write(&self) -> Result<()> {
+    pub(crate) fn write(&self) -> Result<()> {
         self.writes.set(self.writes() + 1);
         if self.is_off() {
             return Err(Error::internal("The process has crashed."));
@@ -163,10 +169,10 @@ impl Clock for StoppedClock {
     }
 }
 
-pub type SimWriter = Writer<Desk, NoRemote>;
+pub(crate) type SimWriter = Writer<Desk, NoRemote>;
 
 /// The workspace of a member.
-pub struct Desk {
+pub(crate) struct Desk {
     pub ledger: Ledger,
     member: MemberName,
     power: Power,
@@ -290,7 +296,7 @@ impl Merges for Desk {
 }
 
 /// The type of a remote that does not exist.
-pub enum NoRemote {}
+pub(crate) enum NoRemote {}
 
 impl Remote<Desk> for NoRemote {
     fn name(&self) -> &str {

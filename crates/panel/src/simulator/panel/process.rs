@@ -34,26 +34,26 @@ use crate::service::state::memory::{Rejection, last_rejections};
 use crate::service::state::{MainCheck, ReviewerHealth};
 
 impl JobId {
-    pub fn review(content: Digest, reviewer: &MemberName) -> Self {
+    pub(crate) fn review(content: Digest, reviewer: &MemberName) -> Self {
         let reviewer = reviewer.clone();
         Self::Review(ReviewId { content, reviewer })
     }
 }
 
-pub const MAIN: &str = "refs/heads/main";
+pub(crate) const MAIN: &str = "refs/heads/main";
 
 /// The path of a link that leaves the repository.
-pub const ESCAPING: &str = "escaping";
+pub(crate) const ESCAPING: &str = "escaping";
 
 /// The path of a submodule whose address never answers.
-pub const UNANSWERED: &str = "unanswered";
+pub(crate) const UNANSWERED: &str = "unanswered";
 
 /// The only path that the branch marks as generated.
 const EXEMPT: &str = "exempt";
 
 /// What outlasts the process.
 #[derive(Clone)]
-pub struct Disk {
+pub(crate) struct Disk {
     pub ledger: Ledger,
     pub verdicts: BTreeMap<JobId, Reading>,
     pub rejections: Vec<Rejection>,
@@ -67,7 +67,7 @@ pub struct Disk {
 }
 
 /// The machine of a panel at one moment.
-pub struct Machine {
+pub(crate) struct Machine {
     pub disk: Disk,
     pub power: Power,
     pub programs: Programs,
@@ -89,7 +89,7 @@ pub struct Machine {
 
 /// A job that was started.
 #[derive(Debug)]
-pub struct Run {
+pub(crate) struct Run {
     pub work: Work,
     pub priority: Priority,
     pub started: i64,
@@ -100,7 +100,7 @@ pub struct Run {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Ending {
+pub(crate) enum Ending {
     Result,
     NoResult,
     /// The planner ended it.
@@ -116,7 +116,7 @@ struct Running {
     result: JobResult,
 }
 
-pub struct Process {
+pub(crate) struct Process {
     roster: Roster,
     planner: Planner,
     members: Members,
@@ -133,12 +133,12 @@ pub struct Process {
     pub health: BTreeMap<MemberName, ReviewerHealth>,
 }
 
-pub fn millis(duration: Duration) -> i64 {
+pub(crate) fn millis(duration: Duration) -> i64 {
     i64::try_from(duration.as_millis()).unwrap()
 }
 
 impl Process {
-    pub fn new(roster: Roster, jobs: usize, now: i64) -> Self {
+    pub(crate) fn new(roster: Roster, jobs: usize, now: i64) -> Self {
         let names = roster.reviewers.iter().chain(roster.testers.keys());
         Self {
             members: Members::new(names.cloned()),
@@ -156,13 +156,13 @@ impl Process {
     }
 
     /// Gives it the keys of these members, in place of those in its roster.
-    pub fn with_keys(self, names: &[MemberName]) -> Self {
+    pub(crate) fn with_keys(self, names: &[MemberName]) -> Self {
         let members = Members::new(names.iter().cloned());
         Self { members, ..self }
     }
 
     /// Returns the proposals that a reviewer is reading.
-    pub fn reading(&self, machine: &Machine) -> BTreeSet<EntryId> {
+    pub(crate) fn reading(&self, machine: &Machine) -> BTreeSet<EntryId> {
         let mut changes = BTreeSet::new();
         for job in self.jobs.values() {
             if let Work::Review { change, .. } = machine.runs[job.run].work {
@@ -173,7 +173,7 @@ impl Process {
     }
 
     /// Takes what the driver has planned for the next step.
-    pub fn assign(
+    pub(crate) fn assign(
         &mut self,
         signing: SigningPlan,
         live: BTreeMap<EntryId, LiveProposal>,
@@ -184,16 +184,16 @@ impl Process {
     }
 
     /// Returns when it wakes without a push.
-    pub fn next_wake(&self) -> Option<i64> {
+    pub(crate) fn next_wake(&self) -> Option<i64> {
         self.jobs.values().map(|it| it.ends).chain(self.timer).min()
     }
 
-    pub fn wake_at(&mut self, time: i64) {
+    pub(crate) fn wake_at(&mut self, time: i64) {
         self.timer = Some(time);
     }
 
     /// Records a request of an author. It wakes the panel if she was away, or hears of her turn.
-    pub fn see_author(&mut self, change: EntryId, now: i64) {
+    pub(crate) fn see_author(&mut self, change: EntryId, now: i64) {
         let before = self.last_seen.insert(change, now);
         if before.is_none_or(|it| now - it >= 60_000)
             || self.conflict_queue.holders().contains(&change)
@@ -202,19 +202,19 @@ impl Process {
         }
     }
 
-    pub fn results_on_main(&self) -> Vec<MainCheck> {
+    pub(crate) fn results_on_main(&self) -> Vec<MainCheck> {
         self.planner.results_on_main().cloned().collect()
     }
 
     /// Ends the process with its jobs.
-    pub fn kill(self, machine: &mut Machine) {
+    pub(crate) fn kill(self, machine: &mut Machine) {
         for job in self.jobs.values() {
             machine.runs[job.run].end = Some((machine.now, Ending::Crashed));
         }
     }
 
     /// Takes one step, in the order of `Panel::step`. Fails if the process crashes.
-    pub fn step(&mut self, machine: &mut Machine) -> Result<()> {
+    pub(crate) fn step(&mut self, machine: &mut Machine) -> Result<()> {
         let results = self.collect(machine)?;
         let (now, entries) = (machine.now, machine.disk.ledger.len());
         let uptime = Duration::from_millis((now - self.started) as u64);
@@ -321,7 +321,7 @@ impl Process {
 
 impl Disk {
     /// Returns the decided value of the main branch.
-    pub fn main(&self) -> MainBranch {
+    pub(crate) fn main(&self) -> MainBranch {
         let (tally, name) = (&self.ledger.tally, MAIN.parse().unwrap());
         let slot = tally
             .next_slot(&Subject::Ref(MAIN.parse().unwrap()))
@@ -334,7 +334,7 @@ impl Disk {
         MainBranch { name, commit }
     }
 
-    pub fn situation(
+    pub(crate) fn situation(
         &self,
         roster: &Roster,
         live: &BTreeMap<EntryId, LiveProposal>,
@@ -452,7 +452,7 @@ impl Machine {
         }
     }
 
-    pub fn writer(&self, member: &MemberName, power: Power) -> SimWriter {
+    pub(crate) fn writer(&self, member: &MemberName, power: Power) -> SimWriter {
         let timers = self.disk.timers.get(member).cloned();
         let timers = timers.unwrap_or_else(|| Timers::new(None, BTreeMap::new()));
         self.disk.ledger.writer(member, self.now, timers, power)

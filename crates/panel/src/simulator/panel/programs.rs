@@ -20,37 +20,37 @@ use crate::service::panel::planner::{JobResult, ReviewKind, Work};
 use crate::service::panel::reruns::{self, Base, Candidate, Ended, Next};
 
 /// After how long a program that hangs is ended.
-pub const TIME_LIMIT: Duration = Duration::from_secs(900);
+pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(900);
 
 /// For how long a fixed directory trusts a pass on the base, in milliseconds.
 const PASS_LASTS: i64 = 600_000;
 
 /// Numbers that a seed determines. Each is a hash, so similar seeds give unrelated numbers.
-pub struct Dice(Digest);
+pub(crate) struct Dice(Digest);
 
 impl Dice {
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         Self(Digest::of(&seed.to_le_bytes()))
     }
 
     /// Returns a number from 0 to `n` - 1.
-    pub fn below(&mut self, n: u64) -> u64 {
+    pub(crate) fn below(&mut self, n: u64) -> u64 {
         self.0 = Digest::of(self.0.bytes());
         u64::from_le_bytes(self.0.bytes()[..8].try_into().unwrap()) % n
     }
 
-    pub fn chance(&mut self, percent: u64) -> bool {
+    pub(crate) fn chance(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
 
-    pub fn pick<T: Clone>(&mut self, items: &[T]) -> T {
+    pub(crate) fn pick<T: Clone>(&mut self, items: &[T]) -> T {
         items[self.below(items.len() as u64) as usize].clone()
     }
 }
 
 /// What a change is like.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Quality {
+pub(crate) enum Quality {
     Good,
     /// An honest reviewer rejects it.
     Buggy,
@@ -69,7 +69,7 @@ pub enum Quality {
 
 /// How a reviewer program behaves.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Habit {
+pub(crate) enum Habit {
     #[default]
     Honest,
     /// Honest, after ten minutes.
@@ -92,7 +92,7 @@ pub enum Habit {
 
 /// How the command of the check behaves.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Suite {
+pub(crate) enum Suite {
     #[default]
     Sound,
     /// Each run fails with this probability in percent.
@@ -104,7 +104,7 @@ pub enum Suite {
     CannotStart,
 }
 
-pub struct Programs {
+pub(crate) struct Programs {
     pub dice: Dice,
     pub habits: BTreeMap<MemberName, Habit>,
     pub stand_in: Habit,
@@ -130,10 +130,10 @@ pub struct Programs {
 }
 
 /// The files of a commit, as the changes that it has.
-pub type Files = BTreeSet<EntryId>;
+pub(crate) type Files = BTreeSet<EntryId>;
 
 /// Returns the files that a proposal gives its ref.
-pub fn files_of(tally: &Tally, proposal: EntryId) -> Files {
+pub(crate) fn files_of(tally: &Tally, proposal: EntryId) -> Files {
     let mut files = Files::new();
     let mut latest = proposal;
     while let Some(change) = tally.ref_change(latest) {
@@ -145,7 +145,7 @@ pub fn files_of(tally: &Tally, proposal: EntryId) -> Files {
 
 impl Programs {
     /// Returns whether a proposal, or a part of it, has this quality.
-    pub fn has(&self, tally: &Tally, id: EntryId, quality: Quality) -> bool {
+    pub(crate) fn has(&self, tally: &Tally, id: EntryId, quality: Quality) -> bool {
         let mut all = tally.parts(id).iter().chain([&id]);
         all.any(|it| {
             let content = match tally.ref_change(*it) {
@@ -157,7 +157,7 @@ impl Programs {
     }
 
     /// Returns whether a proposal makes sound tests fail.
-    pub fn is_broken(&self, tally: &Tally, id: EntryId) -> bool {
+    pub(crate) fn is_broken(&self, tally: &Tally, id: EntryId) -> bool {
         let files = files_of(tally, id).into_iter();
         let clashing = files.filter(|it| self.has(tally, *it, Quality::Clashes));
         self.has(tally, id, Quality::FailsTests)
@@ -165,7 +165,7 @@ impl Programs {
     }
 
     /// Returns how long a job takes that starts `now`, and its result.
-    pub fn run(&mut self, tally: &Tally, work: &Work, now: i64) -> (Duration, JobResult) {
+    pub(crate) fn run(&mut self, tally: &Tally, work: &Work, now: i64) -> (Duration, JobResult) {
         let usual = Duration::from_millis(10_000 + self.dice.below(10_000));
         match work {
             Work::Review {

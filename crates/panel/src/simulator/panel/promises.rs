@@ -27,7 +27,7 @@ const SHORTEST_PAUSE: i64 = 20_000;
 const MOST_RUNS: usize = 50;
 
 /// Each review is the verdict of its program. An approval waits for every other reviewer, or names it.
-pub fn check_statements(
+pub(crate) fn check_statements(
     machine: &Machine,
     roster: &Roster,
     statements: &BTreeMap<MemberName, Vec<Statement>>,
@@ -86,7 +86,7 @@ pub fn check_statements(
 }
 
 /// A change waits only for one that it overlaps, and no two authors resolve at the same place.
-pub fn check_conflict_queue(tally: &Tally, plan: &Plan) {
+pub(crate) fn check_conflict_queue(tally: &Tally, plan: &Plan) {
     for (change, other) in &plan.waiting {
         assert!(
             change != other && overlap(tally, *change, *other),
@@ -124,7 +124,7 @@ fn check_retraction(machine: &Machine, roster: &Roster, objector: &MemberName, o
 }
 
 /// Checks what holds at every moment.
-pub fn check_safety(world: &World) {
+pub(crate) fn check_safety(world: &World) {
     let mut all = world.machine.disk.ledger.clone();
     all.take_in(&world.clone);
     assert!(all.tally.faults().is_empty(), "a member is convicted");
@@ -247,7 +247,7 @@ fn check_load(world: &World) {
 
 /// No job runs without bound. In one process, a job with a result never runs again, and one without
 /// a result only after a pause.
-pub fn check_repetitions(world: &World) {
+pub(crate) fn check_repetitions(world: &World) {
     // `restarts` are the times at which a process began or a pause ended.
     let (runs, restarts) = (&world.machine.runs, &world.restarts);
     let mut last: BTreeMap<JobId, &Run> = BTreeMap::new();

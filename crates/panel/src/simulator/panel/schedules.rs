@@ -240,12 +240,12 @@ impl Schedule {
     }
 }
 
-pub fn variable(name: &str) -> Option<u64> {
+pub(crate) fn variable(name: &str) -> Option<u64> {
     Some(std::env::var(name).ok()?.parse().unwrap())
 }
 
 /// Returns how many schedules to play. A run that includes the ignored tests has time for more.
-pub fn schedule_count(quick: u64, thorough: u64) -> u64 {
+pub(crate) fn schedule_count(quick: u64, thorough: u64) -> u64 {
     let has_time = std::env::args().any(|arg| arg == "--include-ignored");
     variable("PANEL_SCHEDULES").unwrap_or(if has_time { thorough } else { quick })
 }

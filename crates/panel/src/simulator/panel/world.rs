@@ -28,22 +28,22 @@ use crate::service::panel::members::Keys as _;
 use crate::service::panel::planner::{Roster, TestEnvironment, Tester};
 
 /// The start of every run, in milliseconds since 1970.
-pub const EPOCH: i64 = 1_700_006_400_000;
+pub(crate) const EPOCH: i64 = 1_700_006_400_000;
 
-pub const AUTHORS: [&str; 2] = ["ann", "bob"];
-pub const OWNER: &str = "owner";
-pub const TESTS: &str = "tests";
+pub(crate) const AUTHORS: [&str; 2] = ["ann", "bob"];
+pub(crate) const OWNER: &str = "owner";
+pub(crate) const TESTS: &str = "tests";
 
 /// How many steps a panel may take at one moment.
 const STEPS_AT_ONCE: usize = 200;
 
-pub fn minutes(count: u64) -> Duration {
+pub(crate) fn minutes(count: u64) -> Duration {
     Duration::from_secs(60 * count)
 }
 
 /// The settings of a panel, and the charter that `start` would write for them.
 #[derive(Debug, Clone, Copy)]
-pub struct Setup {
+pub(crate) struct Setup {
     /// They are called `r1`, `r2` and so on.
     pub reviewers: usize,
     pub has_check: bool,
@@ -84,7 +84,7 @@ impl Default for Setup {
 
 /// What has become of a change, according to the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Fate {
+pub(crate) enum Fate {
     Landed,
     Withdrawn,
     /// A notice leaves it to the owner, for this reason.
@@ -98,7 +98,7 @@ pub enum Fate {
     Open,
 }
 
-pub struct World {
+pub(crate) struct World {
     pub setup: Setup,
     pub machine: Machine,
     pub process: Process,
@@ -111,7 +111,7 @@ pub struct World {
     pub restarts: Vec<i64>,
 }
 
-pub fn member(text: &str, kind: MemberKind, vote: bool, holds_check: bool) -> Member {
+pub(crate) fn member(text: &str, kind: MemberKind, vote: bool, holds_check: bool) -> Member {
     Member {
         domain: name(text),
         key: keys_of(&name(text)).1,
@@ -122,7 +122,7 @@ pub fn member(text: &str, kind: MemberKind, vote: bool, holds_check: bool) -> Me
     }
 }
 
-pub fn condition(text: &str, by: Holders) -> Condition {
+pub(crate) fn condition(text: &str, by: Holders) -> Condition {
     Condition {
         by,
         charter: false,
@@ -144,7 +144,7 @@ fn requiring(check: &str) -> CharterEdit {
     CharterEdit::Several(vec![CharterEdit::Check(holders), run])
 }
 
-pub fn review(proposal: EntryId, verdict: Verdict) -> Statement {
+pub(crate) fn review(proposal: EntryId, verdict: Verdict) -> Statement {
     Statement::Review(Review {
         evidence: Vec::new(),
         proposal,
@@ -154,7 +154,7 @@ pub fn review(proposal: EntryId, verdict: Verdict) -> Statement {
 }
 
 impl Setup {
-    pub fn reviewer_names(&self) -> Vec<MemberName> {
+    pub(crate) fn reviewer_names(&self) -> Vec<MemberName> {
         Vec::from_iter((1..=self.reviewers).map(|n| name(&format!("r{n}"))))
     }
 
@@ -197,7 +197,7 @@ impl Setup {
             .unwrap()
     }
 
-    pub fn roster(&self) -> Roster {
+    pub(crate) fn roster(&self) -> Roster {
         let mut testers = BTreeMap::new();
         if self.has_check {
             for member in self.reviewer_names().into_iter().chain([name(TESTS)]) {
@@ -227,7 +227,7 @@ impl Setup {
 
 impl Machine {
     /// Returns a machine with honest programs, at the start of a run.
-    pub fn new(ledger: Ledger, seed: u64) -> Self {
+    pub(crate) fn new(ledger: Ledger, seed: u64) -> Self {
         Self {
             disk: Disk {
                 ledger,
@@ -267,7 +267,7 @@ impl Machine {
 }
 
 impl World {
-    pub fn new(setup: Setup, seed: u64) -> Self {
+    pub(crate) fn new(setup: Setup, seed: u64) -> Self {
         let ledger = Ledger::new(&name(OWNER), setup.charter());
         let mut machine = Machine::new(ledger.clone(), seed);
         machine.programs.passes = (setup.parallel > 0).then(BTreeMap::new);
@@ -282,16 +282,16 @@ impl World {
         }
     }
 
-    pub fn tally(&self) -> &Tally {
+    pub(crate) fn tally(&self) -> &Tally {
         self.machine.tally()
     }
 
-    pub fn set_habit(&mut self, reviewer: &str, habit: Habit) {
+    pub(crate) fn set_habit(&mut self, reviewer: &str, habit: Habit) {
         self.machine.programs.habits.insert(name(reviewer), habit);
     }
 
     /// Lets time pass.
-    pub fn run_for(&mut self, time: Duration) {
+    pub(crate) fn run_for(&mut self, time: Duration) {
         let (end, mut steps) = (self.machine.now + millis(time), 0);
         while let Some(wake) = self.process.next_wake().filter(|it| *it <= end) {
             steps = if wake > self.machine.now {
@@ -316,30 +316,30 @@ impl World {
     }
 
     /// Each author fetches, and renews her changes.
-    pub fn sync_authors(&mut self) {
+    pub(crate) fn sync_authors(&mut self) {
         for author in AUTHORS {
             self.act(author, |writer| drop(vote_and_renew(writer).unwrap()));
         }
     }
 
     /// Returns the milliseconds since the start.
-    pub fn elapsed(&self) -> i64 {
+    pub(crate) fn elapsed(&self) -> i64 {
         self.machine.now - EPOCH
     }
 
-    pub fn has_open_charter(&self) -> bool {
+    pub(crate) fn has_open_charter(&self) -> bool {
         let mut unsettled = self.tally().unsettled();
         unsettled.any(|it| it.slot.subject.is_charter())
     }
 
     /// Returns what the ledger says about each version of a change.
-    pub fn describe(&self, id: EntryId) -> String {
+    pub(crate) fn describe(&self, id: EntryId) -> String {
         let reports = self.tally().versions(id).map(|it| self.tally().report(it));
         format!("{:?}", Vec::from_iter(reports))
     }
 
     /// Ends the process, and starts another one.
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         let new = Process::new(self.setup.roster(), self.setup.jobs, self.machine.now);
         std::mem::replace(&mut self.process, new).kill(&mut self.machine);
         self.machine.power.fail_after(None);
@@ -347,7 +347,7 @@ impl World {
     }
 
     /// Puts an older copy of the panel's files back. Before the panel signs, it takes in the clone.
-    pub fn restore(&mut self, backup: Disk) {
+    pub(crate) fn restore(&mut self, backup: Disk) {
         self.machine.disk = backup;
         self.machine.disk.ledger.take_in(&self.clone);
         self.restart();
@@ -367,21 +367,21 @@ impl World {
     }
 
     /// Signs statements. Returns `None` if they would not count.
-    pub fn say(&mut self, member: &str, statements: Vec<Statement>) -> Option<EntryId> {
+    pub(crate) fn say(&mut self, member: &str, statements: Vec<Statement>) -> Option<EntryId> {
         self.act(member, |writer| writer.append(statements, None).ok()?)
     }
 
-    pub fn comment(&mut self, member: &str, proposal: EntryId, text: &str) {
+    pub(crate) fn comment(&mut self, member: &str, proposal: EntryId, text: &str) {
         let text = text.to_owned();
         self.say(member, vec![Statement::Comment(Comment { proposal, text })]);
     }
 
-    pub fn ask_for_retry(&mut self, member: &str, change: EntryId) {
+    pub(crate) fn ask_for_retry(&mut self, member: &str, change: EntryId) {
         self.say(member, vec![Notice::Retry.on(change)]);
     }
 
     /// Returns a new change of the file `path`.
-    pub fn draft(&mut self, title: &str, path: &str, quality: Quality) -> RefProposal {
+    pub(crate) fn draft(&mut self, title: &str, path: &str, quality: Quality) -> RefProposal {
         let digest = Digest::of(&self.machine.programs.qualities.len().to_le_bytes());
         self.machine.programs.qualities.insert(digest, quality);
         let main = self.machine.disk.main();
@@ -406,7 +406,12 @@ impl World {
     }
 
     /// Signs a proposal, which may replace another one.
-    pub fn submit(&mut self, author: &str, change: RefProposal, old: Option<EntryId>) -> EntryId {
+    pub(crate) fn submit(
+        &mut self,
+        author: &str,
+        change: RefProposal,
+        old: Option<EntryId>,
+    ) -> EntryId {
         let withdrawal = old.map(|proposal| Statement::Withdraw(Withdraw { proposal }));
         let id = self.act(author, |writer| {
             append_proposal(writer, change, withdrawal).unwrap()
@@ -416,13 +421,13 @@ impl World {
     }
 
     /// Proposes a change with a title and a file of its own.
-    pub fn propose(&mut self, author: &str, quality: Quality) -> EntryId {
+    pub(crate) fn propose(&mut self, author: &str, quality: Quality) -> EntryId {
         let title = format!("change {}", self.changes.len());
         let change = self.draft(&title, &title, quality);
         self.submit(author, change, None)
     }
 
-    pub fn revise(&mut self, old: EntryId, quality: Quality) -> EntryId {
+    pub(crate) fn revise(&mut self, old: EntryId, quality: Quality) -> EntryId {
         let author = self.tally().proposal(old).unwrap().author.clone();
         let RefProposal { title, text, .. } = self.tally().ref_change(old).unwrap().clone();
         let change = self.draft(&title, &text, quality);
@@ -430,7 +435,7 @@ impl World {
     }
 
     /// Proposes a charter with one more author.
-    pub fn propose_charter(&mut self, proposer: &str) -> EntryId {
+    pub(crate) fn propose_charter(&mut self, proposer: &str) -> EntryId {
         let newcomer = format!("author{}", self.machine.disk.ledger.len());
         let edit = CharterEdit::AddMember(member(&newcomer, MemberKind::Agent, false, false));
         self.propose_edit(proposer, edit)
@@ -449,7 +454,7 @@ impl World {
     }
 
     /// The owner approves in the place of a quorum.
-    pub fn approve_with_override(&mut self, proposal: EntryId) {
+    pub(crate) fn approve_with_override(&mut self, proposal: EntryId) {
         let approval = review(proposal, Verdict::Approve);
         self.say(
             OWNER,
@@ -458,11 +463,11 @@ impl World {
     }
 
     /// The owner reports a pass without a run.
-    pub fn waive(&mut self, proposal: EntryId) {
+    pub(crate) fn waive(&mut self, proposal: EntryId) {
         self.report_pass(OWNER, TESTS, proposal);
     }
 
-    pub fn report_pass(&mut self, member: &str, check: &str, proposal: EntryId) {
+    pub(crate) fn report_pass(&mut self, member: &str, check: &str, proposal: EntryId) {
         let report = CheckReport {
             evidence: Vec::new(),
             log: None,
@@ -475,24 +480,24 @@ impl World {
     }
 
     /// Changes the charter as `start --author` does.
-    pub fn add_author(&mut self) {
+    pub(crate) fn add_author(&mut self) {
         let charter = self.propose_charter(OWNER);
         self.approve_with_override(charter);
     }
 
-    pub fn add_check(&mut self, check: &str) {
+    pub(crate) fn add_check(&mut self, check: &str) {
         self.edit_charter(requiring(check));
     }
 
     /// The owner changes the charter, and the panel decides that.
-    pub fn edit_charter(&mut self, edit: CharterEdit) {
+    pub(crate) fn edit_charter(&mut self, edit: CharterEdit) {
         let charter = self.propose_edit(OWNER, edit);
         self.approve_with_override(charter);
         self.run_for(Duration::from_secs(1));
         assert_eq!(self.fate(charter), Fate::Landed);
     }
 
-    pub fn fate(&self, id: EntryId) -> Fate {
+    pub(crate) fn fate(&self, id: EntryId) -> Fate {
         let tally = self.tally();
         let version = tally.current_version(id);
         let mut comments = tally.versions(id).flat_map(|it| tally.comments(it));

@@ -15,7 +15,7 @@ const NOTICE_TIME: Duration = Duration::from_secs(140);
 
 /// What keeps a single panel from clearing anything.
 #[derive(Debug, Clone, Copy)]
-pub enum Fault {
+pub(crate) enum Fault {
     ExpiredToken,
     ReadOnlyToken,
     GitDenied,
@@ -24,7 +24,7 @@ pub enum Fault {
     Reviewers(Habit),
 }
 
-pub const FAULTS: [Fault; 8] = [
+pub(crate) const FAULTS: [Fault; 8] = [
     Fault::ExpiredToken,
     Fault::Reviewers(Habit::NoLogin),
     Fault::ReadOnlyToken,
@@ -37,7 +37,7 @@ pub const FAULTS: [Fault; 8] = [
 
 impl World {
     /// Returns the health of a running panel.
-    pub fn health_of(&self, index: usize) -> Readiness {
+    pub(crate) fn health_of(&self, index: usize) -> Readiness {
         let panel = &self.panels[index];
         let running = panel.running.as_ref().unwrap();
         let tally = &panel.machine.disk.ledger.tally;
@@ -45,13 +45,13 @@ impl World {
     }
 
     #[track_caller]
-    pub fn assert_health(&self, index: usize, status: HealthStatus) {
+    pub(crate) fn assert_health(&self, index: usize, status: HealthStatus) {
         let health = self.health_of(index);
         assert_eq!(health.status, status, "panel {index}: {health}");
     }
 
     /// Checks a single panel after a time in which the schedule has changed nothing.
-    pub fn check_health_after(&self, pause: Duration) {
+    pub(crate) fn check_health_after(&self, pause: Duration) {
         if self.site.outage.is_some()
             && self.panel().running.is_some()
             && pause > Duration::from_secs(70)
@@ -61,7 +61,7 @@ impl World {
     }
 
     /// Lets a fault hold a new request up, and then ends the fault without a restart.
-    pub fn check_health_through(&mut self, fault: Fault) {
+    pub(crate) fn check_health_through(&mut self, fault: Fault) {
         self.assert_health(0, HealthStatus::Healthy);
         self.set_fault(Some(fault));
         let number = self.open_good_request();
@@ -80,7 +80,7 @@ impl World {
     }
 
     /// Opens a request that conflicts with nothing, and whose CI passes.
-    pub fn open_good_request(&mut self) -> u64 {
+    pub(crate) fn open_good_request(&mut self) -> u64 {
         self.site.first_run = Some(CheckState::Success);
         self.site.open(&format!("health{}:1", self.now), "good")
     }

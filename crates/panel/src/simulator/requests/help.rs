@@ -17,7 +17,7 @@ const VISITS: usize = 8;
 
 impl World {
     /// Checks the calls that a panel has posted, from the post with the id `first` on.
-    pub fn check_calls(&self, panel: usize, first: u64) {
+    pub(crate) fn check_calls(&self, panel: usize, first: u64) {
         for (number, pull) in &self.site.pulls {
             for post in pull.page.posts.iter().rev().take_while(|it| it.id >= first) {
                 for marker in Marker::all_in(&post.body).filter(|it| it.purpose == Purpose::Call) {
@@ -53,13 +53,13 @@ impl World {
 
     /// Has people do what the page of a request says, and nothing else, until it is green.
     #[track_caller]
-    pub fn follow_page(&mut self, number: u64) {
+    pub(crate) fn follow_page(&mut self, number: u64) {
         self.follow_page_with(number, Self::run_for);
     }
 
     /// The same, with another way to let time pass between their visits.
     #[track_caller]
-    pub fn follow_page_with(&mut self, number: u64, run_for: impl Fn(&mut Self, Duration)) {
+    pub(crate) fn follow_page_with(&mut self, number: u64, run_for: impl Fn(&mut Self, Duration)) {
         let mut pages = Vec::new();
         for _ in 0..VISITS {
             let head = self.site.head(number);

@@ -10,7 +10,7 @@ use crate::simulator::forge::site::account;
 use crate::simulator::panel::review;
 
 /// Returns the statement by which the entry of a proposal names a request.
-pub fn request_statement(number: u64) -> Statement {
+pub(crate) fn request_statement(number: u64) -> Statement {
     Statement::from(PullRequest {
         account: account("author").id.parse().unwrap(),
         login: "author".to_owned(),
@@ -22,13 +22,13 @@ pub fn request_statement(number: u64) -> Statement {
 
 impl World {
     /// Returns the proposal that an honest member would make for a request.
-    pub fn copy_of(&mut self, number: u64) -> RefProposal {
+    pub(crate) fn copy_of(&mut self, number: u64) -> RefProposal {
         let (base, head) = self.site.change_of(number);
         self.proposal((base, self.site.git.tree(head)), "A copy")
     }
 
     /// Signs a proposal whose entry names a request, and has a receipt if there is one.
-    pub fn liar_proposes(
+    pub(crate) fn liar_proposes(
         &mut self,
         number: u64,
         proposal: RefProposal,
@@ -39,12 +39,12 @@ impl World {
         self.say(LIAR, entry).unwrap()
     }
 
-    pub fn liar_reviews(&mut self, id: EntryId, verdict: Verdict) {
+    pub(crate) fn liar_reviews(&mut self, id: EntryId, verdict: Verdict) {
         self.say(LIAR, vec![review(id, verdict)]);
     }
 
     /// Signs a tip for a proposal with any head. Returns whether it counts.
-    pub fn liar_tips(&mut self, id: EntryId, head: Oid) -> bool {
+    pub(crate) fn liar_tips(&mut self, id: EntryId, head: Oid) -> bool {
         let tip = Tip {
             commit: self.site.main,
             head: Some(Head {
@@ -59,7 +59,7 @@ impl World {
     }
 
     /// Revokes a proposal for every merge since the start.
-    pub fn liar_revokes(&mut self, proposal: EntryId) {
+    pub(crate) fn liar_revokes(&mut self, proposal: EntryId) {
         let revocation = Revoke {
             commit: self.period.start,
             proposal,
@@ -70,7 +70,7 @@ impl World {
     }
 
     /// Returns the claim that the last commit of the branch is the merge of a proposal.
-    pub fn false_receipt(&self, proposal: EntryId) -> Option<Receipt> {
+    pub(crate) fn false_receipt(&self, proposal: EntryId) -> Option<Receipt> {
         let after = self.site.main;
         Some(Receipt {
             after,

@@ -15,15 +15,15 @@ use crate::simulator::forge::tasks::{Tasks, mirror_settings};
 use crate::simulator::panel::{Ledger, Machine, Process, Quality, name};
 
 /// The text of a line that reviewers reject.
-pub const BUG: &str = "bug";
+pub(crate) const BUG: &str = "bug";
 
 /// The text of a line that fails the local tests.
-pub const BROKEN: &str = "broken";
+pub(crate) const BROKEN: &str = "broken";
 
 /// How many jobs run at once.
 const JOBS: usize = 200;
 
-pub struct Panel {
+pub(crate) struct Panel {
     /// A change of these two takes effect at the next restart.
     pub settings: DriverSettings,
     pub roster: Roster,
@@ -33,14 +33,14 @@ pub struct Panel {
     pub running: Option<Running>,
 }
 
-pub struct Running {
+pub(crate) struct Running {
     pub process: Process,
     pub tasks: Tasks,
 }
 
 impl Panel {
     /// Starts a panel that has the keys of a proposer and of the members in its roster.
-    pub fn new(proposer: &str, roster: Roster, ledger: Ledger) -> Self {
+    pub(crate) fn new(proposer: &str, roster: Roster, ledger: Ledger) -> Self {
         let table = json!({
             "forge": {"kind": "github", "api": "", "owner": "team", "repository": "app"},
             "token_file": "",
@@ -72,14 +72,14 @@ impl Panel {
         panel
     }
 
-    pub fn stop(&mut self) {
+    pub(crate) fn stop(&mut self) {
         if let Some(running) = self.running.take() {
             running.process.kill(&mut self.machine);
         }
     }
 
     /// Starts a process that knows nothing of the last one.
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         self.stop();
         self.machine.power.fail_after(None);
         let process = Process::new(self.roster.clone(), JOBS, self.machine.now);
@@ -89,17 +89,17 @@ impl Panel {
         });
     }
 
-    pub fn set_maintainers(&mut self, logins: &[&str]) {
+    pub(crate) fn set_maintainers(&mut self, logins: &[&str]) {
         self.settings.requests.as_mut().unwrap().maintainers =
             logins.iter().copied().map(account).collect();
         self.restart();
     }
 
-    pub fn tasks(&self) -> &Tasks {
+    pub(crate) fn tasks(&self) -> &Tasks {
         &self.running.as_ref().unwrap().tasks
     }
 
-    pub fn next_wake(&self) -> Option<i64> {
+    pub(crate) fn next_wake(&self) -> Option<i64> {
         let Running { process, tasks } = self.running.as_ref()?;
         process
             .next_wake()
@@ -109,7 +109,7 @@ impl Panel {
     }
 
     /// Tells the simulated programs what they will find in these proposals.
-    pub fn brief_programs(&mut self, git: &Git, live: &BTreeMap<EntryId, LiveProposal>) {
+    pub(crate) fn brief_programs(&mut self, git: &Git, live: &BTreeMap<EntryId, LiveProposal>) {
         let programs = &mut self.machine.programs;
         for (id, proposal) in live {
             let change = self.machine.disk.ledger.tally.ref_change(*id).unwrap();

@@ -62,7 +62,7 @@ fn may_be_green(
 }
 
 /// A visit posts a green status, or merges, only for a cleared head.
-pub fn check_actions(world: &World, ledger: &Ledger, view: &ForgeView, actions: &[Action]) {
+pub(crate) fn check_actions(world: &World, ledger: &Ledger, view: &ForgeView, actions: &[Action]) {
     for action in actions {
         let head = match action {
             Action::SetStatus(head, status) | Action::LinkStatus(head, status)
@@ -89,7 +89,12 @@ pub fn check_actions(world: &World, ledger: &Ledger, view: &ForgeView, actions: 
 
 /// The statuses of a proposal are no longer green when the panel revokes it, unless the branch has
 /// the head or the forge has failed. Reads the statements about the branch from number `first` on.
-pub fn check_revocations(world: &mut World, panel: usize, first: usize, has_forge_failed: bool) {
+pub(crate) fn check_revocations(
+    world: &mut World,
+    panel: usize,
+    first: usize,
+    has_forge_failed: bool,
+) {
     let tally = &world.panels[panel].machine.disk.ledger.tally;
     for signed in tally.forge_statements_from(first) {
         let ForgeStatement::Revoke(revoke) = signed.statement else {
@@ -114,7 +119,7 @@ pub fn check_revocations(world: &mut World, panel: usize, first: usize, has_forg
 
 impl World {
     /// Checks all promises about the end of a run.
-    pub fn check(&mut self) {
+    pub(crate) fn check(&mut self) {
         self.run_for(minutes(2));
         self.check_rest();
         self.check_record();
@@ -157,7 +162,7 @@ impl World {
     }
 
     /// Each merge under a green status has its receipt, and no clearance can back another one.
-    pub fn check_record(&self) {
+    pub(crate) fn check_record(&self) {
         let tally = self.tally();
         assert!(tally.faults().is_empty(), "a member is convicted");
         let branch = self.branch();

@@ -31,24 +31,24 @@ use crate::simulator::panel::{
 };
 
 /// The voters of the first panel.
-pub const VOTERS: [&str; 3] = ["r1", "r2", "r3"];
-pub const PROPOSER: &str = "forge";
+pub(crate) const VOTERS: [&str; 3] = ["r1", "r2", "r3"];
+pub(crate) const PROPOSER: &str = "forge";
 /// The members of the second panel.
 const OTHER_VOTERS: [&str; 2] = ["r4", "r5"];
 const OTHER_PROPOSER: &str = "forge2";
 /// A fourth voter, whose key the panel does not have.
-pub const LIAR: &str = "liar";
+pub(crate) const LIAR: &str = "liar";
 /// The member that makes local changes.
-pub const AUTHOR: &str = "ann";
+pub(crate) const AUTHOR: &str = "ann";
 
-pub const MAINTAINERS: [&str; 2] = ["bea", "carl"];
+pub(crate) const MAINTAINERS: [&str; 2] = ["bea", "carl"];
 
 /// How many steps a panel may take at one moment.
 const STEPS_AT_ONCE: usize = 100;
 
 /// What the charter has.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Setup {
+pub(crate) struct Setup {
     pub has_liar: bool,
     pub has_objections: bool,
     /// Whether there is a check with a command beside the forge's CI.
@@ -61,7 +61,7 @@ pub struct Setup {
     pub has_maintainers: bool,
 }
 
-pub struct World {
+pub(crate) struct World {
     pub setup: Setup,
 
     pub period: Period,
@@ -84,7 +84,7 @@ pub struct World {
 }
 
 impl Setup {
-    pub fn roster(self, reviewers: &[&str]) -> Roster {
+    pub(crate) fn roster(self, reviewers: &[&str]) -> Roster {
         let setup = PanelSetup {
             reviewers: 0,
             has_check: self.has_tests,
@@ -98,7 +98,7 @@ impl Setup {
         }
     }
 
-    pub fn members(self) -> Vec<Member> {
+    pub(crate) fn members(self) -> Vec<Member> {
         let mut members = vec![
             member(OWNER, MemberKind::Human, false, true),
             member(PROPOSER, MemberKind::Ci, false, true),
@@ -121,7 +121,7 @@ impl Setup {
         members
     }
 
-    pub fn charter(self, members: Vec<Member>, start: Oid) -> Charter {
+    pub(crate) fn charter(self, members: Vec<Member>, start: Oid) -> Charter {
         let owner = Holders::Member(name(OWNER));
         let on_paths = Condition {
             paths: parse_paths(&["/.github/".to_owned(), "/.quorum/".to_owned()]).unwrap(),
@@ -159,7 +159,7 @@ impl Setup {
 }
 
 impl World {
-    pub fn new(setup: Setup) -> Self {
+    pub(crate) fn new(setup: Setup) -> Self {
         let site = Site::new();
         let ledger = Ledger::new(&name(OWNER), setup.charter(setup.members(), site.main));
         let mut panels = vec![Panel::new(PROPOSER, setup.roster(&VOTERS), ledger.clone())];
@@ -189,23 +189,23 @@ impl World {
     }
 
     /// Returns the first panel. The methods below are about it too.
-    pub fn panel(&self) -> &Panel {
+    pub(crate) fn panel(&self) -> &Panel {
         &self.panels[0]
     }
 
-    pub fn ledger(&self) -> &Ledger {
+    pub(crate) fn ledger(&self) -> &Ledger {
         &self.panel().machine.disk.ledger
     }
 
-    pub fn tally(&self) -> &Tally {
+    pub(crate) fn tally(&self) -> &Tally {
         &self.ledger().tally
     }
 
-    pub fn power(&self) -> &Power {
+    pub(crate) fn power(&self) -> &Power {
         &self.panel().machine.power
     }
 
-    pub fn branch(&self) -> Branch<'_> {
+    pub(crate) fn branch(&self) -> Branch<'_> {
         let fetched = &self.panel().files.fetched;
         Branch::walk(
             &self.site,
@@ -216,16 +216,16 @@ impl World {
         )
     }
 
-    pub fn stop(&mut self) {
+    pub(crate) fn stop(&mut self) {
         self.panels[0].stop();
     }
 
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         self.panels[0].restart();
     }
 
     /// Lets time pass.
-    pub fn run_for(&mut self, time: Duration) {
+    pub(crate) fn run_for(&mut self, time: Duration) {
         let end = self.now + millis(time);
         let mut steps = 0;
         loop {
@@ -293,12 +293,12 @@ impl World {
     }
 
     /// Signs an entry, whose push wakes the panel. Returns `None` if a statement would not count.
-    pub fn say(&mut self, member: &str, statements: Vec<Statement>) -> Option<EntryId> {
+    pub(crate) fn say(&mut self, member: &str, statements: Vec<Statement>) -> Option<EntryId> {
         self.say_on(0, member, statements)
     }
 
     /// The same on the machine of any panel.
-    pub fn say_on(
+    pub(crate) fn say_on(
         &mut self,
         panel: usize,
         member: &str,
@@ -315,13 +315,13 @@ impl World {
     }
 
     /// Returns the proposal of the change from a commit to a tree.
-    pub fn proposal(&mut self, content: (Oid, Oid), title: &str) -> RefProposal {
+    pub(crate) fn proposal(&mut self, content: (Oid, Oid), title: &str) -> RefProposal {
         let rules = (self.panels[0].machine.disk.ledger.charter(), &self.period);
         self.site.git.proposal(rules, content, title)
     }
 
     /// Returns the local change of a request and the panel's proposals for it, the oldest first.
-    pub fn proposals(&self, number: u64) -> Vec<EntryId> {
+    pub(crate) fn proposals(&self, number: u64) -> Vec<EntryId> {
         let tally = self.tally();
         let mut own = tally.proposals_of_request(&self.period, number);
         own.retain(|id| tally.proposal(*id).unwrap().proposer == name(PROPOSER));
@@ -332,7 +332,7 @@ impl World {
     }
 
     /// The author proposes a change of one line from her clone.
-    pub fn propose_locally(&mut self, line: &str, text: &str) -> EntryId {
+    pub(crate) fn propose_locally(&mut self, line: &str, text: &str) -> EntryId {
         let from = self.site.main;
         let commit = self.site.git.edit(from, line, text);
         let proposal = self.proposal((from, self.site.git.tree(commit)), "Tell @somebody");
@@ -340,7 +340,7 @@ impl World {
     }
 
     /// The owner reviews the last proposal of a request, if it has one.
-    pub fn owner_reviews(&mut self, number: u64, verdict: Verdict) {
+    pub(crate) fn owner_reviews(&mut self, number: u64, verdict: Verdict) {
         let Some(id) = self.proposals(number).pop() else {
             return;
         };
@@ -372,11 +372,11 @@ impl World {
     }
 
     /// The owner waives the forge's CI.
-    pub fn waive(&mut self, proposal: EntryId) {
+    pub(crate) fn waive(&mut self, proposal: EntryId) {
         self.waive_check(proposal, CI_CHECK);
     }
 
-    pub fn waive_check(&mut self, proposal: EntryId, check: &str) {
+    pub(crate) fn waive_check(&mut self, proposal: EntryId, check: &str) {
         let report = CheckReport {
             evidence: Vec::new(),
             log: None,
@@ -390,7 +390,7 @@ impl World {
     }
 
     /// The owner accepts all gaps.
-    pub fn acknowledge(&mut self) {
+    pub(crate) fn acknowledge(&mut self) {
         let range = Acknowledge {
             from: Some(self.period.start),
             paths: Vec::new(),
@@ -402,18 +402,18 @@ impl World {
     }
 
     /// The owner proposes and approves a charter with one more member.
-    pub fn change_charter(&mut self) {
+    pub(crate) fn change_charter(&mut self) {
         let newcomer = format!("author{}", self.ledger().len());
         self.add_member(&newcomer, false);
     }
 
-    pub fn add_member(&mut self, newcomer: &str, votes: bool) {
+    pub(crate) fn add_member(&mut self, newcomer: &str, votes: bool) {
         let edit = CharterEdit::AddMember(member(newcomer, MemberKind::Agent, votes, false));
         let charter = edit.apply(self.ledger().charter(), None, |_| Vec::new());
         self.adopt_charter(charter.unwrap());
     }
 
-    pub fn adopt_charter(&mut self, charter: Charter) {
+    pub(crate) fn adopt_charter(&mut self, charter: Charter) {
         let proposal = CharterProposal {
             base: self.tally().charter_in_force(),
             charter: ProposedCharter::Known(Box::new(charter)),
@@ -426,7 +426,7 @@ impl World {
     }
 
     /// The owner approves in the place of a quorum.
-    pub fn owner_overrides(&mut self, proposal: EntryId) {
+    pub(crate) fn owner_overrides(&mut self, proposal: EntryId) {
         let approval = review(proposal, Verdict::Approve);
         let statements = vec![approval, Statement::Override(Override { proposal })];
         self.say(OWNER, statements).unwrap();

@@ -21,7 +21,7 @@ use crate::simulator::panel::{SimWriter, TESTS, name, review};
 const FLOOD: usize = 30;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Misbehaviour {
+pub(crate) enum Misbehaviour {
     /// The member is honest.
     None,
     Silent,
@@ -44,7 +44,7 @@ pub enum Misbehaviour {
 }
 
 impl Misbehaviour {
-    pub fn begin(self, writer: &mut SimWriter) {
+    pub(crate) fn begin(self, writer: &mut SimWriter) {
         let changes = match self {
             Self::FloodsProposals => vec![Work::Junk; FLOOD],
             Self::OneBadProposal => vec![Work::Junk],
@@ -57,7 +57,7 @@ impl Misbehaviour {
         }
     }
 
-    pub fn go_on(self, writer: &mut SimWriter) {
+    pub(crate) fn go_on(self, writer: &mut SimWriter) {
         let tally = &writer.workspace().tally().clone();
         let me = &writer.member().clone();
         let changes = open_changes(tally);
@@ -142,7 +142,7 @@ fn prevote_all(writer: &mut SimWriter, rivals: &[EntryId]) {
 }
 
 /// Returns the proposal of a charter without a member.
-pub fn removal(writer: &SimWriter, member: &str, title: &str) -> Statement {
+pub(crate) fn removal(writer: &SimWriter, member: &str, title: &str) -> Statement {
     let ledger = &writer.workspace().ledger;
     let tally = &ledger.tally;
     let member = name(member);

@@ -24,7 +24,7 @@ use crate::simulator::panel::{Desk, NoRemote, SimWriter, review};
 
 /// What a watcher keeps between its ticks.
 #[derive(Default)]
-pub struct Machine {
+pub(crate) struct Machine {
     turns: Turns,
     job: Option<Job>,
     /// How many runs of the tests it has begun.
@@ -63,7 +63,7 @@ impl Tester for Confined {
 }
 
 /// A watcher during one tick.
-pub struct Watcher<'a> {
+pub(crate) struct Watcher<'a> {
     pub writer: &'a mut SimWriter,
     pub machine: &'a mut Machine,
     pub now: i64,
@@ -103,7 +103,7 @@ impl Watcher<'_> {
 
     /// Does what version 0.7.0 does, at its most eager. It reads no notice, so it puts any change
     /// into a batch, and ends no slow run. It renews all its unapproved changes.
-    pub fn tick_as_released(&mut self) -> Result<()> {
+    pub(crate) fn tick_as_released(&mut self) -> Result<()> {
         let tally = self.writer.workspace().tally();
         self.machine
             .job
@@ -188,7 +188,7 @@ impl Node for Watcher<'_> {
 }
 
 /// Returns the first versions that can still be decided and are not closed, the oldest first.
-pub fn open_changes(tally: &Tally) -> Vec<EntryId> {
+pub(crate) fn open_changes(tally: &Tally) -> Vec<EntryId> {
     let mut open: Vec<_> = tally
         .unsettled()
         .map(|it| it.id)
@@ -222,7 +222,7 @@ fn reviews_for(tally: &Tally, member: &MemberName) -> Vec<EntryId> {
 }
 
 /// Does the member's first review, unless only junk is due. Returns its verdict.
-pub fn review_next(writer: &mut SimWriter) -> Option<Verdict> {
+pub(crate) fn review_next(writer: &mut SimWriter) -> Option<Verdict> {
     let tally = writer.workspace().tally();
     let due = reviews_for(tally, writer.member());
     let verdict = match due.iter().position(|id| !Work::Junk.is_in(tally, *id))? {

@@ -9,13 +9,13 @@ use git_quorum_team::changes::proposing::draft::{append_proposal, approval};
 use crate::simulator::panel::{MAIN, SimWriter, TESTS, commit, name};
 
 /// How long the tests of the first branch take, in milliseconds.
-pub const RUN: i64 = 60_000;
+pub(crate) const RUN: i64 = 60_000;
 
 /// The time limit of a run.
-pub const TIME_LIMIT: i64 = 3_600_000;
+pub(crate) const TIME_LIMIT: i64 = 3_600_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Work {
+pub(crate) enum Work {
     Good,
     /// It is good, and makes the tests five times slower.
     Slow,
@@ -39,7 +39,7 @@ impl Work {
     }
 
     /// Returns whether a proposal is such a change, or carries one.
-    pub fn is_in(self, tally: &Tally, id: EntryId) -> bool {
+    pub(crate) fn is_in(self, tally: &Tally, id: EntryId) -> bool {
         tally
             .parts_or_itself(id)
             .into_iter()
@@ -47,13 +47,13 @@ impl Work {
     }
 
     /// Proposes a new change of this kind, and approves it if that counts.
-    pub fn propose(self, writer: &mut SimWriter) -> EntryId {
+    pub(crate) fn propose(self, writer: &mut SimWriter) -> EntryId {
         let base = open_slot(writer.workspace().tally()).base;
         self.propose_on(writer, base)
     }
 
     /// The same on a decision, or on a lower change.
-    pub fn propose_on(self, writer: &mut SimWriter, base: EntryId) -> EntryId {
+    pub(crate) fn propose_on(self, writer: &mut SimWriter, base: EntryId) -> EntryId {
         let tally = writer.workspace().tally();
         let digest = Digest::of(&tally.dag().entries().len().to_le_bytes());
         let change = RefProposal {
@@ -83,7 +83,7 @@ impl Work {
 }
 
 /// Returns how long the first run on a proposal takes, and whether it passes.
-pub fn test(tally: &Tally, id: EntryId) -> (i64, bool) {
+pub(crate) fn test(tally: &Tally, id: EntryId) -> (i64, bool) {
     if Work::Hanging.is_in(tally, id) {
         return (TIME_LIMIT, false);
     }
@@ -96,17 +96,17 @@ pub fn test(tally: &Tally, id: EntryId) -> (i64, bool) {
     (time, !Work::Failing.is_in(tally, id))
 }
 
-pub fn open_slot(tally: &Tally) -> Slot {
+pub(crate) fn open_slot(tally: &Tally) -> Slot {
     tally
         .next_slot(&Subject::Ref(MAIN.parse().unwrap()))
         .unwrap()
 }
 
-pub fn is_decided(tally: &Tally, id: EntryId) -> bool {
+pub(crate) fn is_decided(tally: &Tally, id: EntryId) -> bool {
     tally.is_decided(tally.current_version(id))
 }
 
-pub fn report(proposal: EntryId, passed: bool) -> Statement {
+pub(crate) fn report(proposal: EntryId, passed: bool) -> Statement {
     Statement::Check(CheckReport {
         evidence: Vec::new(),
         log: None,
@@ -117,6 +117,6 @@ pub fn report(proposal: EntryId, passed: bool) -> Statement {
     })
 }
 
-pub fn say(writer: &mut SimWriter, statement: Statement) {
+pub(crate) fn say(writer: &mut SimWriter, statement: Statement) {
     writer.append(vec![statement], None).unwrap();
 }

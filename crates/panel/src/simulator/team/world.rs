@@ -21,12 +21,12 @@ use crate::simulator::panel::{Dice, EPOCH, Ledger, MAIN, Power, SimWriter, membe
 const NAMES: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
 /// The number of the member that can be faulty. Lower numbers are honest.
-pub const DAVE: usize = 3;
+pub(crate) const DAVE: usize = 3;
 
 /// The time in which each member acts once, in milliseconds.
 const STEP: i64 = 10_000;
 
-pub struct Seat {
+pub(crate) struct Seat {
     member: Member,
     pub machine: Machine,
     /// Whether its tool has only the duties of version 0.7.0.
@@ -36,7 +36,7 @@ pub struct Seat {
     junk_in_a_row: usize,
 }
 
-pub struct World {
+pub(crate) struct World {
     ledger: Ledger,
     pub seats: Vec<Seat>,
     pub now: i64,
@@ -48,13 +48,13 @@ pub struct World {
 
 impl World {
     /// Returns an honest team of four voters whose tests have never run.
-    pub fn new(version: Version, seed: u64) -> Self {
+    pub(crate) fn new(version: Version, seed: u64) -> Self {
         let members = NAMES.map(|it| member(it, MemberKind::Agent, true, false));
         Self::of(members.into(), version, Policy::default(), seed)
     }
 
     /// The same for any members. Only the voters run watchers.
-    pub fn of(members: Vec<Member>, version: Version, policy: Policy, seed: u64) -> Self {
+    pub(crate) fn of(members: Vec<Member>, version: Version, policy: Policy, seed: u64) -> Self {
         let parts = (members.clone(), vec![MAIN.parse().unwrap()], Vec::new());
         let rules = (RulesInput::default(), Workflow::default(), policy);
         let plain = assemble_in(version, parts, rules).unwrap();
@@ -78,11 +78,15 @@ impl World {
         }
     }
 
-    pub fn tally(&self) -> &Tally {
+    pub(crate) fn tally(&self) -> &Tally {
         &self.ledger.tally
     }
 
-    pub fn act<T>(&mut self, number: usize, act: impl FnOnce(&mut SimWriter, &mut Seat) -> T) -> T {
+    pub(crate) fn act<T>(
+        &mut self,
+        number: usize,
+        act: impl FnOnce(&mut SimWriter, &mut Seat) -> T,
+    ) -> T {
         let seat = &mut self.seats[number];
         let timers = seat.timers.clone();
         let mut writer = self
@@ -95,12 +99,12 @@ impl World {
         result
     }
 
-    pub fn propose(&mut self, author: usize, work: Work) -> EntryId {
+    pub(crate) fn propose(&mut self, author: usize, work: Work) -> EntryId {
         self.act(author, |writer, _| work.propose(writer))
     }
 
     /// Lets the members act once each, beginning with a random one.
-    pub fn step(&mut self) {
+    pub(crate) fn step(&mut self) {
         let count = self.seats.len();
         let first = self.dice.below(count as u64) as usize;
         for number in (first..first + count).map(|it| it % count) {
@@ -148,7 +152,7 @@ impl World {
     }
 
     /// Runs until these proposals are decided.
-    pub fn decide(&mut self, ids: &[EntryId]) {
+    pub(crate) fn decide(&mut self, ids: &[EntryId]) {
         let end = self.now + 2 * TIME_LIMIT;
         while !ids.iter().all(|id| is_decided(self.tally(), *id)) {
             assert!(
@@ -178,7 +182,7 @@ impl World {
         lines.join("\n")
     }
 
-    pub fn remove_dave(&mut self) {
+    pub(crate) fn remove_dave(&mut self) {
         let id = self.act(0, |writer, _| {
             let proposal = removal(writer, NAMES[DAVE], "Remove dave");
             writer.append(vec![proposal], None).unwrap().unwrap()
@@ -186,14 +190,14 @@ impl World {
         self.decide(&[id]);
     }
 
-    pub fn honest_entries(&self) -> usize {
+    pub(crate) fn honest_entries(&self) -> usize {
         let entries = self.tally().dag().entries();
         entries
             .filter(|(_, it)| it.member.as_str() != NAMES[DAVE])
             .count()
     }
 
-    pub fn honest_runs(&self) -> usize {
+    pub(crate) fn honest_runs(&self) -> usize {
         self.seats[..DAVE].iter().map(|it| it.machine.runs).sum()
     }
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// The sentences that a script notes while it acts. Each begins with the title of its change.
 #[derive(Default)]
-pub struct Log {
+pub(crate) struct Log {
     facts: Vec<String>,
     /// What is true too, but reaches the ledger only in some schedules.
     pub optional: Vec<String>,
@@ -15,18 +15,18 @@ pub struct Log {
 }
 
 impl Log {
-    pub fn note(&mut self, title: &str, fact: impl AsRef<str>) {
+    pub(crate) fn note(&mut self, title: &str, fact: impl AsRef<str>) {
         self.facts.push(format!("{title}: {}", fact.as_ref()));
     }
 
-    pub fn note_each(&mut self, title: &str, words: &str, members: &[&str]) {
+    pub(crate) fn note_each(&mut self, title: &str, words: &str, members: &[&str]) {
         for member in members {
             self.note(title, format!("{words} {member}"));
         }
     }
 
     /// Returns what the JSON of an audit says wrongly, says twice, or leaves out.
-    pub fn errors_in(&self, audit: &Value) -> Vec<String> {
+    pub(crate) fn errors_in(&self, audit: &Value) -> Vec<String> {
         let mut unsaid = self.facts.clone();
         let mut errors = Vec::new();
         for record in ["records", "waiting", "rejected"]

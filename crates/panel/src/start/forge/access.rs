@@ -210,7 +210,7 @@ impl Access {
     }
 
     /// Returns what messages call the panel's login.
-    pub fn login_name(&self) -> &'static str {
+    pub(crate) fn login_name(&self) -> &'static str {
         if self.app_id.is_some() {
             "App login"
         } else {
@@ -273,7 +273,7 @@ impl Access {
     }
 
     /// Returns advice if neither the forge nor the setting `writers` says who may write.
-    pub fn advice_on_writers(&self, writers: &[String]) -> Option<Advice> {
+    pub(crate) fn advice_on_writers(&self, writers: &[String]) -> Option<Advice> {
         if !self.hides_writers || !writers.is_empty() {
             return None;
         }

@@ -32,7 +32,7 @@ pub(crate) struct BranchChange<'a> {
 
 impl<'a> BranchChange<'a> {
     /// Fails unless the forge and the ledger agree on the branches that change.
-    pub fn plan(
+    pub(crate) fn plan(
         session: &Session,
         options: &BranchOptions,
         forge: &'a Connection,
@@ -81,7 +81,7 @@ impl<'a> BranchChange<'a> {
     }
 
     /// Fails if a panel that returns to direct mode would keep a further branch.
-    pub fn check_none_stays(&self, charter: &Charter, main: &str) -> Result<()> {
+    pub(crate) fn check_none_stays(&self, charter: &Charter, main: &str) -> Result<()> {
         let listed = charter.forge().branches.iter().map(|it| &it.name);
         let mut names = listed.chain(self.added.keys());
         let Some(name) = names.find(|it| it.as_str() != main && !self.removed.contains(it)) else {
@@ -95,7 +95,7 @@ impl<'a> BranchChange<'a> {
         ))
     }
 
-    pub fn edits(&self, charter: &Charter) -> Result<Vec<CharterEdit>> {
+    pub(crate) fn edits(&self, charter: &Charter) -> Result<Vec<CharterEdit>> {
         let mut edits = Vec::new();
         for name in self.added.keys().filter(|it| !charter.protects(it)) {
             edits.push(CharterEdit::Protect(parse_pattern(name.as_str())?));
@@ -106,7 +106,7 @@ impl<'a> BranchChange<'a> {
         Ok(edits)
     }
 
-    pub fn forge_edits(&self) -> Vec<ForgeEdit> {
+    pub(crate) fn forge_edits(&self) -> Vec<ForgeEdit> {
         let added = self.added.clone().into_iter();
         added
             .map(|(name, start)| ForgeEdit::ListBranch { name, start })
@@ -114,7 +114,7 @@ impl<'a> BranchChange<'a> {
     }
 
     /// Describes the change for the owner.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for (name, start) in &self.added {
             lines.push(format!(
@@ -134,7 +134,7 @@ impl<'a> BranchChange<'a> {
     }
 
     /// Takes back the green statuses of the removed branches, once the charter is decided.
-    pub fn hold_green_statuses(&self) -> Result<()> {
+    pub(crate) fn hold_green_statuses(&self) -> Result<()> {
         let Some(forge) = self.forge else {
             return Ok(());
         };
@@ -144,7 +144,7 @@ impl<'a> BranchChange<'a> {
     }
 
     /// Gives the panel's repository the added branches.
-    pub fn copy_into(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
+    pub(crate) fn copy_into(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
         for (name, start) in &self.added {
             let bare = site.open(&panel.repository())?;
             site.repo.copy_into(&bare, &[format!("+{start}:{name}")])?;

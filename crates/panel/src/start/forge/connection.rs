@@ -56,7 +56,7 @@ pub(crate) struct ForgeGit {
 
 impl Connection {
     /// Opens a connection if the run needs one.
-    pub fn if_needed(
+    pub(crate) fn if_needed(
         site: &Site<'_>,
         request: &Start,
         situation: Situation,
@@ -84,7 +84,11 @@ impl Connection {
         Self::open(site, request, settings.as_ref()).map(Some)
     }
 
-    pub fn open(site: &Site<'_>, request: &Start, settings: Option<&Settings>) -> Result<Self> {
+    pub(crate) fn open(
+        site: &Site<'_>,
+        request: &Start,
+        settings: Option<&Settings>,
+    ) -> Result<Self> {
         let mirror = settings.and_then(|it| it.mirror.as_ref());
         let asked = request.protect.as_deref();
         let branch = find_branch(site, asked.or(mirror.and_then(|it| it.branch.as_deref())))?;
@@ -137,16 +141,16 @@ impl Connection {
     }
 
     /// Returns whether a panel has the token of this connection.
-    pub fn is_token_in(&self, panel: &PanelHome) -> bool {
+    pub(crate) fn is_token_in(&self, panel: &PanelHome) -> bool {
         self.credential.is_in(&panel.0.join(TOKEN_FILE))
     }
 
-    pub fn give_token_to(&self, panel: &PanelHome) -> Result<()> {
+    pub(crate) fn give_token_to(&self, panel: &PanelHome) -> Result<()> {
         self.credential.write(&panel.0.join(TOKEN_FILE))
     }
 
     /// Warns if the user's own branch has commits that the forge lacks. No mirror pushes them.
-    pub fn note_on_own_commits(&self, site: &Site<'_>) -> Result<Option<Note>> {
+    pub(crate) fn note_on_own_commits(&self, site: &Site<'_>) -> Result<Option<Note>> {
         let Some(own) = site.repo.read(self.remote.branch.as_str())? else {
             return Ok(None);
         };
@@ -162,7 +166,7 @@ impl Connection {
     }
 
     /// Returns what the owner should know about the forge's ways to merge, and about the login.
-    pub fn warnings(&self) -> Vec<Note> {
+    pub(crate) fn warnings(&self) -> Vec<Note> {
         let branch = self.remote.branch.short();
         let mut lines = Vec::new();
         if self.access.has_merge_queue() {
@@ -205,7 +209,7 @@ impl ForgeGit {
     }
 
     /// Returns the present value of a branch, and fetches its commits. No ref moves.
-    pub fn fetch(&self, branch: &RefName) -> Result<Oid> {
+    pub(crate) fn fetch(&self, branch: &RefName) -> Result<Oid> {
         self.fetch_if_present(branch)?.ok_or_else(|| {
             let short = branch.short();
             let next = format!(
@@ -216,7 +220,7 @@ impl ForgeGit {
         })
     }
 
-    pub fn fetch_if_present(&self, branch: &RefName) -> Result<Option<Oid>> {
+    pub(crate) fn fetch_if_present(&self, branch: &RefName) -> Result<Option<Oid>> {
         let name = branch.as_str();
         let Some(&tip) = self.list(name)?.get(name) else {
             return Ok(None);
@@ -226,20 +230,20 @@ impl ForgeGit {
     }
 
     /// Returns the refs that match a pattern.
-    pub fn list(&self, pattern: &str) -> Result<BTreeMap<String, Oid>> {
+    pub(crate) fn list(&self, pattern: &str) -> Result<BTreeMap<String, Oid>> {
         Ok(self
             .git
             .run(|repo| repo.ls_remote(&self.url, &[pattern]))??)
     }
 
     /// Fetches the objects of these refs into the user's clone. No ref moves.
-    pub fn fetch_objects(&self, names: &[String]) -> Result<()> {
+    pub(crate) fn fetch_objects(&self, names: &[String]) -> Result<()> {
         self.git.run(|repo| repo.fetch(&self.url, names))??;
         Ok(())
     }
 
     /// Sets another branch of the forge to a commit. `name` is a short name.
-    pub fn force_push(&self, name: &str, commit: Oid) -> Result<()> {
+    pub(crate) fn force_push(&self, name: &str, commit: Oid) -> Result<()> {
         let pushed = RefPush {
             name: format!("refs/heads/{name}"),
             old: Expect::Any,

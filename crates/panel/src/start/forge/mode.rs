@@ -33,7 +33,7 @@ pub(crate) struct ModeChange<'a> {
 impl<'a> ModeChange<'a> {
     /// Returns the change that the settings ask for, or `None` if the charter fits them. Fails
     /// unless the forge and the ledger agree.
-    pub fn plan(
+    pub(crate) fn plan(
         site: &Site<'_>,
         (panel, session): (&PanelHome, &Session),
         (old_branch, branch): (&str, &str),
@@ -69,12 +69,12 @@ impl<'a> ModeChange<'a> {
         Ok(Some(change))
     }
 
-    pub fn begins_period(&self) -> bool {
+    pub(crate) fn begins_period(&self) -> bool {
         self.begins
     }
 
     /// Describes the change for the owner.
-    pub fn lines(&self, charter: &Charter) -> Vec<String> {
+    pub(crate) fn lines(&self, charter: &Charter) -> Vec<String> {
         let branch = self.forge.remote.branch.short();
         if !self.begins {
             return vec![format!(
@@ -94,7 +94,7 @@ impl<'a> ModeChange<'a> {
     }
 
     /// Returns `None` if the charter loses the branch anyway, because it has another name.
-    pub fn edit(&self) -> Option<ForgeEdit> {
+    pub(crate) fn edit(&self) -> Option<ForgeEdit> {
         let name = self.forge.remote.branch.clone();
         if self.begins {
             let start = self.forge.tip;
@@ -105,7 +105,7 @@ impl<'a> ModeChange<'a> {
 
     /// Takes back the green statuses of a period that ends, and checks again, because the owner may
     /// have taken her time.
-    pub fn prepare(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
+    pub(crate) fn prepare(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
         if self.ending.is_some() && !panel.is_untried() {
             hold_green_statuses(self.forge, &self.forge.remote.branch)?;
         }
@@ -129,7 +129,7 @@ impl<'a> ModeChange<'a> {
     }
 
     /// Gives the panel's repository the value at which the new period begins.
-    pub fn follow_forge(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
+    pub(crate) fn follow_forge(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
         if self.begins {
             let refspec = format!("+{}:{}", self.forge.tip, self.forge.remote.branch);
             let bare = site.open(&panel.repository())?;

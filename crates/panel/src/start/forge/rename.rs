@@ -20,7 +20,7 @@ pub(crate) struct Rename {
 
 impl Rename {
     /// Returns `None` unless the clone has seen the forge with the new name, and without `old`.
-    pub fn of(
+    pub(crate) fn of(
         site: &Site<'_>,
         session: &Session,
         old: &str,
@@ -41,7 +41,7 @@ impl Rename {
     }
 
     /// Returns the edits that a charter lacks.
-    pub fn edits(&self, charter: &Charter) -> Vec<CharterEdit> {
+    pub(crate) fn edits(&self, charter: &Charter) -> Vec<CharterEdit> {
         let mut edits = Vec::new();
         if !charter.protected().contains(&self.new) {
             edits.push(CharterEdit::Protect(self.new.clone()));
@@ -54,7 +54,12 @@ impl Rename {
 
     /// Begins the new branch with what has landed, and not with what the forge has. Anybody could
     /// have moved an old branch that is no longer protected.
-    pub fn copy_branch(&self, site: &Site<'_>, panel: &PanelHome, charter: &Charter) -> Result<()> {
+    pub(crate) fn copy_branch(
+        &self,
+        site: &Site<'_>,
+        panel: &PanelHome,
+        charter: &Charter,
+    ) -> Result<()> {
         let is_on_record = self
             .new
             .exact()

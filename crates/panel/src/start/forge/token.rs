@@ -23,7 +23,7 @@ pub(crate) const TOKEN_FILE: &str = "forge/token";
 pub(crate) struct Credential(Zeroizing<String>);
 
 impl Credential {
-    pub fn read(file: &Path) -> Result<Self> {
+    pub(crate) fn read(file: &Path) -> Result<Self> {
         let credential = Self::of(&read_secret(file)?);
         match Identity::parse(&credential.0) {
             Ok(_) => Ok(credential),
@@ -42,7 +42,7 @@ impl Credential {
         }
     }
 
-    pub fn of_app(app: &AppOptions) -> Result<Self> {
+    pub(crate) fn of_app(app: &AppOptions) -> Result<Self> {
         let text = Identity::text_of_app(app.id, &read_secret(&app.key_file)?);
         Identity::parse(&text).map_err(|error| bad_key(&app.key_file, &error))?;
         Ok(Self::of(&text))
@@ -58,7 +58,7 @@ impl Credential {
     }
 
     /// Offers the token of `gh` to the person. Fails if there is none, or she declines.
-    pub fn ask(site: &Site<'_>, url: &str, kind: Kind) -> Result<Self> {
+    pub(crate) fn ask(site: &Site<'_>, url: &str, kind: Kind) -> Result<Self> {
         if let Some(person) = site.person
             && let Some(credential) = Gh::find(site, url).and_then(|gh| gh.credential())
         {
@@ -74,19 +74,19 @@ impl Credential {
     }
 
     /// Returns the forge's API. Sends nothing.
-    pub fn connect(&self, address: &Address, git: &Environment) -> Result<Box<dyn Forge>> {
+    pub(crate) fn connect(&self, address: &Address, git: &Environment) -> Result<Box<dyn Forge>> {
         Identity::parse(&self.0)
             .and_then(|identity| identity.connect(address, git))
             .map_err(|error| forge_error("use the forge's address", &error))
     }
 
     /// Returns whether a file holds this credential. A file that cannot be read does not.
-    pub fn is_in(&self, file: &Path) -> bool {
+    pub(crate) fn is_in(&self, file: &Path) -> bool {
         Self::read(file).is_ok_and(|found| found == *self)
     }
 
     /// Writes a file that only the user can read.
-    pub fn write(&self, file: &Path) -> Result<()> {
+    pub(crate) fn write(&self, file: &Path) -> Result<()> {
         create_private_directory(directory_of(file))?;
         replace(file, Zeroizing::new(format!("{}\n", *self.0)).as_bytes())
     }
@@ -110,7 +110,7 @@ pub(crate) struct Gh {
 
 impl Gh {
     /// Returns `None` if `gh` is not installed, or the remote is no repository on a forge.
-    pub fn find(site: &Site<'_>, url: &str) -> Option<Self> {
+    pub(crate) fn find(site: &Site<'_>, url: &str) -> Option<Self> {
         let page = Address::parse(url, Kind::GitHub).ok()?.web_url();
         Some(Self {
             program: find_program("gh", site.top(), site.host).ok()?,
@@ -119,7 +119,7 @@ impl Gh {
     }
 
     /// Returns `None` unless `gh` is logged in to the host.
-    pub fn credential(&self) -> Option<Credential> {
+    pub(crate) fn credential(&self) -> Option<Credential> {
         let output = Command::new(&self.program)
             .args(["auth", "token", "--hostname", &self.host])
             // `gh` prints these for any host, and the token must not reach another forge.

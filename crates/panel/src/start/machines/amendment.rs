@@ -53,7 +53,7 @@ pub(super) struct Amendment {
 
 impl Amendment {
     /// Returns an amendment that leaves the charter as it is.
-    pub fn of(settings: Document) -> Self {
+    pub(crate) fn of(settings: Document) -> Self {
         Self {
             edits: Vec::new(),
             forge_edits: Vec::new(),
@@ -62,7 +62,7 @@ impl Amendment {
     }
 
     /// Returns the next charter, without its former members. Fails if its machines could not work.
-    pub fn apply(&self, charter: &Charter) -> Result<Charter> {
+    pub(crate) fn apply(&self, charter: &Charter) -> Result<Charter> {
         let edit = CharterEdit::Several(self.edits.clone());
         let changed = edit.apply(charter, None, |_| Vec::new())?;
         let next = with_forge_edits(changed, &self.forge_edits)?;
@@ -91,7 +91,7 @@ impl Amendment {
     }
 
     /// Asks the owner, signs, and waits for the machines' votes. Does nothing without a change.
-    pub fn carry_out(
+    pub(crate) fn carry_out(
         self,
         site: &Site<'_>,
         session: Session,

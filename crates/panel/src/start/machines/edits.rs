@@ -39,7 +39,7 @@ pub(super) struct MachineEdits<'a> {
 }
 
 impl<'a> MachineEdits<'a> {
-    pub fn new(charter: &'a Charter, settings: Document) -> Self {
+    pub(crate) fn new(charter: &'a Charter, settings: Document) -> Self {
         let accounts = charter.forge().accounts.iter();
         Self {
             charter,
@@ -55,7 +55,7 @@ impl<'a> MachineEdits<'a> {
     }
 
     /// Puts all members of the single panel into one fault domain, with one vote.
-    pub fn add_first(&mut self, first: &FirstMachine) -> Result<()> {
+    pub(crate) fn add_first(&mut self, first: &FirstMachine) -> Result<()> {
         let members = self.charter.members().iter();
         for old in members.filter(|it| first.members.contains(&it.name)) {
             let mut member = Member {
@@ -77,7 +77,7 @@ impl<'a> MachineEdits<'a> {
     }
 
     /// Does nothing if the charter has this machine.
-    pub fn add(&mut self, ticket: &Ticket) -> Result<()> {
+    pub(crate) fn add(&mut self, ticket: &Ticket) -> Result<()> {
         if self
             .charter
             .member(&ticket.name)
@@ -138,7 +138,7 @@ impl<'a> MachineEdits<'a> {
     }
 
     /// Removes all members of a machine. Does nothing if the charter has removed it.
-    pub fn remove(&mut self, name: &MemberName) -> Result<()> {
+    pub(crate) fn remove(&mut self, name: &MemberName) -> Result<()> {
         if self.charter.removed().iter().any(|it| it.name == *name) {
             return Ok(());
         }
@@ -167,7 +167,7 @@ impl<'a> MachineEdits<'a> {
     }
 
     /// Drops every check but the forge's CI, and the merging of lines, which rests on such a check.
-    pub fn drop_tests(&mut self) {
+    pub(crate) fn drop_tests(&mut self) {
         let checks = self.charter.rules().checks.iter();
         for check in checks.filter(|it| it.name.as_str() != CI_CHECK) {
             self.amendment.edits.extend([
@@ -179,7 +179,7 @@ impl<'a> MachineEdits<'a> {
         }
     }
 
-    pub fn finish(mut self) -> Result<Amendment> {
+    pub(crate) fn finish(mut self) -> Result<Amendment> {
         rules::check_count(self.machines.len())?;
         // The witness that proposes a request is in the domain of a voter.
         if !self.charter.rules().own_approval_counts {

@@ -21,7 +21,7 @@ pub(super) struct Ticket {
 }
 
 impl Ticket {
-    pub fn text(&self, ledger: EntryId) -> String {
+    pub(crate) fn text(&self, ledger: EntryId) -> String {
         let fields = [
             self.name.to_string(),
             self.account.to_string(),
@@ -35,7 +35,7 @@ impl Ticket {
     }
 
     /// Ignores the white space that a chat or a terminal adds around a ticket.
-    pub fn parse(pasted: &str, ledger: EntryId) -> Result<Self> {
+    pub(crate) fn parse(pasted: &str, ledger: EntryId) -> Result<Self> {
         let text = pasted.trim();
         match Self::from_fields(text) {
             Some(ticket) if ticket.text(ledger) == text => Ok(ticket),

@@ -53,7 +53,7 @@ pub(crate) fn signer_of(panel: &PanelHome) -> Result<Signer> {
 
 impl<'a> Claims<'a> {
     /// Fails if the panel has no forge. Sends nothing.
-    pub fn open(panel: &'a PanelHome, host: &Host) -> Result<Self> {
+    pub(crate) fn open(panel: &'a PanelHome, host: &Host) -> Result<Self> {
         let signed = SignedSettings::require(&panel.settings())?;
         let settings = Settings::parse(signed.text(), &panel.settings(), host)?;
         let Some(mirror) = &settings.mirror else {
@@ -72,13 +72,13 @@ impl<'a> Claims<'a> {
     }
 
     /// Gives the forge this much time for all further requests.
-    pub fn within(mut self, limit: Duration) -> Self {
+    pub(crate) fn within(mut self, limit: Duration) -> Self {
         self.git.repo = self.git.repo.with_deadline(Instant::now() + limit);
         self
     }
 
     /// Fails unless the forge accepts claims. Otherwise no machine could run an exported panel.
-    pub fn probe(&self) -> Result<()> {
+    pub(crate) fn probe(&self) -> Result<()> {
         let id = new_nonce()?;
         let commit = self.git.repo.commit_of_one_file(FILE, "Only a test.\n")?;
         let report = self.push(id, Expect::Absent, Some(commit))?;
@@ -90,7 +90,7 @@ impl<'a> Claims<'a> {
     }
 
     /// Returns who has claimed a move. `None` if nobody has.
-    pub fn claimant(&self, id: LedgerNonce) -> Result<Option<LedgerNonce>> {
+    pub(crate) fn claimant(&self, id: LedgerNonce) -> Result<Option<LedgerNonce>> {
         let name = format!("{PREFIX}{id}");
         let all = format!("{PREFIX}*");
         let listing = self.git.run(|repo| repo.ls_remote(&self.url, &[&all]))?;
@@ -114,7 +114,7 @@ impl<'a> Claims<'a> {
 
     /// Claims a move for this machine. Returns `false` if another machine was first. `session` is
     /// the ledger of this copy of the panel.
-    pub fn claim(&self, record: Move, session: &mut Session) -> Result<bool> {
+    pub(crate) fn claim(&self, record: Move, session: &mut Session) -> Result<bool> {
         if let Some(claimant) = self.claimant(record.id)? {
             return Ok(claimant == record.claimant);
         }

@@ -87,7 +87,7 @@ pub(crate) struct NewExport {
 }
 
 impl NewExport {
-    pub fn create(path: &Path, header: &Header) -> Result<Self> {
+    pub(crate) fn create(path: &Path, header: &Header) -> Result<Self> {
         let mut part = path.as_os_str().to_owned();
         part.push(".part");
         let part = PathBuf::from(part);
@@ -103,7 +103,7 @@ impl NewExport {
     }
 
     /// Adds the file `source` under the relative path `path`.
-    pub fn add(&mut self, path: &Path, source: &Path) -> Result<()> {
+    pub(crate) fn add(&mut self, path: &Path, source: &Path) -> Result<()> {
         let file = File::open(source).map_err(|error| Error::file(source, error))?;
         let metadata = file.metadata().map_err(|it| Error::file(source, it))?;
         self.write(&json_line(&Entry {
@@ -116,7 +116,7 @@ impl NewExport {
     }
 
     /// Adds the checksum, and names the file once it is on the disk.
-    pub fn finish(mut self) -> Result<()> {
+    pub(crate) fn finish(mut self) -> Result<()> {
         let flushed = failpoint::check("move.writing").and_then(|()| self.file.flush());
         flushed.map_err(|error| Error::file(&self.path, error))?;
         let (checksum, _) = digest_and_size(&self.part)?;
@@ -153,7 +153,7 @@ pub(crate) struct Export {
 
 impl Export {
     /// Checks a whole file, and reads its header.
-    pub fn open(path: &Path) -> Result<Self> {
+    pub(crate) fn open(path: &Path) -> Result<Self> {
         let metadata = path.metadata().map_err(|error| Error::file(path, error))?;
         // Opening a pipe would block.
         if !metadata.is_file() {
@@ -187,7 +187,7 @@ impl Export {
     }
 
     /// Writes all files below an empty directory. It creates no links, so no path leads out of it.
-    pub fn unpack(mut self, directory: &Path) -> Result<()> {
+    pub(crate) fn unpack(mut self, directory: &Path) -> Result<()> {
         while let Some(entry) = read_json::<Entry>(&self.path, &mut self.entries)? {
             if !belongs_to_panel(&entry.path) {
                 let why = format!("{} is no file of a panel", quote::path(&entry.path));

@@ -13,10 +13,10 @@ use serde::Serialize;
 
 use crate::wording::describe_scope;
 pub use findings::{Finding, FindingKind};
-pub use part::{Neighbour, Part, Turn};
+pub use part::{Neighbour, Part};
 pub use routes::example_path;
 pub use routes::{Route, Routes};
-pub use silence::{Silence, Stopper};
+pub use silence::Silence;
 
 // Both names contain a space, so no requirement or check can have them.
 const REVIEWS: &str = "the reviews";

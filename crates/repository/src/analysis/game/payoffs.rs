@@ -10,17 +10,17 @@ const ROUNDING: f64 = 1e-9;
 pub(super) struct Profile(usize);
 
 impl Profile {
-    pub const HONEST: Self = Self(0);
+    pub(crate) const HONEST: Self = Self(0);
 
-    pub fn all(players: usize) -> impl Iterator<Item = Self> {
+    pub(crate) fn all(players: usize) -> impl Iterator<Item = Self> {
         (0..1 << players).map(Self)
     }
 
-    pub fn is_careless(self, player: usize) -> bool {
+    pub(crate) fn is_careless(self, player: usize) -> bool {
         self.0 & (1 << player) != 0
     }
 
-    pub fn careless_count(self) -> usize {
+    pub(crate) fn careless_count(self) -> usize {
         self.0.count_ones() as usize
     }
 
@@ -48,7 +48,7 @@ pub(super) struct Payoffs<'a> {
 }
 
 impl<'a> Payoffs<'a> {
-    pub fn of(game: &'a Game, quorum: usize) -> Self {
+    pub(crate) fn of(game: &'a Game, quorum: usize) -> Self {
         let players = &game.players;
         let needed = quorum.saturating_sub(usize::from(game.own_approval_counts));
         let finds: f64 = players.iter().map(|player| player.finds).sum();
@@ -62,13 +62,13 @@ impl<'a> Payoffs<'a> {
     }
 
     /// Returns the chance that a bad change lands.
-    pub fn lands(&self, profile: Profile) -> f64 {
+    pub(crate) fn lands(&self, profile: Profile) -> f64 {
         let outcome = self.outcomes.get(profile.0);
         outcome.map_or(0.0, |outcome| outcome.lands)
     }
 
     /// Returns the highest chance that a bad change lands with this many careless members.
-    pub fn worst_chance_with(&self, careless: usize) -> f64 {
+    pub(crate) fn worst_chance_with(&self, careless: usize) -> f64 {
         Profile::all(self.players())
             .filter(|profile| profile.careless_count() == careless)
             .map(|profile| self.lands(profile))
@@ -76,12 +76,12 @@ impl<'a> Payoffs<'a> {
     }
 
     /// Returns whether no member gains by changing alone, at this rate of spot checks.
-    pub fn is_equilibrium(&self, profile: Profile, rate: f64) -> bool {
+    pub(crate) fn is_equilibrium(&self, profile: Profile, rate: f64) -> bool {
         (0..self.players()).all(|player| !self.gains_by_changing(profile, player, rate))
     }
 
     /// Returns whether no honest member gains by carelessness, whatever the others do.
-    pub fn is_honesty_dominant(&self, rate: f64) -> bool {
+    pub(crate) fn is_honesty_dominant(&self, rate: f64) -> bool {
         Profile::all(self.players()).all(|profile| {
             let mut honest = (0..self.players()).filter(|player| !profile.is_careless(*player));
             honest.all(|player| !self.gains_by_changing(profile, player, rate))
@@ -94,7 +94,7 @@ impl<'a> Payoffs<'a> {
     }
 
     /// Returns what a member loses for one change: the work, the harm and the penalty.
-    pub fn loss(&self, profile: Profile, player: usize, rate: f64) -> f64 {
+    pub(crate) fn loss(&self, profile: Profile, player: usize, rate: f64) -> f64 {
         let game = self.game;
         // Nobody reviews its own changes.
         let reviewed = 1.0 - 1.0 / self.players() as f64;

@@ -123,7 +123,7 @@ impl Repo {
     ///
     /// # Errors
     /// If git fails, such as in a shallow clone.
-    pub fn blame(
+    pub(crate) fn blame(
         &self,
         commit: Oid,
         path: &str,

@@ -16,11 +16,11 @@ const LARGE_BLOB: u64 = if cfg!(test) { 1 << 12 } else { 1 << 24 };
 const PIECE_BYTES: usize = 1 << 16;
 
 /// A function that receives the bytes of a blob, piece by piece.
-pub type PieceSink<'a> = &'a mut dyn FnMut(&[u8]) -> std::io::Result<()>;
+pub(crate) type PieceSink<'a> = &'a mut dyn FnMut(&[u8]) -> std::io::Result<()>;
 
 impl Objects {
     /// Returns the SHA-256 of a blob. Hashes a large blob in pieces.
-    pub fn blob_digest(&self, oid: Oid) -> Result<Digest, RepoError> {
+    pub(crate) fn blob_digest(&self, oid: Oid) -> Result<Digest, RepoError> {
         match &self.hashed_blobs {
             Some(hashed) => hashed.get_or_hash(oid, || self.recall_or_hash_blob(oid)),
             None => self.recall_or_hash_blob(oid),

@@ -36,14 +36,8 @@ type Item = Option<(u32, Oid)>;
 type Merged<'a> = BTreeMap<&'a [u8], TreeFile>;
 
 impl Objects {
-    /// Stores the tree of `onto` with a change, and returns its id. Returns `None` if `onto` also
-    /// changed one of the paths, as compared with the commit before the change.
-    pub fn carry(&self, change: Carried, onto: Oid) -> Result<Option<Oid>, RepoError> {
-        self.carry_merged(change, onto, &Merged::new())
-    }
-
     /// The same as [`Objects::carry`], but takes a file that both sides changed from `merged`.
-    pub fn carry_merged(
+    pub(crate) fn carry_merged(
         &self,
         change: Carried,
         onto: Oid,
@@ -58,7 +52,7 @@ impl Objects {
     }
 
     /// Returns the same id as [`Objects::carry_merged`], and stores nothing.
-    pub fn carried_tree(
+    pub(crate) fn carried_tree(
         &self,
         change: Carried,
         onto: Oid,
@@ -185,7 +179,9 @@ mod tests {
         let [from, to, onto] =
             [before, after, onto].map(|files| sandbox.commit_text(&repo, &[], files));
         let objects = repo.objects().unwrap();
-        let tree = objects.carry(Carried { from, to }, onto).unwrap()?;
+        let tree = objects
+            .carry_merged(Carried { from, to }, onto, &Merged::new())
+            .unwrap()?;
         sandbox.git(repo.git_dir(), &["fsck", "--strict", "--no-dangling"]);
         let format = "--format=%(path) %(objectname)";
         let listed = sandbox.git(

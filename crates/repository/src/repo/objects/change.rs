@@ -14,12 +14,12 @@ use super::tree::{self, TreeEntry};
 use crate::repo::RepoError;
 
 /// The largest number of components of a path.
-pub const MAX_DEPTH: usize = 128;
+pub(crate) const MAX_DEPTH: usize = 128;
 /// The largest number of paths that a change may touch, and of pairs of directories that are
 /// compared to find these paths. It is smaller in the tests of this crate, so that they reach it.
-pub const MAX_PATHS: usize = if cfg!(test) { 4_000 } else { 4_000_000 };
+pub(crate) const MAX_PATHS: usize = if cfg!(test) { 4_000 } else { 4_000_000 };
 /// The largest number of bytes of all paths of a change together.
-pub const MAX_PATH_BYTES: usize = if cfg!(test) { 1 << 22 } else { 1 << 30 };
+pub(crate) const MAX_PATH_BYTES: usize = if cfg!(test) { 1 << 22 } else { 1 << 30 };
 
 /// A change is walked only once if its paths have at most this many bytes. A larger one is counted
 /// first.
@@ -100,7 +100,7 @@ impl Objects {
     }
 
     /// Returns the digest of the change from nothing to a commit, which covers all its files.
-    pub fn state_root(&self, commit: Option<Oid>) -> Result<Digest, RepoError> {
+    pub(crate) fn state_root(&self, commit: Option<Oid>) -> Result<Digest, RepoError> {
         // Only `start` remembers such a digest, because a refused push must leave nothing.
         if self.remembers_digests
             && let Some(tree) = self.tree_of_side(commit)?

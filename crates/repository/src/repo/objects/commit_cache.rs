@@ -17,11 +17,11 @@ pub(super) struct CommitCache {
 }
 
 impl CommitCache {
-    pub fn links(&self, commit: Oid) -> Option<Links> {
+    pub(crate) fn links(&self, commit: Oid) -> Option<Links> {
         self.links.get(&commit).cloned()
     }
 
-    pub fn add_links(&mut self, commit: Oid, links: &Links) {
+    pub(crate) fn add_links(&mut self, commit: Oid, links: &Links) {
         if self.links.len() >= COMMITS_KEPT {
             self.links.clear();
         }
@@ -31,12 +31,12 @@ impl CommitCache {
         }
     }
 
-    pub fn add_history(&mut self, commit: Oid, ancestors: HashSet<Oid>) {
+    pub(crate) fn add_history(&mut self, commit: Oid, ancestors: HashSet<Oid>) {
         self.histories.insert(commit, ancestors);
     }
 
     /// Returns whether a commit contains another one. `None` unless its history is remembered.
-    pub fn contains(&self, commit: Oid, ancestor: Oid) -> Option<bool> {
+    pub(crate) fn contains(&self, commit: Oid, ancestor: Oid) -> Option<bool> {
         Some(self.histories.get(&commit)?.contains(&ancestor))
     }
 }

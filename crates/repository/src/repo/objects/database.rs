@@ -16,7 +16,7 @@ use crate::repo::process::git::parse_oid;
 use crate::repo::{Damage, Repo, RepoError};
 
 /// The largest number of bytes of an object that is read into memory as a whole.
-pub const MAX_BYTES: u64 = if cfg!(test) { 1 << 20 } else { 1 << 26 };
+pub(crate) const MAX_BYTES: u64 = if cfg!(test) { 1 << 20 } else { 1 << 26 };
 
 /// The four kinds of object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -76,7 +76,7 @@ pub fn commit_id(raw: &[u8], format: ObjectFormat) -> Result<Oid, RepoError> {
 }
 
 /// Returns the id of a blob with these bytes in a repository of this format. Stores nothing.
-pub fn blob_id(raw: &[u8], format: ObjectFormat) -> Result<Oid, RepoError> {
+pub(crate) fn blob_id(raw: &[u8], format: ObjectFormat) -> Result<Oid, RepoError> {
     let hashed = git2::Oid::hash_object_ext(ObjectType::Blob, raw, git2_format(format));
     from_git2(hashed.map_err(|e| database("hash a blob", &e))?)
 }
@@ -89,7 +89,7 @@ pub(super) fn tree_id(raw: &[u8], format: ObjectFormat) -> Result<Oid, RepoError
 
 /// Makes libgit2 keep no copies of what it reads, from now on and in the whole process. Otherwise
 /// it keeps up to 256 MiB. That only helps if objects are needed again soon.
-pub fn keep_no_copies() {
+pub(crate) fn keep_no_copies() {
     static TURNED_OFF: Once = Once::new();
     TURNED_OFF.call_once(|| git2::opts::enable_caching(false));
 }
@@ -127,7 +127,7 @@ impl Objects {
     /// Frees the memory into which libgit2 has mapped packs. The next use opens the database again.
     ///
     /// Packs stay mapped as long as any database of this process has them open.
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         self.reader = OnceLock::new();
     }
 
@@ -178,7 +178,7 @@ impl Objects {
     ///
     /// The limit protects the memory of this process: a few compressed bytes of a push can become
     /// a huge object.
-    pub fn read_whole(&self, oid: Oid) -> Result<Object, RepoError> {
+    pub(crate) fn read_whole(&self, oid: Oid) -> Result<Object, RepoError> {
         check_limit(oid, self.size_of(oid)?, MAX_BYTES, "bytes")?;
         self.read(oid)?.ok_or(RepoError::Missing(oid))
     }

@@ -128,7 +128,14 @@ mod tests {
                 let mut seen = HashSet::new();
                 for _ in 0..6 {
                     let start = commits[dice.roll(commits.len())];
-                    let expected = objects.walk_new(start, &mut seen).commits.len();
+                    let before = seen.len();
+                    let mut open = vec![start];
+                    while let Some(commit) = open.pop() {
+                        if seen.insert(commit) {
+                            open.extend(objects.parents(commit).unwrap());
+                        }
+                    }
+                    let expected = seen.len() - before;
                     assert_eq!(graph.count_new(&objects, start), expected, "seed {seed}");
                 }
             }

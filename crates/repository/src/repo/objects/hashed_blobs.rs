@@ -14,7 +14,7 @@ pub(super) struct HashedBlobs(Mutex<HashMap<Oid, Arc<Mutex<Option<Digest>>>>>);
 
 impl HashedBlobs {
     /// Returns the digest of a blob. Calls `hash` unless that has succeeded for it before.
-    pub fn get_or_hash(
+    pub(crate) fn get_or_hash(
         &self,
         oid: Oid,
         hash: impl FnOnce() -> Result<Digest, RepoError>,

@@ -2,8 +2,6 @@
 //!
 //! Reads raw objects only. Knows nothing of what the history is for.
 
-use std::collections::HashSet;
-
 use git_quorum_core::id::Oid;
 
 use super::database::{ObjectKind, Objects};
@@ -18,42 +16,7 @@ pub struct CommitHead {
     pub title: String,
 }
 
-/// The commits that a walk found.
-#[derive(Debug, Default)]
-pub struct Walked {
-    /// The commits that were not seen before. The first one is the start of the walk.
-    pub commits: Vec<Oid>,
-    /// Why some commits could not be read. `None` if all could.
-    pub unread: Option<RepoError>,
-}
-
 impl Objects {
-    /// Returns the commit at `start` and its ancestors, without those in `seen`, and adds them to
-    /// `seen`. An annotated tag stands for its commit.
-    ///
-    /// The walk ends at commits in `seen`. So several walks with one `seen` read each commit once.
-    pub fn walk_new(&self, start: Oid, seen: &mut HashSet<Oid>) -> Walked {
-        let mut found = Walked::default();
-        let mut open = match self.peel(start) {
-            Ok(commit) => vec![commit],
-            Err(error) => {
-                found.unread = Some(error);
-                Vec::new()
-            }
-        };
-        while let Some(commit) = open.pop() {
-            if !seen.insert(commit) {
-                continue;
-            }
-            found.commits.push(commit);
-            match self.parents(commit) {
-                Ok(parents) => open.extend(parents),
-                Err(error) => found.unread = found.unread.or(Some(error)),
-            }
-        }
-        found
-    }
-
     /// Returns the time of a commit, in seconds since 1970, as its committer claims it.
     pub fn commit_time(&self, commit: Oid) -> Result<u64, RepoError> {
         let time = self.links(commit)?.time;
@@ -137,31 +100,5 @@ impl CommitText {
     pub fn header(&self, name: &str) -> Option<&str> {
         let mut lines = self.headers.lines();
         lines.find_map(|line| line.strip_prefix(name)?.strip_prefix(' '))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::repo::testing::Sandbox;
-
-    #[test]
-    fn several_walks_find_each_commit_once() {
-        let sandbox = Sandbox::new();
-        let repo = sandbox.bare("r");
-        let one = sandbox.commit_text(&repo, &[], &[("f", "1")]);
-        let two = sandbox.commit_text(&repo, &[one], &[("f", "2")]);
-        let side = sandbox.commit_text(&repo, &[one], &[("f", "3")]);
-        let merge = sandbox.commit_text(&repo, &[two, side], &[("f", "4")]);
-        let (objects, mut seen) = (repo.objects().unwrap(), HashSet::new());
-        let mut walk = |start| {
-            let walked = objects.walk_new(start, &mut seen);
-            (walked.commits, walked.unread.is_some())
-        };
-        assert_eq!(walk(two), (vec![two, one], false));
-        assert_eq!(walk(merge), (vec![merge, side], false));
-        assert_eq!(walk(one), (vec![], false));
-        assert_eq!(walk(Oid::new([7; 20])), (vec![], true));
-        assert!(!objects.commit_head(one).unwrap().author.is_empty());
     }
 }

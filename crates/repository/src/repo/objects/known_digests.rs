@@ -15,7 +15,7 @@ impl Objects {
     ///
     /// The digests are looked up by Git's ids, which are SHA-1 in most repositories. A blob with a
     /// colliding id would get another blob's digest, so a full verification must not call this.
-    pub fn remember_digests(&mut self) {
+    pub(crate) fn remember_digests(&mut self) {
         self.remembers_digests = true;
     }
 }

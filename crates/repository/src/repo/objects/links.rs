@@ -80,7 +80,7 @@ impl Links {
     }
 
     /// Returns the links that leave the repository, unless they did so before with the same target.
-    pub fn newly_escaping(&self, before: &Self) -> BTreeSet<String> {
+    pub(crate) fn newly_escaping(&self, before: &Self) -> BTreeSet<String> {
         let mut paths = self.escaping();
         for path in before.escaping() {
             if before.targets.get(&path) == self.targets.get(&path) {

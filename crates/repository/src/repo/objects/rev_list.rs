@@ -114,7 +114,7 @@ impl Repo {
     ///
     /// # Errors
     /// If git cannot list them, for example because one is missing.
-    pub fn parents_first(&self, commits: &[Oid]) -> Result<Vec<Oid>, RepoError> {
+    pub(crate) fn parents_first(&self, commits: &[Oid]) -> Result<Vec<Oid>, RepoError> {
         self.watcher().at("Listing entries", 0, None);
         let starts: String = commits.iter().map(|oid| format!("{oid}\n")).collect();
         let command = self

@@ -13,7 +13,7 @@ pub struct Stacks<K>(BTreeMap<K, (Oid, BTreeSet<Oid>)>);
 impl<K: Ord> Stacks<K> {
     /// Compares changes, each with a key and the values of its ref before and after. Walks the new
     /// commits of each change once. A change whose commits are missing contains no other one.
-    pub fn among(
+    pub(crate) fn among(
         objects: &Objects,
         changes: impl IntoIterator<Item = (K, Option<Oid>, Option<Oid>)>,
     ) -> Self {

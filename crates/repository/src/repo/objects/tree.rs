@@ -30,13 +30,13 @@ pub(super) struct TreeEntry<'a> {
 }
 
 impl TreeEntry<'_> {
-    pub fn is_tree(&self) -> bool {
+    pub(crate) fn is_tree(&self) -> bool {
         self.mode == TREE
     }
 
     /// Returns the bytes that Git sorts entries by: a directory's name counts as if a slash
     /// followed.
-    pub fn key(&self) -> impl Iterator<Item = u8> + '_ {
+    pub(crate) fn key(&self) -> impl Iterator<Item = u8> + '_ {
         self.name
             .iter()
             .copied()

@@ -23,7 +23,7 @@ pub enum BadSetting {
 
 impl Cause {
     /// Returns the cause that a message names. Returns `None` if it names none of those above.
-    pub fn of(message: &str) -> Option<Self> {
+    pub(crate) fn of(message: &str) -> Option<Self> {
         if let Some(setting) = bad_setting(message) {
             return Some(Self::Setting(setting));
         }
@@ -108,11 +108,6 @@ pub fn reports_failed_write(message: &str) -> bool {
     contains_any(message, &phrases)
 }
 
-/// Returns the remedy for a failed write. Returns `None` if the message names no known cause.
-pub fn remedy_of_failed_write(message: &str) -> Option<&'static str> {
-    FileObstacle::in_output(message)?.remedy()
-}
-
 /// Why the system refused to read or write a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FileObstacle {
@@ -175,7 +170,7 @@ impl FileObstacle {
 
 /// Returns whether a line that a remote printed names an obstacle that stays if the push is tried
 /// again.
-pub fn is_lasting_obstacle(line: &str) -> bool {
+pub(crate) fn is_lasting_obstacle(line: &str) -> bool {
     reports_failed_write(line) || line.contains("' exists; cannot create ")
 }
 
@@ -367,7 +362,7 @@ const FAILED_TO_PUSH: &str = "failed to push some refs";
 impl RemoteCause {
     /// Returns the cause that the message of a fetch or a push names. Returns `None` if the cause
     /// is in this repository, or is unknown.
-    pub fn of(message: &str) -> Option<Self> {
+    pub(crate) fn of(message: &str) -> Option<Self> {
         // Lines of the remote's hooks do not count: they come from a remote that was reached.
         let local: Vec<_> = message
             .lines()
@@ -552,10 +547,10 @@ mod tests {
                 "owner",
             ),
         ] {
-            let found = remedy_of_failed_write(message).unwrap();
+            let found = FileObstacle::in_output(message).unwrap().remedy().unwrap();
             assert!(found.contains(remedy), "{message}: {found}");
         }
-        assert_eq!(remedy_of_failed_write("fatal: early EOF"), None);
+        assert_eq!(FileObstacle::in_output("fatal: early EOF"), None);
     }
 
     #[test]

@@ -97,7 +97,7 @@ impl Environment {
 
     /// Returns the caller's value of a variable that commands do not get, such as
     /// `GIT_NAMESPACE`. Returns `None` if the caller did not set it, or if commands do get it.
-    pub fn dropped(&self, name: &str) -> Option<&OsStr> {
+    pub(crate) fn dropped(&self, name: &str) -> Option<&OsStr> {
         value_in(&self.dropped, name)
     }
 

@@ -93,12 +93,6 @@ pub enum GitError {
 }
 
 impl GitError {
-    /// Returns what the user can do next. Returns `None` if the error itself says all there is to
-    /// say.
-    pub fn remedy(&self) -> Option<String> {
-        self.hint().map(|hint| hint.text)
-    }
-
     pub(crate) fn hint(&self) -> Option<Hint> {
         match self {
             Self::Start { .. } => Some(Hint::words("check that git is installed and on PATH")),
@@ -170,7 +164,7 @@ pub(in crate::repo) fn is_failed_write(error: &io::Error) -> bool {
 
 /// The result of a command that ended.
 #[derive(Debug)]
-pub struct Output {
+pub(crate) struct Output {
     /// The exit status.
     pub status: ExitStatus,
     /// The standard output.
@@ -197,7 +191,7 @@ impl Output {
     }
 
     /// Returns standard error as text, without unprintable characters.
-    pub fn message(&self) -> String {
+    pub(crate) fn message(&self) -> String {
         clean_text(String::from_utf8_lossy(&self.stderr).trim())
     }
 
@@ -230,7 +224,7 @@ pub(in crate::repo) const TABLES_ARE_LOCKED: &str = "cannot lock references";
 
 /// Builds and runs one `git` command.
 #[derive(Debug)]
-pub struct GitCommand {
+pub(crate) struct GitCommand {
     name: &'static str,
     env: Environment,
     dir: PathBuf,
@@ -246,7 +240,7 @@ pub struct GitCommand {
 
 impl GitCommand {
     /// Returns `git -C dir name`, which looks for the repository from `dir` upwards.
-    pub fn new(env: &Environment, dir: &Path, name: &'static str) -> Self {
+    pub(crate) fn new(env: &Environment, dir: &Path, name: &'static str) -> Self {
         Self {
             name,
             env: env.clone(),
@@ -261,7 +255,7 @@ impl GitCommand {
     }
 
     /// Makes the command use this repository, without looking for one.
-    pub fn git_dir(mut self, git_dir: &Path) -> Self {
+    pub(crate) fn git_dir(mut self, git_dir: &Path) -> Self {
         // A path below a file cannot exist, so git never finds a graft file.
         let nowhere = git_dir.join("config").join("no-grafts");
         self.env.set_except_for_hooks("GIT_GRAFT_FILE", nowhere);
@@ -269,14 +263,8 @@ impl GitCommand {
         self
     }
 
-    /// Makes the command use no repository.
-    pub fn without_repository(mut self) -> Self {
-        self.git_dir = None;
-        self
-    }
-
     /// Makes the command run in the git directory, so that no file of a working tree affects it.
-    pub fn without_work_tree(mut self) -> Self {
+    pub(crate) fn without_work_tree(mut self) -> Self {
         if let Some(git_dir) = &self.git_dir {
             self.dir.clone_from(git_dir);
         }
@@ -284,7 +272,7 @@ impl GitCommand {
     }
 
     /// Makes the command ignore file attributes, which can change a result or name programs to run.
-    pub fn without_attributes(self, format: ObjectFormat) -> Self {
+    pub(crate) fn without_attributes(self, format: ObjectFormat) -> Self {
         self.without_work_tree()
             .env("GIT_ATTR_NOSYSTEM", "1")
             .env("GIT_ATTR_SOURCE", format.empty_tree().to_string())
@@ -292,7 +280,7 @@ impl GitCommand {
     }
 
     /// Adds `-c key=value`.
-    pub fn config(mut self, key: &str, value: &str) -> Self {
+    pub(crate) fn config(mut self, key: &str, value: &str) -> Self {
         // `-c` would end the key at that character.
         if key.contains('=') {
             return self.hidden_config(key, value);
@@ -322,19 +310,19 @@ impl GitCommand {
     }
 
     /// Adds an argument.
-    pub fn arg(mut self, arg: impl Into<OsString>) -> Self {
+    pub(crate) fn arg(mut self, arg: impl Into<OsString>) -> Self {
         self.args.push(arg.into());
         self
     }
 
     /// Adds arguments.
-    pub fn args<A: Into<OsString>>(mut self, args: impl IntoIterator<Item = A>) -> Self {
+    pub(crate) fn args<A: Into<OsString>>(mut self, args: impl IntoIterator<Item = A>) -> Self {
         self.args.extend(args.into_iter().map(Into::into));
         self
     }
 
     /// Sets a variable for this command.
-    pub fn env(mut self, name: &str, value: impl Into<OsString>) -> Self {
+    pub(crate) fn env(mut self, name: &str, value: impl Into<OsString>) -> Self {
         self.env.set(name, value);
         self
     }
@@ -351,13 +339,13 @@ impl GitCommand {
     }
 
     /// Sets the bytes of standard input, which is empty by default.
-    pub fn input(mut self, bytes: Vec<u8>) -> Self {
+    pub(crate) fn input(mut self, bytes: Vec<u8>) -> Self {
         self.input = Some(bytes);
         self
     }
 
     /// Reports the progress of the command to `watcher`, if somebody watches.
-    pub fn watched(self, watcher: &Watcher) -> Self {
+    pub(crate) fn watched(self, watcher: &Watcher) -> Self {
         let flag = if watcher.is_some() {
             "--progress"
         } else {
@@ -389,7 +377,7 @@ impl GitCommand {
     }
 
     /// Runs the command and returns its output, even if the command failed.
-    pub fn output(self) -> Result<Output, GitError> {
+    pub(crate) fn output(self) -> Result<Output, GitError> {
         self.output_logged(None)
     }
 
@@ -433,7 +421,7 @@ impl GitCommand {
     }
 
     /// Runs the command. Every exit status but 0 is an error.
-    pub fn run(self) -> Result<Output, GitError> {
+    pub(crate) fn run(self) -> Result<Output, GitError> {
         let command = self.name;
         let output = self.output()?;
         if output.status.success() {
@@ -456,7 +444,7 @@ impl GitCommand {
     }
 
     /// Starts the command with pipes for standard input, output and error.
-    pub fn start(self) -> Result<Child, GitError> {
+    pub(crate) fn start(self) -> Result<Child, GitError> {
         debug!("git {} starts", self.name);
         interrupt::check()
             .and_then(|()| self.command(true).spawn())

@@ -100,7 +100,7 @@ impl Launch<'_> {
     ///
     /// # Errors
     /// If the command cannot be started, by this process or by its runner.
-    pub fn run(&self, output: &mut dyn FnMut(&[u8])) -> Result<Ran, StartError> {
+    pub(crate) fn run(&self, output: &mut dyn FnMut(&[u8])) -> Result<Ran, StartError> {
         let words = &self.request.command;
         let limit = self.request.time_limit;
         let Some((prefix, command)) = runner::split(words) else {
@@ -117,7 +117,7 @@ impl Launch<'_> {
     }
 
     /// Starts a program with its arguments, and waits for its end.
-    pub fn start(
+    pub(crate) fn start(
         &self,
         words: &[OsString],
         limit: Duration,

@@ -11,7 +11,6 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use git_quorum_core::id::{Digest, Oid};
-use sha2::Digest as _;
 
 use super::git::GitCommand;
 use super::ignored::ignored;

@@ -56,7 +56,7 @@ pub(super) struct Tether(Child);
 
 impl Tether {
     /// Starts a command, and ties it and all that it starts to this process.
-    pub fn spawn(command: &mut Command) -> io::Result<(Child, Self)> {
+    pub(crate) fn spawn(command: &mut Command) -> io::Result<(Child, Self)> {
         let mark = MIN_MARK + RandomState::new().hash_one(()) % MIN_MARK;
         command.env(MARK, mark.to_string());
         let mut leader = command.process_group(0).spawn()?;
@@ -78,7 +78,7 @@ impl Tether {
     }
 
     /// Ends the processes, and waits for that. `Child::wait` first closes the shell's pipe.
-    pub fn cut(&mut self) -> io::Result<()> {
+    pub(crate) fn cut(&mut self) -> io::Result<()> {
         self.0.wait().map(drop)
     }
 }

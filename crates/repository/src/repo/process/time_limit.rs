@@ -52,15 +52,15 @@ impl std::fmt::Display for Timeout {
 pub(in crate::repo) struct Deadline(Arc<Mutex<Instant>>);
 
 impl Deadline {
-    pub fn at(end: Instant) -> Self {
+    pub(crate) fn at(end: Instant) -> Self {
         Self(Arc::new(Mutex::new(end)))
     }
 
-    pub fn end(&self) -> Instant {
+    pub(crate) fn end(&self) -> Instant {
         *self.lock()
     }
 
-    pub fn postpone(&self, delay: Duration) {
+    pub(crate) fn postpone(&self, delay: Duration) {
         let mut end = self.lock();
         *end = end.checked_add(delay).unwrap_or(*end);
     }

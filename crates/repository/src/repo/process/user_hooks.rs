@@ -34,17 +34,17 @@ pub(in crate::repo) struct HookRun {
 }
 
 impl HookRun {
-    pub fn has_passed(&self) -> bool {
+    pub(crate) fn has_passed(&self) -> bool {
         self.status.success()
     }
 
     /// Returns the output for the end of a message.
-    pub fn words(&self) -> String {
+    pub(crate) fn words(&self) -> String {
         quoted_lines(&String::from_utf8_lossy(&self.printed))
     }
 
     /// Returns the run as the result of a Git command in this git directory.
-    pub fn into_output(self, git_dir: &Path) -> Output {
+    pub(crate) fn into_output(self, git_dir: &Path) -> Output {
         Output {
             status: self.status,
             stdout: Vec::new(),
@@ -54,7 +54,7 @@ impl HookRun {
     }
 
     /// Shows her the output that no error will quote. A label keeps each line from passing for ours.
-    pub fn show(&self) {
+    pub(crate) fn show(&self) {
         let text = String::from_utf8_lossy(&self.printed);
         for line in bounded_lines(text.lines().map(clean_text)) {
             // A closed standard error must not undo what the hook has allowed.

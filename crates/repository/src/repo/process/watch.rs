@@ -75,7 +75,7 @@ pub(super) struct Sieve {
 
 impl Sieve {
     /// Processes the next bytes. Reports progress lines to `watcher` and keeps the other lines.
-    pub fn take(&mut self, bytes: &[u8], watcher: &Watcher) {
+    pub(crate) fn take(&mut self, bytes: &[u8], watcher: &Watcher) {
         for byte in bytes {
             match (self.after_carriage_return, byte) {
                 (_, b'\n') => self.end_line(false, watcher),
@@ -90,7 +90,7 @@ impl Sieve {
     }
 
     /// Returns the bytes that are not progress.
-    pub fn finish(mut self) -> Vec<u8> {
+    pub(crate) fn finish(mut self) -> Vec<u8> {
         self.kept.append(&mut self.line);
         self.kept
     }

@@ -73,7 +73,7 @@ impl Repo {
 
 impl Preparation {
     /// Commits the transaction unless Git has refused it, and returns the rest of Git's output.
-    pub fn finish(mut self) -> Result<Output, GitError> {
+    pub(crate) fn finish(mut self) -> Result<Output, GitError> {
         if self.has_locks {
             self.held.send(b"commit\0");
         }

@@ -13,5 +13,6 @@ mod tables;
 pub(super) mod temporary;
 pub(super) mod transaction;
 
+pub(crate) use list::RefValue;
 pub(super) use list::check_ref_name;
-pub use list::{RefValue, valid_ref_name};
+pub use list::valid_ref_name;

@@ -59,7 +59,7 @@ impl Repo {
 
 impl StandIn {
     /// Returns the settings for the command.
-    pub fn settings(&self) -> Vec<(String, &'static str)> {
+    pub(crate) fn settings(&self) -> Vec<(String, &'static str)> {
         match self.mark {
             Some(_) => vec![
                 (HOOKS_PATH.to_owned(), "/dev/null"),

@@ -14,7 +14,7 @@ pub(in crate::repo) struct TemporaryRefs<'a> {
 }
 
 impl<'a> TemporaryRefs<'a> {
-    pub fn claim(repo: &'a Repo, directory: &'a str) -> Result<Self, RefError> {
+    pub(crate) fn claim(repo: &'a Repo, directory: &'a str) -> Result<Self, RefError> {
         // The git directory itself is locked: every user who shares the repository can open it.
         let path = repo.worktree_git_dir();
         let lock = File::open(path).map_err(RepoError::io(path))?;

@@ -113,11 +113,6 @@ pub enum RefError {
 }
 
 impl RefError {
-    /// Returns what the user can do next. Returns `None` if the message already says it.
-    pub fn remedy(&self) -> Option<String> {
-        self.hint().map(|hint| hint.text)
-    }
-
     pub fn hint(&self) -> Option<Hint> {
         match self {
             Self::Conflict { .. } => Some(Hint::words("read the ref again and retry")),

@@ -46,7 +46,7 @@ impl Repo {
     /// Returns the remote to use if the user names none: `origin`, or the only remote.
     ///
     /// Returns `None` if there is no remote, or if there are several and none is called `origin`.
-    pub fn default_remote(&self) -> Result<Option<String>, RepoError> {
+    pub(crate) fn default_remote(&self) -> Result<Option<String>, RepoError> {
         let mut names = self.remotes()?;
         if let Some(origin) = names.take("origin") {
             return Ok(Some(origin));
@@ -153,7 +153,7 @@ impl Repo {
     }
 
     /// Returns whether `git fetch` deletes remote-tracking refs whose ref is gone from the remote.
-    pub fn prunes(&self, remote: &str) -> Result<bool, RepoError> {
+    pub(crate) fn prunes(&self, remote: &str) -> Result<bool, RepoError> {
         let own = format!("remote.{remote}.prune");
         if self.remote_exists(remote)? && self.config(&own)?.is_some() {
             self.is_on(&own)

@@ -127,11 +127,6 @@ pub enum TransportError {
 }
 
 impl TransportError {
-    /// Returns what the user can do next. Returns `None` if the message already says it.
-    pub fn remedy(&self) -> Option<String> {
-        self.hint().map(|hint| hint.text)
-    }
-
     pub fn hint(&self) -> Option<Hint> {
         match self {
             Self::Unreachable { .. } => {
@@ -173,7 +168,7 @@ impl TransportError {
 
     /// Returns whether the system refused to write here: the disk is full, or permissions forbid
     /// it.
-    pub fn cannot_write(&self) -> bool {
+    pub(crate) fn cannot_write(&self) -> bool {
         match self {
             Self::Unreachable { message, .. } | Self::Rejected { message, .. } => {
                 reports_failed_write(message)
@@ -198,7 +193,7 @@ impl TransportError {
 
     /// Returns the message of git or of a hook. Returns `None` if git gave none, or if the error is
     /// not about the remote.
-    pub fn git_message(&self) -> Option<&str> {
+    pub(crate) fn git_message(&self) -> Option<&str> {
         match self {
             Self::Unreachable { message, .. }
             | Self::RateLimited { message, .. }

@@ -87,7 +87,7 @@ impl Repo {
     }
 
     /// The same, but returns `None` unless there are files to upload.
-    pub fn lfs_upload(
+    pub(crate) fn lfs_upload(
         &self,
         remote: &str,
         name: &str,

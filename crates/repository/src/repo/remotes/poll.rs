@@ -86,7 +86,7 @@ impl Repo {
     ///
     /// After [`Repo::polling`], leaves out a ref that only ends like a pattern, unless Git can take
     /// it for one that the pattern names.
-    pub fn poll_remote(
+    pub(crate) fn poll_remote(
         &self,
         remote: &str,
         patterns: &[&str],

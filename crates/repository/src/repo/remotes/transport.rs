@@ -611,7 +611,13 @@ mod tests {
             matches!(&error, TransportError::Lacks { feature: lacks, .. } if *lacks == feature),
             "{error}"
         );
-        assert!(error.remedy().unwrap().contains("push.pushOption ''"));
+        assert!(
+            error
+                .hint()
+                .map(|it| it.text)
+                .unwrap()
+                .contains("push.pushOption ''")
+        );
         let mend = ["config", "--replace-all", "push.pushOption", ""];
         sandbox.git(here.git_dir(), &mend);
         assert!(here.push("origin", &refspecs, true).unwrap().is_ok());

@@ -37,11 +37,11 @@ impl Known {
 
 impl SettingsCache {
     /// Returns a cache of settings that are known already.
-    pub fn of(listing: Listing) -> Self {
+    pub(crate) fn of(listing: Listing) -> Self {
         Self(Arc::new(Mutex::new(Some(Known::new(None, listing)))))
     }
 
-    pub fn get_or_read(
+    pub(crate) fn get_or_read(
         &self,
         own_file: &Path,
         read: impl FnOnce() -> Result<Listing, RepoError>,
@@ -57,7 +57,7 @@ impl SettingsCache {
     }
 
     /// Returns the settings if nobody has changed the repository's own file since they were read.
-    pub fn current(&self, own_file: &Path) -> Option<Arc<Listing>> {
+    pub(crate) fn current(&self, own_file: &Path) -> Option<Arc<Listing>> {
         let now = std::fs::read(own_file).ok()?;
         match &*self.lock() {
             Some(known) if known.own_file.as_ref() == Some(&now) => Some(known.listing.clone()),
@@ -65,7 +65,7 @@ impl SettingsCache {
         }
     }
 
-    pub fn forget(&self) {
+    pub(crate) fn forget(&self) {
         *self.lock() = None;
     }
 

@@ -75,7 +75,7 @@ pub(super) struct Stamp {
 }
 
 impl Stamp {
-    pub fn of(metadata: &Metadata) -> Self {
+    pub(crate) fn of(metadata: &Metadata) -> Self {
         Self {
             inode: metadata.ino(),
             changed: time(metadata.ctime(), metadata.ctime_nsec()),
@@ -96,7 +96,7 @@ fn time(seconds: i64, nanoseconds: i64) -> Duration {
 
 impl Entry {
     /// Returns the entry of a file that is not written yet.
-    pub fn unwritten(content: Content, modified: Duration) -> Self {
+    pub(crate) fn unwritten(content: Content, modified: Duration) -> Self {
         Self {
             content,
             modified,
@@ -104,36 +104,36 @@ impl Entry {
         }
     }
 
-    pub fn is_directory(&self) -> bool {
+    pub(crate) fn is_directory(&self) -> bool {
         matches!(self.content, Content::Directory { .. })
     }
 
-    pub fn is_tracked(&self) -> bool {
+    pub(crate) fn is_tracked(&self) -> bool {
         matches!(self.content, Content::Tracked { .. })
     }
 }
 
 impl Contents {
     /// Reads the warm state. One that is missing or damaged is empty: the next job is only slower.
-    pub fn read(store: &Path) -> Self {
+    pub(crate) fn read(store: &Path) -> Self {
         let bytes = fs::read(store.join(FILE)).unwrap_or_default();
         postcard::from_bytes(&bytes).unwrap_or_default()
     }
 
     /// Replaces the file, whole or not at all.
-    pub fn write(&self, store: &Path) -> io::Result<()> {
+    pub(crate) fn write(&self, store: &Path) -> io::Result<()> {
         let draft = store.join(format!("{FILE}.new"));
         fs::write(&draft, postcard::to_stdvec(self).map_err(io::Error::other)?)?;
         fs::rename(draft, store.join(FILE))
     }
 
-    pub fn remove(store: &Path) -> io::Result<()> {
+    pub(crate) fn remove(store: &Path) -> io::Result<()> {
         remove_all(&store.join(FILE))?;
         remove_all(&store.join(SAVED))
     }
 
     /// Returns the size of each saved file, by its number.
-    pub fn saved(&self) -> BTreeMap<u64, u64> {
+    pub(crate) fn saved(&self) -> BTreeMap<u64, u64> {
         let mut sizes = BTreeMap::new();
         for entry in self.entries.values() {
             if let Content::Saved { number, size, .. } = entry.content {
@@ -143,7 +143,7 @@ impl Contents {
         sizes
     }
 
-    pub fn saved_bytes(&self) -> u64 {
+    pub(crate) fn saved_bytes(&self) -> u64 {
         self.saved().values().sum()
     }
 }

@@ -46,7 +46,7 @@ pub(super) struct NewRepository<'a> {
 
 impl<'a> NewRepository<'a> {
     /// Creates an empty repository with the object format of `source`. It has no hooks and no remote.
-    pub fn create(source: &'a Repo, path: PathBuf) -> Result<Self, RepoError> {
+    pub(crate) fn create(source: &'a Repo, path: PathBuf) -> Result<Self, RepoError> {
         for name in [
             "objects/info",
             "objects/pack",
@@ -82,7 +82,7 @@ impl<'a> NewRepository<'a> {
     }
 
     /// Returns a command that reads no setting of the user.
-    pub fn git(&self, name: &'static str) -> GitCommand {
+    pub(crate) fn git(&self, name: &'static str) -> GitCommand {
         let directory = self.path.parent().unwrap_or(&self.path);
         GitCommand::new(self.source.environment(), directory, name)
             .git_dir(&self.path)

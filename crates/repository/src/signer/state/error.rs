@@ -94,11 +94,6 @@ pub enum StateError {
 }
 
 impl StateError {
-    /// Returns what the user can do next. `None` if the error itself says all there is to say.
-    pub fn remedy(&self) -> Option<String> {
-        self.hint().map(|hint| hint.text)
-    }
-
     pub fn hint(&self) -> Option<Hint> {
         let hint = match self {
             Self::Io { .. } => {

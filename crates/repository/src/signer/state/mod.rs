@@ -25,7 +25,7 @@ use crate::file_lock::{self, Lock, LockError};
 
 pub use error::StateError;
 use log::Log;
-pub use record::{MAX_RAW, Repair, SignedRecord};
+pub use record::{Repair, SignedRecord};
 
 /// The sign state of one key for one ledger. The value holds the lock until it is dropped.
 #[derive(Debug)]
@@ -90,7 +90,7 @@ impl SignState {
     ///
     /// # Errors
     /// If the log cannot be read, or any record is damaged.
-    pub fn records(&self) -> Result<Vec<SignedRecord>, StateError> {
+    pub(crate) fn records(&self) -> Result<Vec<SignedRecord>, StateError> {
         self.log.records()
     }
 
@@ -102,7 +102,7 @@ impl SignState {
 
     /// Gives up the last record: its entry can never be published, so the next entry does not build
     /// on it. The log remembers that once the next entry is recorded.
-    pub fn bury_last(&mut self) {
+    pub(crate) fn bury_last(&mut self) {
         self.log.bury_last();
     }
 

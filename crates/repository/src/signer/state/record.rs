@@ -3,7 +3,7 @@
 use git_quorum_core::id::{EntryId, Oid};
 
 /// The largest raw entry that can be recorded, in bytes.
-pub const MAX_RAW: usize = 512 * 1024;
+pub(crate) const MAX_RAW: usize = 512 * 1024;
 
 /// A signed entry. It contains all bytes, so that the entry can be published again if the first
 /// attempt was lost.

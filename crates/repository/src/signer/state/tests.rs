@@ -8,6 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use git_quorum_core::id::{ObjectFormat, Oid};
 
 use super::log::{Sink, append_whole};
+use super::record::MAX_RAW;
 use super::*;
 
 const LEDGER: EntryId = EntryId::new([0xab; 32]);
@@ -202,7 +203,13 @@ fn check_corrupt(number: usize, bad: &str) {
     let text = error.to_string();
     let names_the_line = matches!(error, StateError::Corrupt { line, .. } if line == number as u64);
     assert!(names_the_line && text.contains("signed.log"), "{text}");
-    assert!(error.remedy().unwrap().contains("restore the file"));
+    assert!(
+        error
+            .hint()
+            .map(|it| it.text)
+            .unwrap()
+            .contains("restore the file")
+    );
     assert_eq!(place.text(), before);
 }
 

@@ -35,7 +35,7 @@ fn checksum(content: &[u8], seed: u64, number: u64) -> [u8; CHECKSUM] {
 ///
 /// The snapshot is deleted before. So the same work succeeds if it is done again.
 #[derive(Debug)]
-pub struct SnapshotDamaged;
+pub(crate) struct SnapshotDamaged;
 
 /// The heads of damaged snapshots that this process could not delete, as in a read-only repository.
 static UNDELETABLE: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());

@@ -62,11 +62,11 @@ impl fmt::Display for Claim {
 pub(in crate::store) struct MergeCache(OnceLock<Mutex<HashMap<String, bool>>>);
 
 impl MergeCache {
-    pub fn get(&self, repo: &Repo, claim: Claim) -> Option<bool> {
+    pub(crate) fn get(&self, repo: &Repo, claim: Claim) -> Option<bool> {
         self.findings(repo).get(&claim.to_string()).copied()
     }
 
-    pub fn insert(&self, repo: &Repo, claim: Claim, holds: bool) {
+    pub(crate) fn insert(&self, repo: &Repo, claim: Claim, holds: bool) {
         let mut findings = self.findings(repo);
         if findings.len() >= FINDINGS_IN_MEMORY {
             findings.clear();

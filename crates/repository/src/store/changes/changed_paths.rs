@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use git_quorum_core::charter::{Charter, Workflow};
+use git_quorum_core::charter::Charter;
 use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::RefProposal;
@@ -40,12 +40,6 @@ impl ChangedPaths {
             files,
             folded: counts,
         }
-    }
-
-    /// Leaves out edits of files that are merged line by line. Their paths alone show no conflict.
-    #[must_use]
-    pub fn without_edits_merged_by(self, workflow: &Workflow) -> Self {
-        self.without_edits_of(|path| workflow.merges_lines_of(path))
     }
 
     /// The same, and respects the exceptions in the charter's policy. Lock files stay.
@@ -137,7 +131,7 @@ pub(in crate::store) struct PassedPaths<'a> {
 }
 
 impl<'a> ChangedSince<'a> {
-    pub fn until(base: EntryId, (tally, objects): (&'a Tally, &'a Objects)) -> Self {
+    pub(crate) fn until(base: EntryId, (tally, objects): (&'a Tally, &'a Objects)) -> Self {
         Self {
             tally,
             objects,
@@ -148,7 +142,7 @@ impl<'a> ChangedSince<'a> {
 
     /// Returns what changed since a change. `stacked` is its proposal, if that is stacked. Returns
     /// `None` if all paths count as changed.
-    pub fn changes(
+    pub(crate) fn changes(
         &mut self,
         change: &RefProposal,
         stacked: Option<&Proposal>,

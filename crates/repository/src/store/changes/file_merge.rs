@@ -11,7 +11,7 @@ use crate::repo::{ObjectKind, Objects, RepoError, TreeFile, blob_id};
 use crate::store::read::budget::Budget;
 
 /// The versions of a file that a merge reads.
-pub struct Versions {
+pub(crate) struct Versions {
     /// The file before the change.
     pub old: TreeFile,
     /// The file after the change.
@@ -45,12 +45,12 @@ impl Versions {
 
 /// The result of a merge, which need not be in the object database.
 #[derive(Debug, Clone)]
-pub struct MergedFile {
+pub(crate) struct MergedFile {
     pub file: TreeFile,
     pub content: Rc<[u8]>,
 }
 
-pub enum FileMerge {
+pub(crate) enum FileMerge {
     Clean(MergedFile),
     /// These pieces conflict.
     Lines(Vec<lines::Conflict>),
@@ -68,7 +68,7 @@ pub(in crate::store) struct FileMerger<'a> {
 }
 
 impl<'a> FileMerger<'a> {
-    pub fn new(objects: &'a Objects) -> Self {
+    pub(crate) fn new(objects: &'a Objects) -> Self {
         Self {
             objects,
             results: BTreeMap::new(),
@@ -77,12 +77,12 @@ impl<'a> FileMerger<'a> {
     }
 
     /// Keeps a result for later merges.
-    pub fn keep(&mut self, merged: MergedFile) {
+    pub(crate) fn keep(&mut self, merged: MergedFile) {
         self.results.insert(merged.file.oid, merged.content);
     }
 
     /// Merges a file, and adds its cost to `total`: the bytes that the renewal or batch has cost.
-    pub fn merge(
+    pub(crate) fn merge(
         &mut self,
         merging: Merging,
         versions: &Versions,
@@ -126,7 +126,7 @@ impl<'a> FileMerger<'a> {
 
     /// Returns the contents of four files, and adds their cost to `total`, as a merge does. Returns
     /// `None` if kinds, sizes or NUL bytes rule out a merge.
-    pub fn read_four(
+    pub(crate) fn read_four(
         &mut self,
         files: [TreeFile; 4],
         total: &mut usize,
@@ -168,7 +168,7 @@ impl<'a> FileMerger<'a> {
     }
 
     /// Adds the sizes of files to `total`, as a merge does. Returns `false` if that exceeds a limit.
-    pub fn pay_for(
+    pub(crate) fn pay_for(
         &mut self,
         files: impl Iterator<Item = TreeFile>,
         total: &mut usize,
@@ -186,7 +186,7 @@ impl<'a> FileMerger<'a> {
     }
 
     /// Returns the content of a file. It is empty if the file is absent, or cannot be merged.
-    pub fn text_of(&self, file: Option<TreeFile>) -> Result<Rc<[u8]>, RepoError> {
+    pub(crate) fn text_of(&self, file: Option<TreeFile>) -> Result<Rc<[u8]>, RepoError> {
         if let Some(file) = file
             && self.size_of_text(file)?.is_some()
             && let content = self.read(file.oid)?

@@ -61,7 +61,7 @@ pub(in crate::store) struct FilePlan {
 
 impl FilePlan {
     /// Starts a plan after merges that have cost this many bytes.
-    pub fn after(cost: usize) -> Self {
+    pub(crate) fn after(cost: usize) -> Self {
         Self {
             cost,
             ..Self::default()
@@ -69,7 +69,7 @@ impl FilePlan {
     }
 
     /// Plans the files of a change. `later` has what changed since, in order.
-    pub fn add_files(
+    pub(crate) fn add_files(
         &mut self,
         own: Vec<ChangedFile>,
         later: &[&ChangedPaths],
@@ -115,16 +115,16 @@ impl FilePlan {
         Ok(())
     }
 
-    pub fn is_permitted(&self) -> bool {
+    pub(crate) fn is_permitted(&self) -> bool {
         self.conflicts.is_empty() && !self.has_nothing_left()
     }
 
     /// Whether the change has files, and the ref has all their edits.
-    pub fn has_nothing_left(&self) -> bool {
+    pub(crate) fn has_nothing_left(&self) -> bool {
         self.files.is_empty() && (self.leaves_out || !self.merged.is_empty())
     }
 
-    pub fn merged_files(&self) -> BTreeMap<&[u8], TreeFile> {
+    pub(crate) fn merged_files(&self) -> BTreeMap<&[u8], TreeFile> {
         self.merged
             .iter()
             .map(|(path, merged)| (path.as_slice(), merged.file))
@@ -142,7 +142,7 @@ impl FilePlan {
         self.merged.insert(path.to_vec(), merged);
     }
 
-    pub fn add_conflict(&mut self, path: Vec<u8>, pieces: Vec<lines::Conflict>) {
+    pub(crate) fn add_conflict(&mut self, path: Vec<u8>, pieces: Vec<lines::Conflict>) {
         self.conflicts.push(FileConflict { path, pieces });
     }
 }

@@ -35,7 +35,7 @@ pub(super) struct Passed {
 impl Passed {
     /// Returns the decisions from the slot of a change up to the decision `last`. Returns `None` if all
     /// paths count as changed.
-    pub fn by_ordinary(tally: &Tally, change: &RefProposal, last: EntryId) -> Option<Self> {
+    pub(crate) fn by_ordinary(tally: &Tally, change: &RefProposal, last: EntryId) -> Option<Self> {
         let decisions = decisions_between(tally, change.base, last)?;
         Some(Self {
             since: decisions.iter().map(|it| Move::of(it.change)).collect(),
@@ -44,7 +44,7 @@ impl Passed {
     }
 
     /// The same for a stacked proposal. Also returns `None` if no decision brings its lower change.
-    pub fn by_stacked(
+    pub(crate) fn by_stacked(
         tally: &Tally,
         objects: &Objects,
         stacked: &Proposal,

@@ -25,7 +25,7 @@ pub(super) struct SortedFiles {
 impl SortedFiles {
     /// Returns a path at which something deleted would come back. Adds what it reads to `cost`, and
     /// also returns a path if that exceeds a limit.
-    pub fn returning(
+    pub(crate) fn returning(
         &self,
         merger: &mut FileMerger<'_>,
         cost: &mut usize,

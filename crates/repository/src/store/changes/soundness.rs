@@ -22,7 +22,7 @@ pub enum Soundness {
 /// Compares a renewal or batch with its objects. If they are missing, makes its merges here.
 ///
 /// Why: otherwise the author of a false merge would only have to hold its objects back.
-pub fn examine(tally: &Tally, objects: &Objects, id: EntryId) -> Soundness {
+pub(crate) fn examine(tally: &Tally, objects: &Objects, id: EntryId) -> Soundness {
     let found = compare(tally, objects, id);
     if found != Soundness::Unknown {
         return found;

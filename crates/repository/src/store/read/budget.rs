@@ -12,7 +12,7 @@ pub struct Budget {
 
 /// How to measure the cost of an entry. An entry always costs at least its size in bytes.
 #[derive(Debug, Clone, Copy, Default)]
-pub enum Measure {
+pub(crate) enum Measure {
     /// The memory for the set of entries that it builds on.
     #[default]
     Memory,

@@ -83,7 +83,7 @@ impl<'a> KeptChain<'a> {
     }
 
     /// Returns the link in the middle of a move. `None` if the move adds fewer than two.
-    pub fn halfway(&mut self, old: Option<Oid>, new: Oid) -> Result<Option<Oid>, KeptError> {
+    pub(crate) fn halfway(&mut self, old: Option<Oid>, new: Oid) -> Result<Option<Oid>, KeptError> {
         let (mut added, _) = self.difference(Some(new), old)?;
         added.truncate(added.len() / 2);
         Ok(added.last().map(|link| link.oid))

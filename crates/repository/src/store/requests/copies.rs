@@ -27,7 +27,11 @@ enum Edit {
 
 impl<'a> Originals<'a> {
     /// Reads the commits that the heads reach and `from` does not. Skips a head that is not here.
-    pub fn of(objects: &'a Objects, from: Oid, heads: BTreeSet<Oid>) -> Result<Self, RepoError> {
+    pub(crate) fn of(
+        objects: &'a Objects,
+        from: Oid,
+        heads: BTreeSet<Oid>,
+    ) -> Result<Self, RepoError> {
         let mut changes = Vec::new();
         for head in heads {
             if objects.contains(head)? {
@@ -40,7 +44,7 @@ impl<'a> Originals<'a> {
     }
 
     /// Removes the original of a commit. Returns `false` if the commit is no copy.
-    pub fn take(&mut self, commit: Oid) -> Result<bool, RepoError> {
+    pub(crate) fn take(&mut self, commit: Oid) -> Result<bool, RepoError> {
         let Some((author, change)) = change_of(self.objects, commit)? else {
             return Ok(false);
         };

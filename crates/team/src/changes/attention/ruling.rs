@@ -26,7 +26,7 @@ pub(super) enum Ruling {
 
 impl Ruling {
     /// The command works as it is, so it has a reason wherever the audit asks for one.
-    pub fn command(&self, proposal: EntryId, owner: &MemberName) -> String {
+    pub(crate) fn command(&self, proposal: EntryId, owner: &MemberName) -> String {
         let id = proposal.short();
         match self {
             Self::Approve { overrides, seen } => {

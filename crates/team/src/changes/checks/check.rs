@@ -222,7 +222,7 @@ pub fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
 /// Refuses to check files of which some are not here.
 ///
 /// Why: a test that finds no input often passes, and the members would take that for a result.
-pub fn check_whole(session: &Session, proposal: EntryId, prepared: &Prepared) -> Result<()> {
+pub(crate) fn check_whole(session: &Session, proposal: EntryId, prepared: &Prepared) -> Result<()> {
     refuse_lacking(session, proposal, &prepared.lacking)
 }
 

@@ -45,7 +45,7 @@ impl fmt::Display for FilesNotFetched {
 
 impl FilesNotFetched {
     /// Adds to the refusal of a check why its files could not be fetched.
-    pub fn explain(mut refusal: Error, lacking: Lacking, failure: &NotFetched) -> Error {
+    pub(crate) fn explain(mut refusal: Error, lacking: Lacking, failure: &NotFetched) -> Error {
         let obstacle = failure.obstacle;
         refusal.message += &format!(" {obstacle}");
         if !failure.words.is_empty() {
@@ -55,7 +55,7 @@ impl FilesNotFetched {
         refusal.caused_by(Self { lacking, obstacle })
     }
 
-    pub fn behind(error: &Error) -> Option<&Self> {
+    pub(crate) fn behind(error: &Error) -> Option<&Self> {
         error.source()?.downcast_ref()
     }
 }
@@ -89,7 +89,7 @@ pub(crate) enum FailedInConfinement {
 }
 
 impl FailedInConfinement {
-    pub fn behind(error: &Error) -> Option<&Self> {
+    pub(crate) fn behind(error: &Error) -> Option<&Self> {
         error.source()?.downcast_ref()
     }
 }

@@ -121,7 +121,7 @@ pub(super) enum TestFile {
 
 impl TestFile {
     /// Returns `None` if a path is no test file.
-    pub fn of(path: &str) -> Option<Self> {
+    pub(crate) fn of(path: &str) -> Option<Self> {
         let (directory, name) = path.rsplit_once('/').unwrap_or(("", path));
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
         let convention = convention_of(path);

@@ -86,7 +86,7 @@ pub enum RetryCause {
 pub(crate) struct KnownEntries(BTreeMap<MemberName, u64>);
 
 impl KnownEntries {
-    pub fn of(tally: &Tally) -> Self {
+    pub(crate) fn of(tally: &Tally) -> Self {
         let dag = tally.dag();
         let mut lengths = BTreeMap::new();
         for member in dag.authors() {
@@ -98,7 +98,7 @@ impl KnownEntries {
     }
 
     /// Marks the results that the ledger had at that moment as remembered.
-    pub fn mark(&self, results: &mut [TestResult]) {
+    pub(crate) fn mark(&self, results: &mut [TestResult]) {
         for result in results {
             let length = self.0.get(&result.member);
             result.remembered |= length.is_some_and(|it| result.seq <= *it);

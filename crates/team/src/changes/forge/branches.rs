@@ -66,7 +66,7 @@ impl ForgeBranchView {
     }
 
     /// Returns whether the branch has a rewrite or a gap that an earlier view lacks.
-    pub fn is_worse_than(&self, earlier: Option<&Self>) -> bool {
+    pub(crate) fn is_worse_than(&self, earlier: Option<&Self>) -> bool {
         let Some(earlier) = earlier else {
             return self.trouble().is_some();
         };

@@ -6,8 +6,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_commas;
 
 use super::clearance::forge_state;
-use super::request::{Requests, is_web_address};
-use crate::changes::state::next::Agenda;
+use super::request::is_web_address;
 use crate::changes::state::status::ProposalState;
 use crate::hints;
 use crate::session::Session;
@@ -55,19 +54,6 @@ impl<'a> TypedRequest<'a> {
 }
 
 impl Session {
-    /// Returns the requests of the listed tasks.
-    pub fn requests_of(&self, agenda: &Agenda) -> Result<Requests> {
-        let mut requests = Requests::new();
-        for task in &agenda.tasks.shown {
-            if self.loaded.tally.is_for_forge(task.proposal)
-                && let Some(request) = self.view(task.proposal)?.status.request
-            {
-                requests.insert(task.proposal, request);
-            }
-        }
-        Ok(requests)
-    }
-
     /// Returns the newest proposal of the request that `#17` or an address names. Returns `None` if
     /// the text is neither, or if no forge merges a branch of this ledger.
     pub(crate) fn proposal_of_request(&self, typed: &str) -> Result<Option<EntryId>> {

@@ -17,7 +17,7 @@ impl OverrulingReason {
     }
 
     /// Returns the reason that covers a rejection. No command covers one that came after it.
-    pub fn covering(tally: &Tally, id: EntryId, rejection: &Entry) -> Option<Self> {
+    pub(crate) fn covering(tally: &Tally, id: EntryId, rejection: &Entry) -> Option<Self> {
         let dag = tally.dag();
         let rejected = dag.find(rejection.id)?;
         let knows = |entry: &Entry| {

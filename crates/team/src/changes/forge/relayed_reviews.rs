@@ -44,7 +44,7 @@ impl Relayed {
     }
 
     /// Adds the commands that an overruled objector has not passed on itself.
-    pub fn with_overrulings_on(tally: &Tally, id: EntryId) -> Vec<Self> {
+    pub(crate) fn with_overrulings_on(tally: &Tally, id: EntryId) -> Vec<Self> {
         let mut all = Self::all_on(tally, id);
         for OverrulingReason { ruling, .. } in OverrulingReason::believed_on(tally, id) {
             if standing_verdict(tally, id, &ruling.member) != Some(Verdict::Approve) {

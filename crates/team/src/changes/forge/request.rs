@@ -33,8 +33,7 @@ pub struct RequestView {
     pub is_local: bool,
 }
 
-/// Pull requests, by the ids of their proposals. Tasks and events are released structs, so their
-/// requests travel beside them.
+/// Pull requests, by the ids of their proposals.
 pub type Requests = BTreeMap<EntryId, RequestView>;
 
 /// How far one version of a pull request is.

@@ -1,7 +1,7 @@
 //! The conflict queue in which overlapping changes take turns, as a panel announces it
 //! (`ledger-spec/steps.md`, "The conflict queue"). No verdict depends on it.
 //!
-//! The header, the refs and the JSON keep their released names, which say "line".
+//! The header, the refs and the JSON are stored or documented, and say "line".
 
 use std::collections::BTreeSet;
 
@@ -68,7 +68,7 @@ impl ConflictQueue {
 
     /// Counts the changes that a change waits for, directly or through others, and the earlier
     /// waiters for those. Returns 0 if it waits for no change.
-    pub fn count_ahead(&self, change: EntryId) -> usize {
+    pub(crate) fn count_ahead(&self, change: EntryId) -> usize {
         let mut ahead = BTreeSet::new();
         let mut waiter = change;
         // The limit ends a circle in a damaged queue.
@@ -117,7 +117,7 @@ impl ConflictQueue {
 
     /// Parses sorted names, and skips those that it does not know. Returns `None` if they announce
     /// no queue.
-    pub fn from_names<'a>(names: impl Iterator<Item = &'a str>) -> Option<Self> {
+    pub(crate) fn from_names<'a>(names: impl Iterator<Item = &'a str>) -> Option<Self> {
         let names = Vec::from_iter(names);
         if !names.contains(&ANNOUNCED) {
             return None;

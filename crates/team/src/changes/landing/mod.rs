@@ -2,6 +2,7 @@
 
 pub(crate) mod bypass;
 pub mod conflict_queue;
+pub(super) mod first_moves;
 pub(super) mod known_queue;
 pub mod land;
 pub mod queue;

@@ -153,7 +153,7 @@ pub(crate) fn is_bookkeeping(tally: &Tally, entry: &Entry, comment: &Comment) ->
 ///
 /// Of their notices, only an objector's call for a person does. Any other cause, such as late CI,
 /// may have ended with its proposal.
-pub fn standing_comments(tally: &Tally, id: EntryId) -> Vec<(&Entry, &Comment)> {
+pub(crate) fn standing_comments(tally: &Tally, id: EntryId) -> Vec<(&Entry, &Comment)> {
     let mut comments = comments_of_version(tally, id);
     comments.retain(|(entry, comment)| match NoticeKind::of(&comment.text) {
         _ if is_bookkeeping(tally, entry, comment) => false,

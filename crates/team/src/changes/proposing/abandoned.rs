@@ -137,7 +137,7 @@ pub(super) struct Candidate<'a> {
 
 impl Candidate<'_> {
     /// Fails if the branch has abandoned commits. `from` is the value that the ref will have.
-    pub fn check_not_abandoned(&self, from: Oid) -> Result<()> {
+    pub(crate) fn check_not_abandoned(&self, from: Oid) -> Result<()> {
         if let Some(commit) = self.branch.purged_commit(self.session, self.name)? {
             let message = format!(
                 "Your branch has {}, which a rewrite has dropped from {}. Nothing was proposed. To \

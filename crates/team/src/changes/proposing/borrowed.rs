@@ -27,7 +27,7 @@ pub(crate) struct Borrowed {
 
 impl Borrowed {
     /// Looks at the commits that `tip` has and none of `old` does. `None` if all are new.
-    pub fn find(
+    pub(crate) fn find(
         session: &Session,
         target: &RefName,
         old: &[Oid],
@@ -66,18 +66,18 @@ impl Borrowed {
         Ok(found.into_iter().max_by_key(|it| it.count_in_source))
     }
 
-    pub fn has_own_commits(&self) -> bool {
+    pub(crate) fn has_own_commits(&self) -> bool {
         self.own > 0
     }
 
     /// Returns whether the change adds nothing but merges to the commits of protected branches.
-    pub fn is_plain_merge(&self) -> bool {
+    pub(crate) fn is_plain_merge(&self) -> bool {
         self.own == self.own_merges
     }
 
     /// Returns the error for an author who has not asked for these commits. `from` is the value of
     /// the target, and `consent` has the options with which she can ask.
-    pub fn refusal(&self, from: Oid, tip: Oid, consent: &str) -> Error {
+    pub(crate) fn refusal(&self, from: Oid, tip: Oid, consent: &str) -> Error {
         let picked = if self.has_own_commits() {
             format!("--no-merges {}..{tip}", self.source_value)
         } else {

@@ -45,7 +45,7 @@ type Marks = BTreeMap<Oid, BTreeSet<EntryId>>;
 impl Branch {
     /// Reads the commits of `tip` that `from` lacks. With `squashes`, leaves out those that have
     /// landed as other commits. Always leaves out rebased commits whose change has landed.
-    pub fn read(
+    pub(crate) fn read(
         session: &Session,
         name: &RefName,
         (from, tip): (Oid, Oid),
@@ -156,7 +156,7 @@ impl Branch {
 
     /// Returns the new commit whose subject is the best title, and the oldest of equal ones. Returns
     /// the tip if all are merges.
-    pub fn title_commit(&self, session: &Session) -> Result<Oid> {
+    pub(crate) fn title_commit(&self, session: &Session) -> Result<Oid> {
         let objects = session.loaded.objects();
         let is_new = |commit: &&Oid| self.open.iter().all(|it| it.commit != **commit);
         let (mut best, mut best_rank) = (self.tip, 0);
@@ -192,7 +192,7 @@ impl Branch {
     ///
     /// Why: Git does not know that the commit has landed, so a merge would silently bring back
     /// whatever the later commits have removed from it.
-    pub fn rebase_after(&self, session: &Session) -> Result<Option<Oid>> {
+    pub(crate) fn rebase_after(&self, session: &Session) -> Result<Option<Oid>> {
         for &commit in &self.commits {
             if session.loaded.objects().parents(commit)?.len() > 1 {
                 return Ok(None);
@@ -203,7 +203,7 @@ impl Branch {
 
     /// Returns the open change that the branch is built on. The change that the author `replaces`
     /// does not count. Nor does one to which the branch adds nothing but merges.
-    pub fn lower(
+    pub(crate) fn lower(
         &self,
         session: &Session,
         from: Oid,

@@ -70,7 +70,7 @@ impl Head {
     }
 
     /// Returns its commit as of now. `None` if the branch is gone, or `HEAD` is no longer detached.
-    pub fn present_tip(&self, repo: &Repo) -> Result<Option<Oid>> {
+    pub(crate) fn present_tip(&self, repo: &Repo) -> Result<Option<Oid>> {
         if !self.is_detached() {
             return Ok(repo.read(&self.name)?);
         }
@@ -115,13 +115,13 @@ impl Head {
     }
 
     /// Returns its commit when a change was last proposed from here. `None` if that was another change.
-    pub fn tip_in_change(&self, session: &Session, change: EntryId) -> Result<Option<Oid>> {
+    pub(crate) fn tip_in_change(&self, session: &Session, change: EntryId) -> Result<Option<Oid>> {
         let record = StackFiles::of(session).branch(&self.name)?;
         Ok(record.filter(|it| it.change == change).map(|it| it.tip))
     }
 
     /// Returns the change that was last proposed from here, unless it is decided or withdrawn.
-    pub fn unsettled_change(&self, session: &Session) -> Result<Option<EntryId>> {
+    pub(crate) fn unsettled_change(&self, session: &Session) -> Result<Option<EntryId>> {
         let Some(record) = self.record(session)? else {
             return Ok(None);
         };
@@ -140,7 +140,7 @@ impl Head {
     }
 
     /// Returns the step that checks it out.
-    pub fn switch_step(&self) -> Hint {
+    pub(crate) fn switch_step(&self) -> Hint {
         let branch = self.name.strip_prefix(BRANCHES);
         hints::switch_back(
             &branch.map_or_else(|| self.tip.to_string(), str::to_owned),

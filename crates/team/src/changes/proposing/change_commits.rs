@@ -22,7 +22,7 @@ pub(super) struct StandIns {
 }
 
 impl StandIns {
-    pub fn read(session: &Session) -> Result<Self> {
+    pub(crate) fn read(session: &Session) -> Result<Self> {
         let files = StackFiles::of(session);
         let sources = files.sources()?;
         let mut proposed = BTreeMap::<_, Vec<_>>::new();
@@ -41,7 +41,7 @@ impl StandIns {
     }
 
     /// Returns whether a commit is the last one of a decided change.
-    pub fn is_decided(&self, session: &Session, commit: Oid) -> bool {
+    pub(crate) fn is_decided(&self, session: &Session, commit: Oid) -> bool {
         let mut proposals = self.proposals(session, commit).into_iter();
         proposals.any(|it| session.decided_value(it).is_some())
     }
@@ -63,7 +63,11 @@ pub(super) struct ChangeCommits {
 
 impl ChangeCommits {
     /// Returns `None` if the change is not known, or is about no ref.
-    pub fn read(session: &Session, id: EntryId, stand_ins: &StandIns) -> Result<Option<Self>> {
+    pub(crate) fn read(
+        session: &Session,
+        id: EntryId,
+        stand_ins: &StandIns,
+    ) -> Result<Option<Self>> {
         let tally = &session.loaded.tally;
         let files = StackFiles::of(session);
         let (name, lower, from, to) = if let Some(change) = tally.ref_change(id) {

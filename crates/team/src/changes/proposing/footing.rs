@@ -25,7 +25,7 @@ impl Footing {
     /// Leaves only the commits above the lower change in `branch`. That change proposes `start`, and
     /// the ref will have `from`. Returns `None`, and leaves the branch as it is, if it needs a second
     /// lower change.
-    pub fn take(
+    pub(crate) fn take(
         session: &Session,
         branch: &mut Branch,
         from: Oid,
@@ -56,7 +56,7 @@ impl Footing {
     }
 
     /// Explains a conflict with the commit of the lower change. Leaves any other error as it is.
-    pub fn explain(&self, error: Error) -> Error {
+    pub(crate) fn explain(&self, error: Error) -> Error {
         if error.code != Code::MergeConflict {
             return error;
         }

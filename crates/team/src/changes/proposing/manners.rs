@@ -1,4 +1,4 @@
-//! The stricter manners of `propose`, which only clones of `start` were released with (ADR 0039).
+//! The stricter manners of `propose`, which only clones of `start` have (ADR 0039).
 
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Keeper;

@@ -17,7 +17,7 @@ mod footing;
 mod implied_ref;
 mod landed_start;
 mod manners;
-pub mod needed_rebase;
+pub(crate) mod needed_rebase;
 mod new_credentials;
 mod old_base;
 mod other_history;

@@ -78,7 +78,7 @@ pub struct ChangeUnderWay {
 
 impl ParallelWork {
     /// Returns as much as an agent should read at once.
-    pub fn latest(session: &Session) -> Result<Self> {
+    pub(crate) fn latest(session: &Session) -> Result<Self> {
         Self::read(session, CHANGES)
     }
 

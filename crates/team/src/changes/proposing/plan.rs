@@ -33,11 +33,11 @@ pub(super) enum Role {
 }
 
 impl Role {
-    pub fn is_own(self) -> bool {
+    pub(crate) fn is_own(self) -> bool {
         !matches!(self, Self::Gone { .. } | Self::Foreign)
     }
 
-    pub fn is_in_stack(self) -> bool {
+    pub(crate) fn is_in_stack(self) -> bool {
         matches!(self, Self::Current | Self::Below)
     }
 }
@@ -128,7 +128,7 @@ pub(super) enum Action {
 }
 
 impl Action {
-    pub fn change(self) -> Option<EntryId> {
+    pub(crate) fn change(self) -> Option<EntryId> {
         match self {
             Self::Keep(id) | Self::Revise(id) => Some(id),
             Self::New => None,
@@ -156,7 +156,7 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub fn of_one_level(action: Action, left: Vec<EntryId>) -> Self {
+    pub(crate) fn of_one_level(action: Action, left: Vec<EntryId>) -> Self {
         let level = Level {
             last: 0,
             action,
@@ -170,7 +170,7 @@ impl Plan {
     }
 
     /// Makes the whole branch one change. It replaces the lower changes that she has rewritten.
-    pub fn merge_into_top(&mut self) {
+    pub(crate) fn merge_into_top(&mut self) {
         let Some(mut top) = self.levels.pop() else {
             return;
         };

@@ -3,7 +3,8 @@
 use super::branch_change::Head;
 use super::propose_branch::{NewCommits, propose_branch};
 pub use super::propose_request::{Propose, Target};
-pub use super::proposed::{Proposed, Submitted};
+pub use super::proposed::Proposed;
+pub(crate) use super::proposed::Submitted;
 use super::submission::{Run, Step, Submission};
 use crate::Context;
 use crate::answer::Answer;

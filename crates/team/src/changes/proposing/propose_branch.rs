@@ -25,7 +25,7 @@ pub enum NewCommits {
     Replace,
     /// They are stacked on it, unless they are plainly its revision.
     Stack,
-    /// They replace only what the request names, and it has the title. The library was released so.
+    /// They replace only what the request names, and it has the title. That is the default of the library.
     AsAsked,
 }
 

@@ -12,6 +12,7 @@ use crate::changes::reviewing::merged::shown_paths;
 use crate::changes::reviewing::others_work::note_on_withheld_approval;
 use crate::changes::reviewing::show::paths;
 use crate::changes::state::proposal::ProposalView;
+use crate::changes::state::proposal_step::next_hint;
 use crate::error::Result;
 use crate::session::Session;
 use crate::session::machines::Machine;
@@ -60,7 +61,7 @@ impl Proposed {
     ) -> Answer<Self> {
         let session = writer.session();
         let member = Some(writer.member());
-        let next = step.or_else(|| session.next_hint(&proposal, member));
+        let next = step.or_else(|| next_hint(session, &proposal, member));
         let view = Self {
             id: proposal.id,
             existing,
@@ -123,7 +124,7 @@ impl Submitted {
     }
 
     /// Returns what the author should hear while she can still replace the change.
-    pub fn warnings(&self, session: &Session) -> Vec<String> {
+    pub(crate) fn warnings(&self, session: &Session) -> Vec<String> {
         // The change is signed by now, so a warning that cannot be made must not fail the command.
         self.read_warnings(session).unwrap_or_else(|error| {
             vec![format!(

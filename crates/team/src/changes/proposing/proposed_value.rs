@@ -115,7 +115,7 @@ pub(super) struct Ready {
 
 impl Order<'_> {
     /// Makes the commit to propose. Signs nothing, and moves no ref.
-    pub fn prepare(&self, writer: &Writer) -> Result<Prepared> {
+    pub(crate) fn prepare(&self, writer: &Writer) -> Result<Prepared> {
         let (base, from) = expected_value(writer, &self.intent.name)?;
         let latest = NextMove { base, from };
         let prepared = match self.prepare_on(writer, latest) {
@@ -246,7 +246,7 @@ impl Order<'_> {
     }
 
     /// The object that the target names. `None` for a deletion.
-    pub fn commit(&self, session: &Session, from: Option<Oid>) -> Result<Option<Oid>> {
+    pub(crate) fn commit(&self, session: &Session, from: Option<Oid>) -> Result<Option<Oid>> {
         let name = &self.intent.name;
         let (Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision)) =
             self.target
@@ -773,12 +773,12 @@ fn has_value(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Er
 
 impl Ready {
     /// Returns whether the proposed commit was made of the author's commits.
-    pub fn is_squash(&self) -> bool {
+    pub(crate) fn is_squash(&self) -> bool {
         self.commit.is_some_and(|it| self.sources.contains(&it))
     }
 
     /// Records which commits of the author the proposed one stands for, and which the lower change.
-    pub fn record_sources(&self, session: &Session) -> Result<()> {
+    pub(crate) fn record_sources(&self, session: &Session) -> Result<()> {
         // Files recognise only an open change. If that is revised, its commits must not become hers.
         if let Some((made, source)) = self.wanted.from.zip(self.source_of_lower) {
             StackFiles::of(session).add_source(made, source)?;
@@ -792,7 +792,11 @@ impl Ready {
     }
 
     /// Appends the proposal, unless the member has made it before. Returns its id, and whether so.
-    pub fn sign(self, writer: &mut Writer, withdraws: &[EntryId]) -> Result<(EntryId, bool)> {
+    pub(crate) fn sign(
+        self,
+        writer: &mut Writer,
+        withdraws: &[EntryId],
+    ) -> Result<(EntryId, bool)> {
         // The record comes first. Without it, the author's next proposal could repeat this one.
         self.record_sources(writer.session())?;
         if let Some(id) = find_existing(writer, &self.wanted) {

@@ -31,7 +31,7 @@ pub(super) struct Replaced {
 
 impl Replaced {
     /// What a replacement takes over.
-    pub fn intent(&self, session: &Session) -> Result<Intent> {
+    pub(crate) fn intent(&self, session: &Session) -> Result<Intent> {
         // An objection passes to the proposal whose entry withdraws the objected one.
         let withdraws = !self.is_withdrawn || session.charter()?.1.policy().objections;
         // If the old commits are gone, the old text stays.
@@ -61,7 +61,7 @@ impl Replaced {
     }
 
     /// Whether its author asked to keep the commits, under linear history.
-    pub fn kept_commits(&self, session: &Session) -> bool {
+    pub(crate) fn kept_commits(&self, session: &Session) -> bool {
         let first = session.loaded.tally.ref_change(session.change_id(self.id));
         let Some((Some(from), Some(to))) = first.map(|it| (it.from, it.to)) else {
             return false;

@@ -42,7 +42,7 @@ pub(super) struct Work {
 }
 
 impl Work {
-    pub fn of(objects: &Objects, commit: Oid) -> Result<Self> {
+    pub(crate) fn of(objects: &Objects, commit: Oid) -> Result<Self> {
         let text = CommitText::as_stored(objects, commit)?;
         let edits = match *objects.parents(commit)? {
             [from] => Some(Carried { from, to: commit }),
@@ -58,7 +58,7 @@ impl Work {
     }
 
     /// Returns `None` if the two are different work. Reads files only if a header agrees.
-    pub fn likeness(&self, objects: &Objects, other: &Self) -> Result<Option<Likeness>> {
+    pub(crate) fn likeness(&self, objects: &Objects, other: &Self) -> Result<Option<Likeness>> {
         if self.commit == other.commit {
             return Ok(Some(Likeness::Identical));
         }

@@ -37,7 +37,7 @@ fn add_or_reword(commits: &mut Vec<CommitText>, next: CommitText) {
 }
 
 impl<'a> Squash<'a> {
-    pub fn of(session: &'a Session, branch: &'a Branch, from: Oid) -> Result<Self> {
+    pub(crate) fn of(session: &'a Session, branch: &'a Branch, from: Oid) -> Result<Self> {
         let objects = session.loaded.objects();
         let mut commits = Vec::new();
         for &commit in branch.commits.iter().rev() {
@@ -60,7 +60,7 @@ impl<'a> Squash<'a> {
     }
 
     /// Returns the subject of the only commit. `None` for several commits, and for a provisional subject.
-    pub fn only_subject(&self) -> Option<String> {
+    pub(crate) fn only_subject(&self) -> Option<String> {
         match &*self.commits {
             [only] => Some(title_of(only)).filter(|it| !is_provisional(it)),
             _ => None,
@@ -68,12 +68,12 @@ impl<'a> Squash<'a> {
     }
 
     /// Returns whether a title is the subject of one of the commits.
-    pub fn has_subject(&self, title: &str) -> bool {
+    pub(crate) fn has_subject(&self, title: &str) -> bool {
         self.commits.iter().any(|it| title_of(it) == title)
     }
 
     /// Returns the text of the proposal. It credits the authors of all commits but the first.
-    pub fn text(&self, title: &str, description: Option<&str>) -> String {
+    pub(crate) fn text(&self, title: &str, description: Option<&str>) -> String {
         let (mut people, mut messages) = (Vec::<String>::new(), Vec::new());
         // Like `git commit -m`, a title may be a whole message.
         let subject = title.lines().next().unwrap_or_default();
@@ -97,20 +97,25 @@ impl<'a> Squash<'a> {
     }
 
     /// Returns whether the tip can be proposed as it is.
-    pub fn is_needless(&self) -> Result<bool> {
+    pub(crate) fn is_needless(&self) -> Result<bool> {
         let (objects, tip) = (self.session.loaded.objects(), self.branch.tip);
         Ok(objects.parents(tip)? == [self.from] && well_formed_author(objects, tip)?.is_some())
     }
 
     /// Returns the files of the one commit as a tree, or the paths that conflict.
-    pub fn tree(&self) -> Result<std::result::Result<Oid, Vec<String>>> {
+    pub(crate) fn tree(&self) -> Result<std::result::Result<Oid, Vec<String>>> {
         let mut behind = Vec::from_iter(self.branch.landed.iter().map(|it| it.commit));
         behind.extend(&self.branch.below);
         with_edits(self.session, self.from, &behind, self.branch.tip)
     }
 
     /// Stores the commit. It has the author of the first commit, and the committer of the last one.
-    pub fn store(&self, tree: Oid, (title, text): (&str, &str), by: &MemberName) -> Result<Oid> {
+    pub(crate) fn store(
+        &self,
+        tree: Oid,
+        (title, text): (&str, &str),
+        by: &MemberName,
+    ) -> Result<Oid> {
         let objects = self.session.loaded.objects();
         let from = self.from;
         let time = time_of(objects, from, self.branch.tip)?;

@@ -22,7 +22,7 @@ pub(super) struct Message {
 }
 
 impl Message {
-    pub fn parse(message: &str) -> Self {
+    pub(crate) fn parse(message: &str) -> Self {
         let clean = message.replace(|c: char| c.is_control() && c != '\n' && c != '\t', "");
         let whole = clean.trim();
         let (subject, body) = whole.split_once("\n\n").unwrap_or((whole, ""));

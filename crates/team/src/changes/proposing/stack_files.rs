@@ -128,16 +128,16 @@ pub(crate) struct Failure {
 }
 
 impl Stacked {
-    pub fn id(&self) -> EntryId {
+    pub(crate) fn id(&self) -> EntryId {
         stacked_id(&self.member, &self.intent.name, self.commit)
     }
 
-    pub fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         matches!(self.stage, Stage::Waiting | Stage::Failed(_))
     }
 
     /// Returns what a replacement takes over.
-    pub fn intent_of_revision(&self) -> Intent {
+    pub(crate) fn intent_of_revision(&self) -> Intent {
         let mut intent = self.intent.clone();
         if self.stage == Stage::Withdrawn {
             intent.revises.insert(self.id());
@@ -158,24 +158,24 @@ pub(crate) struct StackFiles<'a> {
 }
 
 impl<'a> StackFiles<'a> {
-    pub fn of(session: &'a Session) -> Self {
+    pub(crate) fn of(session: &'a Session) -> Self {
         let all = session.repo.git_dir().join(STACKS_DIR);
         let root = all.join(session.ledger().to_string());
         Self { session, root }
     }
 
     /// Returns the changes of all members of this clone that wait.
-    pub fn waiting(&self) -> Result<Vec<Stacked>> {
+    pub(crate) fn waiting(&self) -> Result<Vec<Stacked>> {
         self.read_all(WAITING)
     }
 
     /// Returns the ids of all stacked changes, sorted.
-    pub fn ids(&self) -> Result<BTreeSet<EntryId>> {
+    pub(crate) fn ids(&self) -> Result<BTreeSet<EntryId>> {
         let names = [self.names(WAITING)?, self.names(CLOSED)?].concat();
         Ok(names.iter().filter_map(|it| it.parse().ok()).collect())
     }
 
-    pub fn get(&self, id: EntryId) -> Result<Option<Stacked>> {
+    pub(crate) fn get(&self, id: EntryId) -> Result<Option<Stacked>> {
         match self.read(WAITING, &id.to_string())? {
             Some(record) => Ok(Some(record)),
             None => self.read(CLOSED, &id.to_string()),
@@ -183,7 +183,7 @@ impl<'a> StackFiles<'a> {
     }
 
     /// Returns the id of the proposal that a stacked change has become. Any other id stays as it is.
-    pub fn present_id(&self, id: EntryId) -> Result<EntryId> {
+    pub(crate) fn present_id(&self, id: EntryId) -> Result<EntryId> {
         Ok(match self.get(id)?.map(|it| it.stage) {
             Some(Stage::Proposed(proposal)) => proposal,
             _ => id,
@@ -191,7 +191,7 @@ impl<'a> StackFiles<'a> {
     }
 
     /// Stores a record. The order of the steps lets the next command go on after a crash.
-    pub fn save(&self, record: &Stacked) -> Result<()> {
+    pub(crate) fn save(&self, record: &Stacked) -> Result<()> {
         let (name, text) = (record.id().to_string(), json_line(record)?);
         if record.is_waiting() {
             self.keep(record, Some(record.commit))?;
@@ -205,21 +205,21 @@ impl<'a> StackFiles<'a> {
     }
 
     /// Returns pairs of a commit that `propose` made, and a commit of the author that it stands for.
-    pub fn sources(&self) -> Result<Vec<(Oid, Oid)>> {
+    pub(crate) fn sources(&self) -> Result<Vec<(Oid, Oid)>> {
         self.pairs(SOURCES)
     }
 
-    pub fn add_source(&self, made: Oid, source: Oid) -> Result<()> {
+    pub(crate) fn add_source(&self, made: Oid, source: Oid) -> Result<()> {
         self.write(SOURCES, &format!("{made}-{source}"), "")
     }
 
     /// Returns pairs of a proposed commit, and a commit that stands for it since its author has caught
     /// up with the protected branch.
-    pub fn rebased(&self) -> Result<Vec<(Oid, Oid)>> {
+    pub(crate) fn rebased(&self) -> Result<Vec<(Oid, Oid)>> {
         self.pairs(REBASED)
     }
 
-    pub fn add_rebased(&self, proposed: Oid, copy: Oid) -> Result<()> {
+    pub(crate) fn add_rebased(&self, proposed: Oid, copy: Oid) -> Result<()> {
         self.write(REBASED, &format!("{proposed}-{copy}"), "")
     }
 
@@ -235,7 +235,7 @@ impl<'a> StackFiles<'a> {
         Ok(pairs)
     }
 
-    pub fn branch(&self, name: &str) -> Result<Option<BranchRecord>> {
+    pub(crate) fn branch(&self, name: &str) -> Result<Option<BranchRecord>> {
         match self.read(BRANCHES, &file_of_branch(name))? {
             Some(record) => Ok(Some(record)),
             None => self.read(OLD_BRANCHES, &file_of_branch(name)),
@@ -243,17 +243,17 @@ impl<'a> StackFiles<'a> {
     }
 
     /// Returns the records of all branches, except those that were retired.
-    pub fn branches(&self) -> Result<Vec<BranchRecord>> {
+    pub(crate) fn branches(&self) -> Result<Vec<BranchRecord>> {
         self.read_all(BRANCHES)
     }
 
-    pub fn save_branch(&self, record: &BranchRecord) -> Result<()> {
+    pub(crate) fn save_branch(&self, record: &BranchRecord) -> Result<()> {
         self.write(BRANCHES, &file_of_branch(&record.name), &json_line(record)?)
     }
 
     /// Puts aside the records of branches whose changes were settled long ago, if there are many.
     /// Agents make a branch for each change, and most commands read all records.
-    pub fn retire_branches(&self) -> Result<()> {
+    pub(crate) fn retire_branches(&self) -> Result<()> {
         if self.names(BRANCHES)?.len() <= 2 * RECENT_DECISIONS {
             return Ok(());
         }

@@ -82,7 +82,7 @@ struct Staged {
 
 impl Submission {
     /// Makes the commits of all levels. `lower` begins with the lowest.
-    pub fn prepare(
+    pub(crate) fn prepare(
         writer: &mut Writer,
         context: &Context,
         lower: &[Step],
@@ -131,7 +131,7 @@ impl Submission {
     }
 
     /// Returns the member's proposal that asks for the same as the top level, if there is one.
-    pub fn existing_top(&self, writer: &Writer) -> Option<EntryId> {
+    pub(crate) fn existing_top(&self, writer: &Writer) -> Option<EntryId> {
         match &self.top.prepared {
             Prepared::Open(id) => Some(*id),
             Prepared::Ready(ready) => find_existing(writer, &ready.wanted),
@@ -141,7 +141,7 @@ impl Submission {
 
     /// Runs the hooks and the uploads, signs, and pushes. Returns `None` if the key was free
     /// meanwhile, so that all must be planned again.
-    pub fn sign(self, writer: &mut Writer) -> Result<Option<Submitted>> {
+    pub(crate) fn sign(self, writer: &mut Writer) -> Result<Option<Submitted>> {
         let mut is_outdated = false;
         for Staged { level, prepared } in self.lower.iter().chain([&self.top]) {
             is_outdated |= clear_for_push(writer, &level.order(), prepared)? == Cleared::StartOver;
@@ -433,7 +433,7 @@ fn check_names_commit(session: &Session, request: &Propose, title: &str) -> Resu
     {
         let message = format!("{revision:?} is no commit here, so there is nothing to propose.");
         let next = Hint::after("name a branch or a commit; to list branches", "git branch");
-        // Released scripts know this as the code of an empty title.
+        // Scripts know this as the code of an empty title.
         return Err(Error::new(Code::BadInput, message).hint(next));
     }
     Ok(())

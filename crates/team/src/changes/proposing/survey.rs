@@ -57,7 +57,7 @@ struct Candidate {
 }
 
 impl<'a> Survey<'a> {
-    pub fn new(
+    pub(crate) fn new(
         session: &'a Session,
         member: &'a MemberName,
         head: &'a Head,
@@ -80,26 +80,26 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns the change that was last proposed from here, or its revision.
-    pub fn recorded_change(&self) -> Option<ProposalView> {
+    pub(crate) fn recorded_change(&self) -> Option<ProposalView> {
         // A restored clone may lack the change of a record.
         self.session.change_view(self.record.as_ref()?.change).ok()
     }
 
     /// Returns whether the branch has not moved since it was last proposed.
-    pub fn is_proposed_as_it_is(&self) -> bool {
+    pub(crate) fn is_proposed_as_it_is(&self) -> bool {
         self.record
             .as_ref()
             .is_some_and(|it| it.tip == self.head.tip)
     }
 
-    pub fn ref_name(&self) -> Result<RefName> {
+    pub(crate) fn ref_name(&self) -> Result<RefName> {
         match &self.request.onto {
             Some(onto) => choose_ref(self.session, Some(onto)),
             None => implied_ref(self.session, &Target::Commit(self.head.tip.to_string())),
         }
     }
 
-    pub fn title_for(&self, view: &ProposalView) -> Title {
+    pub(crate) fn title_for(&self, view: &ProposalView) -> Title {
         match &self.request.title {
             None => Title::NotGiven,
             Some(title) if *title == view.title || self.given_title(view) == Some(title) => {
@@ -110,7 +110,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns the title that the author gave a change. One of a single commit has its subject instead.
-    pub fn given_title(&self, view: &ProposalView) -> Option<&String> {
+    pub(crate) fn given_title(&self, view: &ProposalView) -> Option<&String> {
         let record = self.record.as_ref()?;
         record
             .title
@@ -119,13 +119,13 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns whether the tip stands for a change because its author has caught up.
-    pub fn has_caught_up(&self, view: &ProposalView) -> Result<bool> {
+    pub(crate) fn has_caught_up(&self, view: &ProposalView) -> Result<bool> {
         let copies = self.session.rebased_commits(view.change_id)?;
         Ok(copies.contains(&self.head.tip))
     }
 
     /// Compares the branch with all undecided changes.
-    pub fn read(&self, top: Top) -> Result<Findings> {
+    pub(crate) fn read(&self, top: Top) -> Result<Findings> {
         let stand_ins = StandIns::read(self.session)?;
         let candidates = self.candidates(top, &stand_ins)?;
         let mut bases = BTreeSet::from_iter(self.commits.iter().copied());

@@ -54,7 +54,7 @@ pub(crate) struct OnBranch {
 
 impl Location {
     /// Returns whether a plain `propose` here is about the change.
-    pub fn is_here(&self) -> bool {
+    pub(crate) fn is_here(&self) -> bool {
         match self {
             Self::Branch(branch) => branch.is_checked_out && branch.is_top,
             Self::Detached => true,
@@ -487,7 +487,7 @@ pub(super) struct Rebase {
 
 impl Rebase {
     /// Returns the rebase of a whole branch on the value that its ref will have.
-    pub fn onto_ref(session: &Session, name: &RefName, tip: Oid) -> Result<Self> {
+    pub(crate) fn onto_ref(session: &Session, name: &RefName, tip: Oid) -> Result<Self> {
         let value = session.ref_value(name.as_str())?;
         let next = next_move(&session.loaded.tally, name, value);
         let Some(onto) = next.and_then(|it| it.from).or(value) else {
@@ -501,7 +501,7 @@ impl Rebase {
     }
 
     /// Returns the command for the branch that ends at `tip`.
-    pub fn command(self, session: &Session, tip: Oid) -> Result<String> {
+    pub(crate) fn command(self, session: &Session, tip: Oid) -> Result<String> {
         let rebase = format!("git rebase {}", self.arguments(session, tip)?);
         Ok(match Workplace::of(&session.repo, tip) {
             Workplace::Branch(name) => format!("{rebase} {name}"),

@@ -98,7 +98,7 @@ impl Background {
     }
 
     /// Returns whether files and patch start before a decision that does not count as approved.
-    pub fn starts_before_doubt(&self) -> bool {
+    pub(crate) fn starts_before_doubt(&self) -> bool {
         self.doubted.is_some_and(|it| it.is_in_patch)
     }
 

@@ -30,7 +30,7 @@ pub(super) struct CheckedVerdict {
 
 impl CheckedVerdict {
     /// Fails if the member must not sign this review. Signs nothing.
-    pub fn of(
+    pub(crate) fn of(
         writer: &mut Writer,
         review: Review,
         request: &ReviewRequest,
@@ -72,7 +72,7 @@ impl CheckedVerdict {
     }
 
     /// Fails if the rules would not count the review.
-    pub fn check_counts(&self, writer: &Writer) -> Result<()> {
+    pub(crate) fn check_counts(&self, writer: &Writer) -> Result<()> {
         match self.statements.first() {
             Some(review)
                 if !is_consent(&writer.session().loaded.tally, writer.member(), review) =>
@@ -84,7 +84,7 @@ impl CheckedVerdict {
     }
 
     /// Asks for what only a person may approve.
-    pub fn confirm(&self, writer: &Writer) -> Result<()> {
+    pub(crate) fn confirm(&self, writer: &Writer) -> Result<()> {
         let tally = &writer.session().loaded.tally;
         let id = self.review.proposal;
         if self.review.verdict == Verdict::Approve
@@ -98,7 +98,7 @@ impl CheckedVerdict {
         Ok(())
     }
 
-    pub fn append(&self, writer: &mut Writer) -> Result<()> {
+    pub(crate) fn append(&self, writer: &mut Writer) -> Result<()> {
         if self.statements.is_empty() {
             return Ok(());
         }

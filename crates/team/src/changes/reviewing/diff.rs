@@ -19,6 +19,7 @@ use super::shown_commits::record_shown;
 use super::unchecked::Unchecked;
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
+use crate::changes::reviewing::spot_checks::due_spot_checks;
 use crate::changes::state::proposal::ProposalView;
 use crate::error::{Error, Result};
 use crate::hints;
@@ -157,7 +158,7 @@ fn note_on_history(
 }
 
 /// The patch of a proposal, or its difference from the earlier proposal `since`.
-pub fn patch_of(
+pub(crate) fn patch_of(
     session: &Session,
     proposal: &ProposalView,
     since: Option<EntryId>,
@@ -260,7 +261,7 @@ pub(super) fn step_of_reader(
 ) -> Result<Option<Hint>> {
     let name = session.change_id(id).short();
     if let Some(member) = member
-        && let drawn = session.due_spot_checks(member)?
+        && let drawn = due_spot_checks(session, member)?
         && drawn.iter().any(|due| due.proposal == id)
     {
         // A late approval would count among those who let the change in.

@@ -36,7 +36,7 @@ pub(crate) struct EarlierRejection<'a> {
 
 impl EarlierRejection<'_> {
     /// Returns whether its member has rejected a change of her own.
-    pub fn is_by_author(&self, tally: &Tally) -> bool {
+    pub(crate) fn is_by_author(&self, tally: &Tally) -> bool {
         let rejected = tally.proposal(self.change_id);
         rejected.is_some_and(|it| it.author == self.signed.entry.member)
     }
@@ -70,7 +70,7 @@ pub(crate) struct RejectionSearch<'a> {
 }
 
 impl<'a> RejectionSearch<'a> {
-    pub fn new(tally: &'a Tally, objects: &'a Objects) -> Self {
+    pub(crate) fn new(tally: &'a Tally, objects: &'a Objects) -> Self {
         Self {
             tally,
             ancestry: Ancestry::new(objects),
@@ -80,7 +80,7 @@ impl<'a> RejectionSearch<'a> {
     }
 
     /// Fails if a read has failed, so that the results may lack a rejection.
-    pub fn finish(self) -> Result<(), RepoError> {
+    pub(crate) fn finish(self) -> Result<(), RepoError> {
         self.failure.map_or(Ok(()), Err)
     }
 
@@ -96,7 +96,7 @@ impl<'a> RejectionSearch<'a> {
     }
 
     /// Returns the rejections that apply to a change. Compares no files.
-    pub fn applying(&mut self, id: EntryId) -> Vec<EarlierRejection<'a>> {
+    pub(crate) fn applying(&mut self, id: EntryId) -> Vec<EarlierRejection<'a>> {
         let first = self.tally.first_version(id);
         let links = self.exact_links(first);
         let mut found = self.rejections(id, &links);
@@ -106,7 +106,7 @@ impl<'a> RejectionSearch<'a> {
 
     /// Returns the rejections that apply to a change, and then the similar ones. In each group, those
     /// of the latest change come first.
-    pub fn all(&mut self, id: EntryId) -> Vec<EarlierRejection<'a>> {
+    pub(crate) fn all(&mut self, id: EntryId) -> Vec<EarlierRejection<'a>> {
         let first = self.tally.first_version(id);
         let mut links = self.exact_links(first);
         let repeated = self.repeated_in(first);

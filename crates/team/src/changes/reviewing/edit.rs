@@ -19,7 +19,7 @@ pub(super) struct Edit {
 
 impl Edit {
     /// Returns no lines for a link, a submodule or a large file.
-    pub fn of(objects: &Objects, file: &FileChange) -> Result<Self> {
+    pub(crate) fn of(objects: &Objects, file: &FileChange) -> Result<Self> {
         let mut edit = Self::default();
         for side in [file.old, file.new].into_iter().flatten() {
             if !side.is_regular() || objects.size_of(side.oid)? > FILE_BYTES {
@@ -44,7 +44,7 @@ impl Edit {
         })
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.added.is_empty() && self.removed.is_empty()
     }
 }

@@ -167,7 +167,7 @@ impl TrackedFinding {
     }
 
     /// Returns the finding for its author: with the owner's dismissal, or the judgements of a hearing.
-    pub fn with_opinions(mut self) -> Finding {
+    pub(crate) fn with_opinions(mut self) -> Finding {
         if self.state == FindingState::Dismissed {
             self.finding.what.insert_str(0, "(dismissed by the owner) ");
         }
@@ -213,7 +213,7 @@ impl TrackedFinding {
     }
 
     /// Returns the maintainers' command for which voters have overruled the finding on a proposal.
-    pub fn overruling_on(&self, tally: &Tally, id: EntryId) -> Option<OverrulingReason> {
+    pub(crate) fn overruling_on(&self, tally: &Tally, id: EntryId) -> Option<OverrulingReason> {
         let has_it = |text: &str| {
             text.lines()
                 .filter_map(Finding::parse)

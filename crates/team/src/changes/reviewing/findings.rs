@@ -107,7 +107,11 @@ impl Session {
     }
 
     /// Returns the findings in the latest reviews with a wanted verdict, the blocking ones first.
-    pub fn findings_in(&self, id: EntryId, is_wanted: fn(Verdict) -> bool) -> Vec<SignedFinding> {
+    pub(crate) fn findings_in(
+        &self,
+        id: EntryId,
+        is_wanted: fn(Verdict) -> bool,
+    ) -> Vec<SignedFinding> {
         let mut found = Vec::new();
         for (member, review) in self.latest_reviews(id) {
             if is_wanted(review.verdict) {

@@ -46,7 +46,7 @@ pub struct Remark {
 
 impl Place {
     /// Returns the first of its lines in the proposed commit. `None` for a file or removed lines.
-    pub fn new_line(&self) -> Option<NonZeroU64> {
+    pub(crate) fn new_line(&self) -> Option<NonZeroU64> {
         let lines = self.lines?;
         (!lines.are_removed).then_some(lines.first)
     }

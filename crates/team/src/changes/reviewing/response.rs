@@ -11,6 +11,7 @@ use crate::Note;
 use crate::answer::Answer;
 use crate::changes::state::origins::Origins;
 use crate::changes::state::proposal::ProposalView;
+use crate::changes::state::proposal_step::next_hint;
 use crate::error::Result;
 use crate::session::writer::Writer;
 
@@ -29,7 +30,7 @@ impl ProposalAnswer {
     /// Returns the answer with the member's usual next step.
     pub(crate) fn of(writer: &Writer, id: EntryId) -> Result<Answer<Self>> {
         let member = Some(writer.member());
-        Self::with_step(writer, id, |it| writer.session().next_hint(it, member))
+        Self::with_step(writer, id, |it| next_hint(writer.session(), it, member))
     }
 
     /// Returns the answer of an action that knows better what follows it.

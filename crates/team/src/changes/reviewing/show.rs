@@ -128,16 +128,6 @@ pub struct DecisionView {
     pub precommits: BTreeMap<MemberName, EntryId>,
 }
 
-/// Shows the entry or proposal whose id begins with these digits.
-pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
-    let answer = show_to(session, typed, session.member()?.as_ref())?;
-    let warnings = match &answer.view.about {
-        Some(about) => session.warnings(&about.proposal)?,
-        None => Vec::new(),
-    };
-    Ok(answer.notes(warnings.into_iter().map(Note::ToDo)))
-}
-
 /// Does what [`show`] does, with the next step of this member, and without the warnings.
 pub(super) fn show_to(
     session: &Session,

@@ -4,11 +4,11 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 
+use crate::changes::proposed_commit::COMMIT_DIGITS;
 use crate::changes::state::versions::{commented_before, judged_before, replaced_changes};
 use crate::hints;
 use crate::session::Session;
 use crate::session::memo::Memo;
-use crate::session::proposed_commit::COMMIT_DIGITS;
 use crate::{Code, Error, Result};
 
 /// Each line has a commit and a change.

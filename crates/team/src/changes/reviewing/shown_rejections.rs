@@ -34,19 +34,19 @@ pub(crate) struct ShownRejections<'a> {
 }
 
 impl<'a> ShownRejections<'a> {
-    pub fn to(member: &MemberName, repo: &'a Repo) -> Self {
+    pub(crate) fn to(member: &MemberName, repo: &'a Repo) -> Self {
         let memo = Memo::named(&format!("shown-{member}"), repo);
         Self { memo }
     }
 
     /// Notes that the member saw these rejections together with a change.
-    pub fn record(&self, change_id: EntryId, rejections: impl Iterator<Item = EntryId>) {
+    pub(crate) fn record(&self, change_id: EntryId, rejections: impl Iterator<Item = EntryId>) {
         self.memo
             .add(rejections.map(|it| format!("{change_id} {it}")));
     }
 
     /// Returns the rejections that the member saw together with a change, or with an earlier version.
-    pub fn with(&self, tally: &Tally, id: EntryId) -> BTreeSet<EntryId> {
+    pub(crate) fn with(&self, tally: &Tally, id: EntryId) -> BTreeSet<EntryId> {
         let lines = self.memo.lines();
         let mut shown = BTreeSet::new();
         if lines.is_empty() {
@@ -62,7 +62,7 @@ impl<'a> ShownRejections<'a> {
     }
 
     /// Adds to an approval the rejections that its member saw, as far as its evidence has room.
-    pub fn name_in(&self, approval: &mut Review, tally: &Tally) {
+    pub(crate) fn name_in(&self, approval: &mut Review, tally: &Tally) {
         let unnamed = Vec::from_iter(&self.with(tally, approval.proposal) - &named_in(approval));
         let room = limits::EVIDENCE.saturating_sub(approval.evidence.len());
         for ids in unnamed.chunks(IDS_IN_A_LINE).take(room) {

@@ -15,6 +15,7 @@ use git_quorum_repository::wording::with_or;
 
 use super::second_person::{note_on_missing_consent, notes_on_overrides};
 use super::status::is_pending;
+use crate::changes::landing::first_moves::notes_on_first_moves;
 use crate::session::Session;
 use crate::{Answer, Note};
 
@@ -50,7 +51,7 @@ impl Session {
             Vec::new()
         });
         notes.extend(bypasses.into_iter().map(Note::Bypassed));
-        match self.notes_on_first_moves() {
+        match notes_on_first_moves(self) {
             Ok(moved) => notes.extend(moved),
             Err(error) => {
                 tracing::warn!(code = %error.code, "protected refs not compared with starts")

@@ -24,7 +24,7 @@ pub struct Place {
 
 impl Place {
     /// Returns whether the change follows all other tasks.
-    pub fn is_backlog(self) -> bool {
+    pub(crate) fn is_backlog(self) -> bool {
         self.round >= URGENT
     }
 }

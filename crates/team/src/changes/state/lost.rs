@@ -12,8 +12,6 @@ use git_quorum_repository::store::holds_first_versions;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::dormant::Dormant;
-use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty, ProposalState};
 use crate::change_step::ChangeStep;
@@ -81,7 +79,7 @@ pub struct ConflictingLines {
 
 impl LostProposal {
     /// What its author must fix, as words that follow "the proposal". `None` if nothing is known.
-    pub fn obstacle(&self) -> Option<String> {
+    pub(crate) fn obstacle(&self) -> Option<String> {
         match &self.lacks_answer_for {
             Some(name) => Some(format!(
                 "must cite an answer for {name} (add --because QUESTION)"
@@ -174,17 +172,6 @@ pub struct Winner {
 }
 
 impl Session {
-    /// A member's rejected, stale and superseded proposals, until the member withdraws or replaces
-    /// them.
-    pub fn lost_proposals(
-        &self,
-        author: &MemberName,
-        limit: usize,
-    ) -> Result<Bounded<LostProposal>> {
-        let views = Origins::of(self)?.lost_here(self, author, limit, Dormant::Listed)?;
-        Ok(self.explain_lost(views))
-    }
-
     /// Explains each of these changes, and tries the merges of the first few.
     pub(crate) fn explain_lost(&self, views: Bounded<ProposalView>) -> Bounded<LostProposal> {
         let Bounded { shown, more } = views;

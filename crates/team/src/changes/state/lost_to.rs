@@ -25,7 +25,7 @@ impl LostTo {
     }
 
     /// Returns a sentence about the setting that the team lacks, if that is the only cause.
-    pub fn advice(&self) -> Option<String> {
+    pub(crate) fn advice(&self) -> Option<String> {
         Some(format!(
             "The lines do not overlap, but your charter merges no lines. To keep the approvals of \
              such changes: {}",

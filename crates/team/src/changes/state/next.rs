@@ -29,9 +29,11 @@ use crate::Code;
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
 use crate::changes::checks::disputes::disputes;
+use crate::changes::forge::request::RequestView;
 use crate::changes::reviewing::earlier_rejections::{Link, RejectionSearch};
 use crate::changes::reviewing::findings::SignedFinding;
 use crate::changes::reviewing::request_versions::standing_reviews;
+use crate::changes::reviewing::spot_checks::due_spot_checks;
 use crate::changes::reviewing::unchanged_levels::step_to_unchanged_levels;
 use crate::error::{Error, Result};
 use crate::excerpt::REASON;
@@ -77,6 +79,9 @@ pub struct Task {
     /// What reviewers found, if the task is to revise.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<SignedFinding>,
+    /// The pull request of the proposal. Absent if it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request: Option<RequestView>,
     /// The next step.
     #[serde(skip)]
     pub(crate) step: ChangeStep,
@@ -255,7 +260,7 @@ impl Session {
         tasks.extend(self.question_tasks(member));
         tasks.extend(self.consent_tasks(member));
         // One at a time, so that spot checks never crowd out changes that wait.
-        if let Some(drawn) = self.due_spot_checks(member)?.first() {
+        if let Some(drawn) = due_spot_checks(self, member)?.first() {
             let step = ChangeStep::Other(hints::read_patch(drawn.change_id));
             let (title, proposer) = (&drawn.title, &drawn.proposer);
             tasks.push(Task {
@@ -656,6 +661,7 @@ impl Task {
             proposer: by.clone(),
             reason: String::new(),
             findings: Vec::new(),
+            request: None,
             step,
             grounds: Vec::new(),
             comment: None,
@@ -671,6 +677,7 @@ impl Task {
         }
         Self {
             proposal: view.id,
+            request: view.status.request.clone(),
             reason,
             ..Self::new(kind, view.change_id, &view.title, &view.proposer, step)
         }

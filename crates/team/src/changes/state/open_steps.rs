@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::MemberName;
 
 use super::status::{Duty, Status, Turn};
-pub use git_quorum_core::consensus::is_step_open;
 
 /// The open steps of a proposal that are not satisfied.
 #[derive(Debug, Clone, Default)]
@@ -48,7 +47,7 @@ impl OpenSteps {
     }
 
     /// Returns the checks that are due from a member.
-    pub fn checks_of(&self, member: &MemberName) -> impl Iterator<Item = &OpenCheck> {
+    pub(crate) fn checks_of(&self, member: &MemberName) -> impl Iterator<Item = &OpenCheck> {
         self.checks
             .iter()
             .filter(move |check| check.reporters.contains(member))

@@ -102,7 +102,7 @@ impl Origins {
     }
 
     /// Returns the rejected, stale and superseded changes that a member should take up here.
-    pub fn lost_here(
+    pub(crate) fn lost_here(
         &self,
         session: &Session,
         member: &MemberName,

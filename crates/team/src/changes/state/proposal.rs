@@ -336,18 +336,6 @@ impl Session {
         }
     }
 
-    /// Rejected, stale and superseded changes that wait for their authors, the oldest first. Each
-    /// stays until its author replaces or withdraws it. With `author`, only those of that member.
-    pub fn waiting_for_authors(
-        &self,
-        author: Option<&MemberName>,
-        limit: usize,
-    ) -> Result<Bounded<ProposalView>> {
-        self.lost_changes(limit, Dormant::Listed, |it| {
-            author.is_none_or(|author| *author == it.author)
-        })
-    }
-
     /// Returns the clearances that were last proposed from the branches of this clone. A revoked one
     /// waits for its author, although the ledger has settled it.
     pub(super) fn own_clearances(&self) -> Result<Vec<&Proposal>> {

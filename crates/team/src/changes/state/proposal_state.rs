@@ -64,7 +64,7 @@ impl ProposalState {
     }
 
     /// Whether it lost: members rejected it, a rival was decided, or its ref has moved on.
-    pub fn is_lost(self) -> bool {
+    pub(crate) fn is_lost(self) -> bool {
         matches!(self, Self::Rejected | Self::Superseded | Self::Stale)
     }
 

@@ -23,24 +23,6 @@ use crate::session::{Session, usual_remote};
 pub const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
 
 impl Session {
-    /// Returns what to do next about a proposal. `member` is who asks, or `None` for an observer.
-    pub fn next_hint(&self, proposal: &ProposalView, member: Option<&MemberName>) -> Option<Hint> {
-        Some(self.next_step(proposal, member)?.hint())
-    }
-
-    /// Returns whether a member can only wait for others to take a proposal further.
-    pub fn waits_for_others(&self, proposal: &ProposalView, member: &MemberName) -> bool {
-        matches!(
-            self.next_step(proposal, Some(member)),
-            Some(
-                ChangeStep::OthersReview(_)
-                    | ChangeStep::OthersCheck(_)
-                    | ChangeStep::OthersSync(_)
-                    | ChangeStep::AuthorRevises { .. }
-            )
-        )
-    }
-
     pub(crate) fn next_step(
         &self,
         proposal: &ProposalView,
@@ -312,4 +294,26 @@ impl Session {
         };
         ChangeStep::Repeat(Repeat { proposal: id, with })
     }
+}
+
+/// Returns what to do next about a proposal. `member` is who asks, or `None` for an observer.
+pub fn next_hint(
+    session: &Session,
+    proposal: &ProposalView,
+    member: Option<&MemberName>,
+) -> Option<Hint> {
+    Some(session.next_step(proposal, member)?.hint())
+}
+
+/// Returns whether a member can only wait for others to take a proposal further.
+pub fn waits_for_others(session: &Session, proposal: &ProposalView, member: &MemberName) -> bool {
+    matches!(
+        session.next_step(proposal, Some(member)),
+        Some(
+            ChangeStep::OthersReview(_)
+                | ChangeStep::OthersCheck(_)
+                | ChangeStep::OthersSync(_)
+                | ChangeStep::AuthorRevises { .. }
+        )
+    )
 }

@@ -8,7 +8,7 @@ use super::*;
 use crate::{Code, Result};
 
 /// A member whose key depends on the seed.
-pub fn member(name: &str, seed: u8) -> Member {
+pub(crate) fn member(name: &str, seed: u8) -> Member {
     let key = ed25519_dalek::SigningKey::from_bytes(&[seed; 32]).verifying_key();
     Member {
         domain: name.parse().unwrap(),

@@ -171,7 +171,7 @@ fn listed(steps: &[&Step]) -> Bounded<CiCommand> {
 }
 
 impl<'a> Run<'a> {
-    pub fn of(rules: &'a Rules, project: &Project<'_>, tests: Option<&Tests>) -> Self {
+    pub(crate) fn of(rules: &'a Rules, project: &Project<'_>, tests: Option<&Tests>) -> Self {
         let mut run = Self {
             rules,
             commands: Vec::new(),
@@ -202,7 +202,7 @@ impl<'a> Run<'a> {
     }
 
     /// Adds a script. That of a package is one line of the shell, so its commands count too.
-    pub fn add_script(&mut self, project: &Project<'_>, script: Script) {
+    pub(crate) fn add_script(&mut self, project: &Project<'_>, script: Script) {
         if self.scripts.len() == MOST_SCRIPTS || !self.scripts.insert(script.clone()) {
             return;
         }

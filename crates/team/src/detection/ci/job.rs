@@ -46,7 +46,7 @@ pub(super) struct Job<'a> {
 }
 
 impl<'a> Job<'a> {
-    pub fn new(rules: &'a Rules, format: &'a Format, file: &str) -> Self {
+    pub(crate) fn new(rules: &'a Rules, format: &'a Format, file: &str) -> Self {
         Self {
             rules,
             format,
@@ -62,7 +62,7 @@ impl<'a> Job<'a> {
     }
 
     /// Applies the events of a workflow, and its name.
-    pub fn start_workflow(&mut self, workflow: &Value) {
+    pub(crate) fn start_workflow(&mut self, workflow: &Value) {
         let events = workflow.get("on").unwrap_or(&Value::Null);
         if REQUEST_EVENTS.iter().any(|it| has_event(events, it)) {
             return;
@@ -76,7 +76,7 @@ impl<'a> Job<'a> {
     }
 
     /// Returns the surroundings of an entry in a map of jobs or steps.
-    pub fn named(&self, name: &str) -> Self {
+    pub(crate) fn named(&self, name: &str) -> Self {
         let mut job = self.clone();
         job.name = name.to_owned();
         job.note_name(name);
@@ -84,7 +84,7 @@ impl<'a> Job<'a> {
     }
 
     /// Returns the surroundings of the file that a step calls.
-    pub fn calling(&self, file: &str) -> Self {
+    pub(crate) fn calling(&self, file: &str) -> Self {
         let mut job = self.clone();
         job.callers.push(self.file.clone());
         job.file = file.to_owned();
@@ -94,7 +94,7 @@ impl<'a> Job<'a> {
     }
 
     /// Returns the surroundings of the values in a map.
-    pub fn within(&self, map: &Value) -> Self {
+    pub(crate) fn within(&self, map: &Value) -> Self {
         let mut job = self.clone();
         for name in JOB_NAMES.iter().filter_map(|key| map.get(key)?.as_str()) {
             job.note_name(name);
@@ -180,7 +180,7 @@ impl<'a> Job<'a> {
     }
 
     /// Returns whether the job runs only on systems that are neither Linux nor this one.
-    pub fn runs_elsewhere(&self) -> bool {
+    pub(crate) fn runs_elsewhere(&self) -> bool {
         let mut systems = self.systems.iter();
         !self.systems.is_empty() && systems.all(|it| *it != "Linux" && !is_this_system(it))
     }

@@ -58,7 +58,7 @@ impl Ci {
     }
 
     /// Returns the commands of each job as one line.
-    pub fn jobs(&self) -> Vec<String> {
+    pub(crate) fn jobs(&self) -> Vec<String> {
         let mut jobs = Vec::new();
         for steps in self.steps.chunk_by(|a, b| a.job == b.job) {
             let texts = Vec::from_iter(steps.iter().map(|it| it.command.text.as_str()));
@@ -68,7 +68,7 @@ impl Ci {
     }
 
     /// Returns the names of the files whose commands are unknown.
-    pub fn unread_files(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn unread_files(&self) -> impl Iterator<Item = &str> {
         self.unread.keys().map(String::as_str)
     }
 }

@@ -39,7 +39,7 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    pub fn new(project: &'a Project<'a>, rules: &'a Rules) -> Self {
+    pub(crate) fn new(project: &'a Project<'a>, rules: &'a Rules) -> Self {
         Self {
             project,
             rules,
@@ -54,7 +54,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses a file. If that fails, it records the reason and returns no documents.
-    pub fn load(&mut self, file: &str) -> Vec<Value> {
+    pub(crate) fn load(&mut self, file: &str) -> Vec<Value> {
         if !self.spend(file, LEAST_BYTES) {
             return Vec::new();
         }
@@ -69,7 +69,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Counts work for a file. Returns `false`, and records the file, if the limit is reached.
-    pub fn spend(&mut self, file: &str, bytes: usize) -> bool {
+    pub(crate) fn spend(&mut self, file: &str, bytes: usize) -> bool {
         self.bytes = self.bytes.saturating_add(bytes);
         if self.bytes > TOTAL_BYTES {
             self.give_up(file, TOO_MUCH);
@@ -78,12 +78,12 @@ impl<'a> Reader<'a> {
     }
 
     /// Records that commands of a file are unknown. The first reason stays.
-    pub fn give_up(&mut self, file: &str, why: &str) {
+    pub(crate) fn give_up(&mut self, file: &str, why: &str) {
         let reason = self.unread.entry(file.to_owned());
         reason.or_insert_with(|| why.to_owned());
     }
 
-    pub fn walk(&mut self, node: &Value, outer: &Job<'a>) {
+    pub(crate) fn walk(&mut self, node: &Value, outer: &Job<'a>) {
         if let Value::Array(items) = node {
             for item in items {
                 self.walk(item, outer);

@@ -102,7 +102,7 @@ fn is_assignment(command: &str) -> bool {
 
 impl Rules {
     /// Returns the purpose that a command and the name of its step show.
-    pub fn purpose_of(&self, command: &str, step: Option<&str>) -> Purpose {
+    pub(crate) fn purpose_of(&self, command: &str, step: Option<&str>) -> Purpose {
         let step = step.unwrap_or_default();
         let step_prepares = matches(&self.words.preparations, step)
             && !self.words.mentions_check(&format!("{step} {command}"));
@@ -124,17 +124,17 @@ impl Rules {
 impl Words {
     /// Returns whether a name or a command speaks of a release. `--release` only chooses how a
     /// compiler optimizes.
-    pub fn mentions_release(&self, text: &str) -> bool {
+    pub(crate) fn mentions_release(&self, text: &str) -> bool {
         has_word(&text.replace("--release", ""), &self.releases)
     }
 
     /// Returns whether a text names a test or another check.
-    pub fn mentions_check(&self, text: &str) -> bool {
+    pub(crate) fn mentions_check(&self, text: &str) -> bool {
         has_word(text, &self.tests) || has_word(text, &self.checks)
     }
 
     /// Returns whether a name is that of a release. "Test the release" may refuse a change.
-    pub fn is_release(&self, name: &str) -> bool {
+    pub(crate) fn is_release(&self, name: &str) -> bool {
         self.mentions_release(name) && !has_word(name, &self.tests)
     }
 }
@@ -150,7 +150,7 @@ impl Commands {
     }
 
     /// Returns the words by which a command is compared with others. A malformed one has none.
-    pub fn words_of(&self, command: &str) -> Vec<String> {
+    pub(crate) fn words_of(&self, command: &str) -> Vec<String> {
         let mut text = command.to_owned();
         for (long, short) in &self.same {
             text = text.replace(long, short);

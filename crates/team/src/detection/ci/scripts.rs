@@ -82,7 +82,7 @@ fn is_plain(word: &str) -> bool {
 
 impl Script {
     /// Returns the text of the file that defines it.
-    pub fn source(&self, project: &Project<'_>) -> Option<String> {
+    pub(crate) fn source(&self, project: &Project<'_>) -> Option<String> {
         let names: &[&str] = match self.runner {
             Runner::Package => &["package.json"],
             Runner::Make => &["GNUmakefile", "makefile", "Makefile"],
@@ -114,13 +114,13 @@ impl Script {
         }
     }
 
-    pub fn definition(&self, project: &Project<'_>) -> Option<Definition> {
+    pub(crate) fn definition(&self, project: &Project<'_>) -> Option<Definition> {
         self.siblings(project).remove(&self.name)
     }
 
     /// Returns its definition, and those of all scripts in its file that it may start. Any word
     /// that names a script counts.
-    pub fn reach(&self, project: &Project<'_>) -> Vec<Definition> {
+    pub(crate) fn reach(&self, project: &Project<'_>) -> Vec<Definition> {
         let mut others = self.siblings(project);
         let mut pending = vec![self.name.clone()];
         let mut reached = Vec::new();
@@ -138,7 +138,7 @@ impl Script {
 
     /// Returns all text that may run with it: its reach, the scripts of that name in the packages
     /// below, which a workspace may start, and the shell scripts that these name.
-    pub fn full_text(&self, project: &Project<'_>) -> String {
+    pub(crate) fn full_text(&self, project: &Project<'_>) -> String {
         let mut definitions = self.reach(project);
         for file in &project.files {
             if let Some(directory) = file.strip_suffix("package.json")

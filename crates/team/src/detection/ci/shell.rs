@@ -28,7 +28,7 @@ pub(super) struct Shell {
 }
 
 impl Shell {
-    pub fn read(&mut self, script: &str) -> Vec<Command> {
+    pub(crate) fn read(&mut self, script: &str) -> Vec<Command> {
         let script = join_continued_lines(script);
         let Some(lists) = split(&script) else {
             let whole = self.command(script.trim(), false);

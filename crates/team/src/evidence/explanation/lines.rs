@@ -30,7 +30,7 @@ pub(super) struct Lines<'a> {
 impl<'a> Lines<'a> {
     /// Line numbers are those of the file that is checked out here. Without such a file or such
     /// lines in it, and without line numbers, the file of the protected ref is meant.
-    pub fn new(
+    pub(crate) fn new(
         session: &'a Session,
         value: Oid,
         path: &'a str,
@@ -93,7 +93,7 @@ impl<'a> Lines<'a> {
     }
 
     /// Returns whether a whole file was asked about, and has other lines in the working tree.
-    pub fn differs_here(&self) -> Result<bool> {
+    pub(crate) fn differs_here(&self) -> Result<bool> {
         if !self.is_whole_file || self.lacking.is_some() {
             return Ok(false);
         }
@@ -109,7 +109,7 @@ impl<'a> Lines<'a> {
     }
 
     /// Returns the commits of the lines, and then those that changed the file without leaving one.
-    pub fn sources(&self, history: &mut RefHistory<'_>) -> Result<Vec<Source>> {
+    pub(crate) fn sources(&self, history: &mut RefHistory<'_>) -> Result<Vec<Source>> {
         let Self {
             session,
             value,
@@ -161,7 +161,7 @@ impl<'a> Lines<'a> {
     }
 
     /// Pairs each source that `blame.ignoreRevsFile` lists with the earlier commits of its lines.
-    pub fn ignored_commits(&self, sources: &[Source]) -> Option<BTreeSet<(Oid, Oid)>> {
+    pub(crate) fn ignored_commits(&self, sources: &[Source]) -> Option<BTreeSet<(Oid, Oid)>> {
         // A failure only omits a note. A global setting often names a file that this project lacks.
         let repo = &self.session.repo;
         if repo.config_all("blame.ignoreRevsFile").ok()?.is_empty() {
@@ -186,7 +186,7 @@ impl<'a> Lines<'a> {
     }
 
     /// Returns the defects that are now at these lines, and those about the file as a whole.
-    pub fn defects_among(&self, defects: Vec<KnownDefect>) -> Result<Vec<KnownDefect>> {
+    pub(crate) fn defects_among(&self, defects: Vec<KnownDefect>) -> Result<Vec<KnownDefect>> {
         let mut found = Vec::new();
         for mut defect in defects {
             defect.now = defect.line_in(self.session.loaded.objects(), self.value, self.path)?;

@@ -42,7 +42,7 @@ const EXAMINE_DOUBT: &str = "to examine that decision: git quorum verify --backe
 
 /// Explains lines of a file, a commit, a tag or a proposal. The result is negative if a part of it
 /// is not approved.
-pub fn explain(session: &Session, request: &Why) -> Result<Answer<Explanation>> {
+pub(crate) fn explain(session: &Session, request: &Why) -> Result<Answer<Explanation>> {
     check_whole(&session.repo)?;
     let mut answer = match proposal_with_prefix(session, &request.asked)? {
         Some(id) => explain_proposal(session, id)?,

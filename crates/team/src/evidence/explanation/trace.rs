@@ -36,7 +36,7 @@ pub(super) struct Tracer<'a> {
 }
 
 impl<'a> Tracer<'a> {
-    pub fn new(session: &'a Session, name: &'a RefName, value: Oid) -> Result<Self> {
+    pub(crate) fn new(session: &'a Session, name: &'a RefName, value: Oid) -> Result<Self> {
         Ok(Self {
             session,
             name,
@@ -49,19 +49,23 @@ impl<'a> Tracer<'a> {
     }
 
     /// Returns the ledgers that were read.
-    pub fn ledgers(&self) -> impl Iterator<Item = &Session> {
+    pub(crate) fn ledgers(&self) -> impl Iterator<Item = &Session> {
         let earlier = self.predecessors.iter().map(|it| &it.session);
         earlier.chain([self.session])
     }
 
     /// Returns the ledger that has a proposal, among those that were read.
-    pub fn ledger_with(&self, id: EntryId) -> Option<&Session> {
+    pub(crate) fn ledger_with(&self, id: EntryId) -> Option<&Session> {
         self.ledgers()
             .find(|it| it.loaded.tally.proposal(id).is_some())
     }
 
     /// Returns the causes of commits that the ref contains.
-    pub fn causes(&mut self, commits: BTreeSet<Oid>, ancestry: Ancestry<'_>) -> Result<Causes> {
+    pub(crate) fn causes(
+        &mut self,
+        commits: BTreeSet<Oid>,
+        ancestry: Ancestry<'_>,
+    ) -> Result<Causes> {
         let mut causes = self.claimed_causes(commits, ancestry)?;
         self.compare(causes.values_mut());
         Ok(causes)
@@ -136,7 +140,7 @@ impl<'a> Tracer<'a> {
     }
 
     /// Gives the rows of some sources the facts that they have in an audit.
-    pub fn attach_facts(&self, sources: &mut [Source]) -> Result<()> {
+    pub(crate) fn attach_facts(&self, sources: &mut [Source]) -> Result<()> {
         let causes = sources.iter().filter_map(Source::cause);
         let bypasses = causes.filter(|it| it.status == CommitStatus::Bypass);
         let bypassed = BTreeSet::from_iter(bypasses.map(|it| it.origin(self.name).clone()));
@@ -183,7 +187,7 @@ impl<'a> Tracer<'a> {
 
     /// Traces a commit that the caller has named. The ref may have only a copy of it, or have yet to
     /// get it, or have lost it.
-    pub fn source_of(&mut self, commit: Oid) -> Result<Source> {
+    pub(crate) fn source_of(&mut self, commit: Oid) -> Result<Source> {
         let tally = &self.session.loaded.tally;
         let objects = self.session.loaded.objects();
         let mut ancestry = Ancestry::new(objects);
@@ -219,7 +223,7 @@ impl<'a> Tracer<'a> {
     }
 
     /// Returns how a protected tag got its value. `None` if it had that before its protection.
-    pub fn cause_of_tag(&mut self) -> Result<Option<Cause>> {
+    pub(crate) fn cause_of_tag(&mut self) -> Result<Option<Cause>> {
         let mut cause = self.claimed_cause_of_tag()?;
         self.compare(&mut cause);
         Ok(cause)

@@ -31,7 +31,7 @@ pub(super) struct NewDirectory {
 
 impl NewDirectory {
     /// Begins a directory. The path must not exist yet, or be an empty directory.
-    pub fn begin(path: &Path) -> Result<Self> {
+    pub(crate) fn begin(path: &Path) -> Result<Self> {
         // The path can be a link to a directory, and a link cannot be replaced by one.
         let target = path.canonicalize().unwrap_or_else(|_| path.to_owned());
         match std::fs::read_dir(&target).map(|mut files| files.next().is_none()) {
@@ -55,14 +55,14 @@ impl NewDirectory {
     }
 
     /// Writes a file. The parts of its name are separated by slashes.
-    pub fn write(&mut self, name: &str, content: &[u8]) -> Result<()> {
+    pub(crate) fn write(&mut self, name: &str, content: &[u8]) -> Result<()> {
         self.write_with(name, |path| {
             write_durably(path, content).map_err(|error| Error::file(path, error))
         })
     }
 
     /// Lets `write` make a file that can be too large for memory.
-    pub fn write_with(
+    pub(crate) fn write_with(
         &mut self,
         name: &str,
         write: impl FnOnce(&Path) -> Result<()>,
@@ -76,12 +76,12 @@ impl NewDirectory {
     }
 
     /// Returns the files so far, by name.
-    pub fn files(&self) -> &BTreeMap<String, FileDigest> {
+    pub(crate) fn files(&self) -> &BTreeMap<String, FileDigest> {
         &self.files
     }
 
     /// Puts the directory in its place.
-    pub fn finish(self) -> Result<()> {
+    pub(crate) fn finish(self) -> Result<()> {
         std::fs::rename(self.staging.path(), &self.target)
             .map_err(|error| Error::file(&self.target, error))?;
         // Nothing is left to delete at the old place.

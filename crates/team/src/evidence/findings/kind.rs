@@ -112,7 +112,7 @@ impl FindingKind {
         )
     }
 
-    pub fn severity(self) -> Severity {
+    pub(crate) fn severity(self) -> Severity {
         match self {
             Self::Violation
             | Self::Bypass
@@ -151,7 +151,7 @@ impl FindingKind {
         }
     }
 
-    pub fn of_violation(kind: ViolationKind) -> Self {
+    pub(crate) fn of_violation(kind: ViolationKind) -> Self {
         match kind {
             ViolationKind::NothingDecided
             | ViolationKind::NothingLanded

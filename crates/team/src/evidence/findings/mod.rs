@@ -3,7 +3,7 @@
 
 pub(super) mod changes;
 pub(super) mod charters;
-pub mod doubts;
+pub(crate) mod doubts;
 pub mod index;
 pub mod kind;
 pub(super) mod ledger;

@@ -142,7 +142,7 @@ pub struct CharterOverride {
 impl CharterOverride {
     /// An owner has no vote, so overriding is how she decides. A voter takes more than her share,
     /// and so does a holder of the rule for charters.
-    pub fn is_by_voter(&self) -> bool {
+    pub(crate) fn is_by_voter(&self) -> bool {
         let threshold = self.before.approval_of_charters();
         let mut members = self.acts.iter().map(|it| &it.member);
         members.any(|it| self.before.votes(it) || threshold.has_holder(it))

@@ -27,14 +27,18 @@ pub(in crate::evidence) struct Classifier<'a> {
 }
 
 impl Classifier<'_> {
-    pub fn of_violation(&self, violation: &Violation) -> AuditFinding {
+    pub(crate) fn of_violation(&self, violation: &Violation) -> AuditFinding {
         let name = violation.place().map(|(name, _)| name);
         let basis = Basis::Violation(violation.clone());
         self.failing(name, Failure::of(violation), basis)
     }
 
     /// Returns `None` unless a decision has brought the value of an account, and ends elsewhere.
-    pub fn of_inner_commit(&self, account: &Account, place: &Location) -> Option<AuditFinding> {
+    pub(crate) fn of_inner_commit(
+        &self,
+        account: &Account,
+        place: &Location,
+    ) -> Option<AuditFinding> {
         let Row { commit, cause, .. } = account.rows.first()?;
         let change = cause.decision?;
         let tally = self.books.ledger_with(change)?;
@@ -62,7 +66,7 @@ impl Classifier<'_> {
 
     /// Returns the problems of a forge branch. Its open gaps have findings as changes, unless this
     /// copy of the ledger may be too old to judge them.
-    pub fn of_branch(&self, branch: &BranchView) -> Vec<AuditFinding> {
+    pub(crate) fn of_branch(&self, branch: &BranchView) -> Vec<AuditFinding> {
         let mut records = self.found.arrived().filter(|it| it.name == branch.name);
         let gaps = BTreeSet::from_iter(branch.open_gaps.shown.iter().map(|it| Some(it.commit)));
         let has_judged_gap = records.any(|it| gaps.contains(&it.commit));
@@ -79,7 +83,7 @@ impl Classifier<'_> {
 
     /// Returns a finding for each incident of the selection: those about present values, and then the
     /// others in the order in which they happened.
-    pub fn of_incidents(&self, incidents: Incidents<'_>) -> Vec<AuditFinding> {
+    pub(crate) fn of_incidents(&self, incidents: Incidents<'_>) -> Vec<AuditFinding> {
         let mut shown = Vec::from_iter(incidents.all);
         shown.retain(|(key, incident)| self.is_selected(key, incident));
         shown.sort_by_cached_key(|(key, incident)| {

@@ -34,7 +34,7 @@ pub(crate) struct Conclusions {
 }
 
 impl Conclusions {
-    pub fn of(found: &Examination) -> Self {
+    pub(crate) fn of(found: &Examination) -> Self {
         Self {
             verdict: found.verdict(),
             findings: found.findings.iter().map(FindingView::of).collect(),
@@ -48,7 +48,7 @@ impl Conclusions {
     }
 
     /// Keeps the first `limit` items of each list.
-    pub fn first(mut self, limit: usize) -> Self {
+    pub(crate) fn first(mut self, limit: usize) -> Self {
         self.is_cut = self.findings.len().max(self.accounts.len()) > limit;
         self.findings.truncate(limit);
         self.accounts.truncate(limit);
@@ -148,7 +148,7 @@ pub(crate) struct EarlierLedgerView {
 }
 
 impl EarlierLedgerView {
-    pub fn of(earlier: &EarlierLedger) -> Self {
+    pub(crate) fn of(earlier: &EarlierLedger) -> Self {
         Self {
             ledger: earlier.ledger,
             decisions: earlier.decisions,

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::evidence::json::decision_record::Dossier;
+use crate::evidence::facts::ProposalFacts;
 use crate::evidence::register::model::{ListedDecision, Question};
 
 /// A decision, or a part of a decided batch.
@@ -13,7 +13,7 @@ pub struct DecisionRow {
     pub number: usize,
     /// How it was judged and decided.
     #[serde(flatten)]
-    pub dossier: Dossier,
+    pub facts: ProposalFacts,
     /// Whether a known value of the ref contains the decision. `None` for a charter, for refs that
     /// are no longer protected, and for a clearance that backs no merge.
     pub landed: Option<bool>,
@@ -28,7 +28,7 @@ pub struct DecisionRow {
 impl DecisionRow {
     pub fn of(row: ListedDecision) -> Self {
         Self {
-            dossier: Dossier::of(row.facts),
+            facts: row.facts,
             number: row.number,
             landed: row.landed,
             commits: row.commits,

@@ -3,8 +3,7 @@
 
 pub mod audit;
 pub(crate) mod conclusions;
-pub mod decision_record;
 pub mod decision_row;
 pub mod verify;
-pub mod violations;
+pub(crate) mod violations;
 pub mod why;

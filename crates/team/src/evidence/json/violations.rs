@@ -40,7 +40,7 @@ pub struct ViolationView {
 }
 
 /// The list has a value once for each place, and all gaps of a forge branch in one item.
-pub fn violations(found: &Examination) -> Vec<ViolationView> {
+pub(crate) fn violations(found: &Examination) -> Vec<ViolationView> {
     let mut all = Vec::from_iter(
         found
             .failures()

@@ -5,9 +5,9 @@ use git_quorum_core::charter::RefName;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::decision_record::Dossier;
 use crate::evidence::explanation::explain;
 use crate::evidence::explanation::model::{Explanation, LineRange, Source, Why};
+use crate::evidence::facts::ProposalFacts;
 use git_quorum_core::id::{EntryId, Oid};
 
 use crate::evidence::merges::origins::ForgeOrigin;
@@ -32,7 +32,7 @@ pub struct WhyView {
     /// The commits that were asked about, or that the lines come from.
     pub origins: Bounded<Origin>,
     /// The decisions that let them in, and proposals that were asked about.
-    pub decisions: Bounded<Dossier>,
+    pub decisions: Bounded<ProposalFacts>,
     /// How the listed commits came into a branch that a forge merges. Absent if none did.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) forge: Vec<ForgeOrigin>,
@@ -111,7 +111,7 @@ impl WhyView {
             value: found.value,
             path: found.path.clone(),
             origins: sources.map(|it| origin(it.clone())),
-            decisions: decisions.map(|it| Dossier::of(it.clone())),
+            decisions: decisions.map(Clone::clone),
             forge,
             records,
             known_defects: found.known_defects.clone(),

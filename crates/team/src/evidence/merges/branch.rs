@@ -181,7 +181,7 @@ impl BranchView {
     }
 
     /// Describes a period that has ended, with complete lists.
-    pub fn of_earlier(
+    pub(crate) fn of_earlier(
         session: &Session,
         earlier: &EarlierWalk,
         found: &ProtectedValue,
@@ -261,7 +261,7 @@ impl BranchView {
 
     /// Returns why the branch does not pass. The list is empty if it does, or if its period has
     /// ended.
-    pub fn problems(&self) -> Vec<BranchProblem> {
+    pub(crate) fn problems(&self) -> Vec<BranchProblem> {
         if self.passes || self.has_ended {
             return Vec::new();
         }
@@ -278,7 +278,7 @@ impl BranchView {
     }
 
     /// Returns how a problem of this branch fails a verification.
-    pub fn failure(&self, problem: &BranchProblem) -> Failure {
+    pub(crate) fn failure(&self, problem: &BranchProblem) -> Failure {
         let kind = match problem {
             BranchProblem::Rewritten(_) => ViolationKind::SetBack,
             _ if self.lacks_only_objects() => ViolationKind::DecisionUnreadable,
@@ -291,7 +291,7 @@ impl BranchView {
     }
 
     /// Returns whether missing commits explain all open gaps.
-    pub fn lacks_only_objects(&self) -> bool {
+    pub(crate) fn lacks_only_objects(&self) -> bool {
         let mut causes = self.causes.iter();
         let is_whole = self.rewrite.is_none() && self.obstacle.is_none();
         is_whole
@@ -304,7 +304,7 @@ impl BranchView {
     }
 
     /// Returns what to do after a verification in which the branch does not pass.
-    pub fn next_after_verification(&self) -> Hint {
+    pub(crate) fn next_after_verification(&self) -> Hint {
         const FETCH: &str = "git quorum verify --wait 60";
         const LIST: &str = "git quorum audit";
         if self.has_cause(GapCause::MissingObjects) {

@@ -65,7 +65,7 @@ pub(super) struct GapExplainer<'a> {
 }
 
 impl<'a> GapExplainer<'a> {
-    pub fn of(session: &'a Session, walk: &'a Walk) -> Result<Self> {
+    pub(crate) fn of(session: &'a Session, walk: &'a Walk) -> Result<Self> {
         let tally = &session.loaded.tally;
         let mut claims: HashMap<usize, Claim> = HashMap::new();
         for (receipt, code) in walk.receipts() {
@@ -104,7 +104,7 @@ impl<'a> GapExplainer<'a> {
     }
 
     /// Explains the gap at a position.
-    pub fn explain(&self, position: usize) -> Result<Explanation> {
+    pub(crate) fn explain(&self, position: usize) -> Result<Explanation> {
         let Some(claim) = self.claims.get(&position) else {
             let cause = if position <= self.handover {
                 GapCause::Inherited

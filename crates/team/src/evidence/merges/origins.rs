@@ -30,7 +30,7 @@ pub struct ForgeOrigin {
 
 impl ForgeOrigin {
     /// Returns the commit of its merge or its gap.
-    pub fn carrier(&self) -> Option<Oid> {
+    pub(crate) fn carrier(&self) -> Option<Oid> {
         let merged = self.merge.as_ref().map(|it| it.commit);
         merged.or(self.gap.as_ref().map(|it| it.commit))
     }
@@ -44,7 +44,7 @@ pub(crate) struct Periods<'a> {
 }
 
 impl<'a> Periods<'a> {
-    pub fn of(session: &'a Session, name: &RefName, value: Option<Oid>) -> Result<Self> {
+    pub(crate) fn of(session: &'a Session, name: &RefName, value: Option<Oid>) -> Result<Self> {
         let tally = &session.loaded.tally;
         let objects = session.loaded.objects();
         let failed = |error| walk_failed(name, error);
@@ -79,7 +79,7 @@ impl<'a> Periods<'a> {
     }
 
     /// Returns `None` if the commit did not come into the ref during one of the periods.
-    pub fn origin_of(&self, commit: Oid) -> Result<Option<ForgeOrigin>> {
+    pub(crate) fn origin_of(&self, commit: Oid) -> Result<Option<ForgeOrigin>> {
         for (walk, last) in &self.walks {
             let Some(carrier) = carrier_of(self.session.loaded.objects(), walk, commit)? else {
                 continue;
@@ -101,7 +101,7 @@ impl<'a> Periods<'a> {
     }
 
     /// Returns the commits of all periods, each with its clearance. A gap has none.
-    pub fn commits(&self) -> impl Iterator<Item = (Oid, Option<EntryId>)> {
+    pub(crate) fn commits(&self) -> impl Iterator<Item = (Oid, Option<EntryId>)> {
         let all = self
             .walks
             .iter()
@@ -115,7 +115,7 @@ impl<'a> Periods<'a> {
     }
 
     /// Finds the merge that squashed or rebased a head, or a proposed commit.
-    pub fn origin_of_head(&self, commit: Oid) -> Option<ForgeOrigin> {
+    pub(crate) fn origin_of_head(&self, commit: Oid) -> Option<ForgeOrigin> {
         let tally = &self.session.loaded.tally;
         let (walk, merge) = self.find_merge(|merge| {
             let id = merge.receipt.proposal;
@@ -127,7 +127,7 @@ impl<'a> Periods<'a> {
     }
 
     /// Finds the last merge that a clearance explains.
-    pub fn origin_of_clearance(&self, id: EntryId) -> Option<ForgeOrigin> {
+    pub(crate) fn origin_of_clearance(&self, id: EntryId) -> Option<ForgeOrigin> {
         let (walk, merge) =
             self.find_merge(|merge| merge.receipt.proposal == id || merge.follow_up == Some(id))?;
         Some(self.merged(walk, merge, merge.receipt.after))

@@ -49,7 +49,7 @@ impl ForgeReport {
     }
 
     /// Adds to the `present` periods that are walked already all other periods of the wanted refs.
-    pub fn around(
+    pub(crate) fn around(
         session: &Session,
         present: Vec<BranchView>,
         is_wanted: impl Fn(&RefName) -> bool,
@@ -94,7 +94,7 @@ impl ForgeReport {
 
     /// Lists the clearances among these decisions, and drops the merges of all others unless they are
     /// wanted.
-    pub fn keep_decisions(
+    pub(crate) fn keep_decisions(
         &mut self,
         session: &Session,
         decisions: &[EntryId],

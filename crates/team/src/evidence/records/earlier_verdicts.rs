@@ -42,7 +42,7 @@ pub(crate) struct Judge<'a> {
 }
 
 impl<'a> Judge<'a> {
-    pub fn new(tally: &'a Tally, objects: &'a Objects) -> Self {
+    pub(crate) fn new(tally: &'a Tally, objects: &'a Objects) -> Self {
         Self {
             tally,
             objects,
@@ -51,12 +51,12 @@ impl<'a> Judge<'a> {
     }
 
     /// Adds the rejections that apply. Compares no files.
-    pub fn add_applying(&mut self, records: &mut [ChangeRecord]) {
+    pub(crate) fn add_applying(&mut self, records: &mut [ChangeRecord]) {
         self.add(records, RejectionSearch::applying);
     }
 
     /// Adds the similar rejections too, unless there are many records.
-    pub fn add_all(&mut self, records: &mut [ChangeRecord]) {
+    pub(crate) fn add_all(&mut self, records: &mut [ChangeRecord]) {
         if records.len() > MOST_COMPARED {
             return self.add_applying(records);
         }

@@ -24,15 +24,13 @@ pub(super) mod rejected;
 pub(crate) mod search;
 pub mod testimony;
 
-pub use super::applied_rule::AppliedRule;
 pub use super::merges::commits::RequestFact;
 pub use crate::changes::reviewing::findings::Finding;
-pub use approvers::{
-    ApprovalBasis, Approvers, ModelApproval, OtherPerson, PersonApproval, Rejection,
-};
+pub(crate) use approvers::Approvers;
+pub use approvers::{ApprovalBasis, ModelApproval, OtherPerson, PersonApproval};
 pub use checks::{CheckOutcome, CheckRecord};
 pub use defects::{KnownDefect, LineNow};
 pub use git_quorum_audit::doubts::DoubtKind;
 pub use git_quorum_audit::evidence_line::NoCi;
 pub use maintainers::{Maintainer, MaintainerList};
-pub use record::{ChangeException, ChangeRecord, ChangeState, ExceptionKind, Quorum, Weight};
+pub use record::{ChangeException, ChangeRecord, ChangeState, ExceptionKind, Weight};

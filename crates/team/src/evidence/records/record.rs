@@ -300,7 +300,7 @@ impl ChangeRecord {
     }
 
     /// Returns whether one of its exceptions has the weight [`Weight::Attention`].
-    pub fn needs_attention(&self) -> bool {
+    pub(crate) fn needs_attention(&self) -> bool {
         self.exceptions
             .iter()
             .any(|it| it.weight == Weight::Attention)

@@ -29,13 +29,13 @@ pub(crate) struct Search<'a> {
 
 impl<'a> Search<'a> {
     /// `value` is the present value of the ref.
-    pub fn new(session: &'a Session, name: &'a RefName, value: Option<Oid>) -> Self {
+    pub(crate) fn new(session: &'a Session, name: &'a RefName, value: Option<Oid>) -> Self {
         let recorder = Recorder::new(&session.loaded.tally, session.loaded.objects(), name, value);
         Self { session, recorder }
     }
 
     /// Returns the records of these merges and gaps, and of these decisions in direct mode.
-    pub fn records(
+    pub(crate) fn records(
         &self,
         forge: &[ForgeOrigin],
         decisions: &[ProposalFacts],
@@ -50,7 +50,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the record of a proposal that no forge has merged. `None` unless it is about a ref.
-    pub fn of_proposal(&self, id: EntryId) -> Result<Option<ChangeRecord>> {
+    pub(crate) fn of_proposal(&self, id: EntryId) -> Result<Option<ChangeRecord>> {
         let tally = self.recorder.tally;
         if tally.ref_change(id).is_none() {
             return Ok(None);
@@ -124,7 +124,7 @@ impl<'a> Search<'a> {
 
     /// Returns the known defects in a file that has had these paths. A finding can be at a line that
     /// its change did not write, so this looks at all merges and overrides, beside the `known` ones.
-    pub fn defects_in(
+    pub(crate) fn defects_in(
         &self,
         paths: &BTreeSet<&str>,
         periods: &Periods<'_>,

@@ -131,7 +131,7 @@ pub enum Question {
 impl Question {
     /// The questions about every ledger, in the order of the report. From format version 3 on,
     /// further ones follow.
-    pub const ALL: [Question; 14] = [
+    pub(crate) const ALL: [Question; 14] = [
         Self::OwnDomainOnly,
         Self::AgentsOnly,
         Self::OneDomainOnly,

@@ -83,7 +83,7 @@ pub(super) struct RowMaker<'a> {
 }
 
 impl<'a> RowMaker<'a> {
-    pub fn new(
+    pub(crate) fn new(
         session: &'a Session,
         verified: &'a Verification,
         changes: &'a Records,
@@ -118,7 +118,7 @@ impl<'a> RowMaker<'a> {
     }
 
     /// The row of a proposal. `None` if the proposal is not known.
-    pub fn row(&self, number: usize, found: &Decided<'_>) -> Option<ListedDecision> {
+    pub(crate) fn row(&self, number: usize, found: &Decided<'_>) -> Option<ListedDecision> {
         let id = found.proposal;
         let mut facts = proposal_facts(self.tally, self.objects, id)?;
         // Commits that differ are no merge, and no approval covers them.

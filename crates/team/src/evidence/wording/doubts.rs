@@ -60,7 +60,7 @@ pub fn outcome(doubt: &Doubt) -> String {
     }
 }
 
-pub fn way_out(doubt: &Doubt) -> String {
+pub(crate) fn way_out(doubt: &Doubt) -> String {
     let command = format!("git quorum acknowledge {}", doubt.decision.short());
     match doubt.kind() {
         DoubtKind::Mismatch => format!(

@@ -33,7 +33,7 @@ pub fn earlier_ledger(earlier: &EarlierLedger) -> String {
 }
 
 /// Returns a sentence for each violation, fault and move without a decision.
-pub fn accusations(earlier: &EarlierLedger) -> Vec<String> {
+pub(crate) fn accusations(earlier: &EarlierLedger) -> Vec<String> {
     let found = earlier
         .problems
         .iter()
@@ -42,7 +42,7 @@ pub fn accusations(earlier: &EarlierLedger) -> Vec<String> {
 }
 
 /// Returns a sentence for each piece of evidence that this clone lacks.
-pub fn missing_evidence(earlier: &EarlierLedger) -> Vec<String> {
+pub(crate) fn missing_evidence(earlier: &EarlierLedger) -> Vec<String> {
     let found = earlier
         .problems
         .iter()

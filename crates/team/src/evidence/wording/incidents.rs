@@ -14,7 +14,7 @@ use crate::evidence::unexplained::MoveContent;
 const NOBODY_SIGNS_A_PUSH: &str =
     "who pushed it is not recorded: a commit can name any author, so ask for the server's log";
 
-pub fn sentence(key: &Key, incident: &Incident) -> String {
+pub(crate) fn sentence(key: &Key, incident: &Incident) -> String {
     let name = key.name.short();
     if let Outcome::Unbacked(places) = &incident.outcome {
         return unbacked(&key.name, &with_and(places), incident.value);
@@ -106,7 +106,7 @@ pub(super) fn signed_sightings(incident: &Incident) -> Vec<String> {
 }
 
 /// Says how the members end an incident that fails a verification.
-pub fn way_out(key: &Key, way: WayOut) -> String {
+pub(crate) fn way_out(key: &Key, way: WayOut) -> String {
     let name = key.inherited_from.as_ref().unwrap_or(&key.name);
     let word = shell_word(name.as_str());
     match way {

@@ -85,18 +85,18 @@ fn number(record: &ChangeRecord) -> String {
 }
 
 /// Names the ref from whose account a commit has its status.
-pub fn inherited(from: &RefName) -> String {
+pub(crate) fn inherited(from: &RefName) -> String {
     format!("inherited from {}", from.short())
 }
 
 /// Names who saw a value that no quorum had approved.
-pub fn witnesses(sighted: &Sighted) -> String {
+pub(crate) fn witnesses(sighted: &Sighted) -> String {
     let members = sighted.signed.keys().map(MemberName::as_str);
     with_and(members.chain(sighted.seen_here.map(|_| "this clone")))
 }
 
 /// Says who accepted a bypass afterwards, when, and why.
-pub fn acceptance(accepted: &Acceptance) -> String {
+pub(crate) fn acceptance(accepted: &Acceptance) -> String {
     let when = accepted.time.as_ref().map(|it| format!(" on {}", day(it)));
     let who = match accepted.by.as_slice() {
         [] => "members who have retracted that".to_owned(),

@@ -16,7 +16,7 @@ use crate::evidence::violation::Uncompared;
 /// How many lost commits a sentence names.
 const NAMED: usize = 3;
 
-pub fn violation(violation: &Violation) -> String {
+pub(crate) fn violation(violation: &Violation) -> String {
     match violation {
         Violation::NotBacked {
             name,
@@ -55,7 +55,7 @@ pub fn violation(violation: &Violation) -> String {
     }
 }
 
-pub fn unbacked(name: &RefName, place: &impl Display, value: Option<Oid>) -> String {
+pub(crate) fn unbacked(name: &RefName, place: &impl Display, value: Option<Oid>) -> String {
     let value = in_full(value);
     format!("{name} ({place}) is {value}, which no decision backs.")
 }
@@ -64,11 +64,11 @@ fn in_full(value: Option<Oid>) -> String {
     value.map_or("absent".to_owned(), |oid| oid.to_string())
 }
 
-pub fn differs(field: BoundField) -> String {
+pub(crate) fn differs(field: BoundField) -> String {
     BindingError::Differs(field).to_string()
 }
 
-pub fn uncompared(why: &Uncompared) -> String {
+pub(crate) fn uncompared(why: &Uncompared) -> String {
     match why {
         Uncompared::FirstVersion(change) => format!(
             "the commit that was proposed as {} is not here, only its cherry-pick",
@@ -78,7 +78,7 @@ pub fn uncompared(why: &Uncompared) -> String {
     }
 }
 
-pub fn branch_problem(name: &str, place: &Location, problem: &BranchProblem) -> String {
+pub(crate) fn branch_problem(name: &str, place: &Location, problem: &BranchProblem) -> String {
     let what = match problem {
         BranchProblem::Rewritten(rewrite) => {
             let why = with_commas(rewrite.causes.iter().map(|it| rewrite_cause(rewrite, *it)));

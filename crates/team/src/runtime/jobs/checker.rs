@@ -45,7 +45,7 @@ use crate::{Code, Context, Retry};
 
 /// What happened to a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CheckNews {
+pub(crate) struct CheckNews {
     /// The proposal.
     pub proposal: EntryId,
     /// How far the check is.
@@ -56,7 +56,7 @@ pub struct CheckNews {
 
 /// How far a check is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum CheckStage {
+pub(crate) enum CheckStage {
     /// Its command runs.
     Started,
     /// Its result is signed.
@@ -65,8 +65,7 @@ pub enum CheckStage {
     GivenUp,
 }
 
-/// Runs due checks. Call [`Checker::advance`] after each sync, and [`Checker::wait`] in place of
-/// the pause before the next one. Dropping the checker ends its command.
+/// Runs due checks beside a member's loop. Dropping the checker ends its command.
 pub struct Checker {
     launcher: Launcher,
     neighbours: Option<Neighbours>,
@@ -140,7 +139,7 @@ impl Checker {
     }
 
     /// Whether a check was started and is not reported yet.
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         self.run.is_some()
     }
 
@@ -154,27 +153,6 @@ impl Checker {
         self.run
             .as_mut()
             .is_some_and(|run| run.job.wait(Duration::ZERO).is_some())
-    }
-
-    /// Waits until the command ends, but no longer than `limit`. Returns `false` at once if no
-    /// command runs. Close the [`Writer`] first, because it locks the key.
-    pub fn wait(&mut self, limit: Duration) -> bool {
-        let is_running = self.is_busy() && !self.has_ended();
-        if let Some(run) = &mut self.run {
-            run.job.wait(limit);
-        }
-        is_running
-    }
-
-    /// Reports the check that has ended, and starts the next one if it is the member's turn. `now`
-    /// is the time of the caller's clock.
-    ///
-    /// # Errors
-    /// If the report cannot be pushed now. The next call tries again, without another run.
-    pub fn advance(&mut self, writer: &mut Writer, now: i64) -> Result<Vec<CheckNews>> {
-        let ended = self.collect(writer, now)?;
-        let started = self.start(writer, &BTreeSet::new(), now)?;
-        Ok(ended.into_iter().chain(started).collect())
     }
 
     /// Reports the check that has ended, and ends one that cannot matter any more or must give way.

@@ -33,7 +33,12 @@ pub(super) struct FixedDirectory {
 
 impl FixedDirectory {
     /// Takes the first directory of this name that no other process uses.
-    pub fn take(name: &str, checkout: Checkout, reuse: Reuse, scratch: &Path) -> Result<Self> {
+    pub(crate) fn take(
+        name: &str,
+        checkout: Checkout,
+        reuse: Reuse,
+        scratch: &Path,
+    ) -> Result<Self> {
         let stores = checkout.repo.cache_folder()?.join("confined");
         let mut number = 1;
         let (name, lock) = loop {
@@ -57,7 +62,7 @@ impl FixedDirectory {
     }
 
     /// Fills the directory with a commit, and with the files that it may reuse.
-    pub fn prepare(
+    pub(crate) fn prepare(
         &mut self,
         commit: Oid,
         scratch: &Path,
@@ -72,7 +77,7 @@ impl FixedDirectory {
     }
 
     /// Takes note of how the run on the prepared files has ended.
-    pub fn finish(&mut self, passed: bool) {
+    pub(crate) fn finish(&mut self, passed: bool) {
         match self.reuse {
             Reuse::OfLastRun => log_failure(self.save()),
             Reuse::OfLanded(_) if passed => log_failure(self.record_pass()),

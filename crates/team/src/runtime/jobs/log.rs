@@ -225,7 +225,7 @@ impl RunLog {
     }
 
     /// Adds this log to the error that has left its run without a result.
-    pub fn explain(&self, error: Error) -> Error {
+    pub(crate) fn explain(&self, error: Error) -> Error {
         let log = self.masked_log();
         match self.end_of(&log) {
             Some(end) => with_output(error, &end, self.store(&log)),

@@ -26,7 +26,8 @@ pub use check_run::{
     CHECK_BACKOFF, CheckRun, check_report, create_log, describe_run, disputed_version,
     is_safe_to_check, outcome_text,
 };
-pub use checker::{CheckNews, CheckStage, Checker};
+pub use checker::Checker;
+pub(crate) use checker::{CheckNews, CheckStage};
 pub use command::{CheckCommand, RunOptions, runner, shell_command};
 pub use deletions::{is_deletion, nothing_to_test};
 pub use due::CheckId;
@@ -36,7 +37,8 @@ pub use files::CheckFiles;
 pub use job::{Alarm, Job};
 pub use launcher::{Launcher, Purpose};
 pub use log::{Logs, RunLog};
-pub use protection::{Confine, Protection, Protector, Surroundings, USE_RUNNER};
+pub(crate) use protection::Surroundings;
+pub use protection::{Confine, Protection, Protector, USE_RUNNER};
 pub use second_opinion::{SecondOpinion, passed_again, unconfirmed_failure};
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

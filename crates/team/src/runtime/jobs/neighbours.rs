@@ -16,20 +16,20 @@ pub(super) struct Neighbours {
 }
 
 impl Neighbours {
-    pub fn of(context: &Context) -> Option<Self> {
+    pub(crate) fn of(context: &Context) -> Option<Self> {
         let directory = context.sign_state_root().ok()?.join("running-checks");
         Some(Self { directory })
     }
 
     /// Marks a run until the file is dropped.
-    pub fn mark_run(&self, ledger: EntryId) -> Option<File> {
+    pub(crate) fn mark_run(&self, ledger: EntryId) -> Option<File> {
         create_private_directory(&self.directory).ok()?;
         let file = File::create(self.directory.join(ledger.to_string())).ok()?;
         file.lock_shared().ok()?;
         Some(file)
     }
 
-    pub fn has_run(&self, ledger: EntryId) -> bool {
+    pub(crate) fn has_run(&self, ledger: EntryId) -> bool {
         File::open(self.directory.join(ledger.to_string()))
             .is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
     }

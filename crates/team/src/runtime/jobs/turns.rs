@@ -66,7 +66,7 @@ impl Turns {
         Ok(result)
     }
 
-    pub fn begin_look(&mut self, is_open: impl Fn(EntryId) -> bool) {
+    pub(crate) fn begin_look(&mut self, is_open: impl Fn(EntryId) -> bool) {
         self.rests.retain(|change, _| is_open(*change));
         self.earlier = std::mem::take(&mut self.since);
     }
@@ -77,11 +77,11 @@ impl Turns {
         runs.truncate(RUNS_KEPT);
     }
 
-    pub fn record_giving_way(&mut self, name: &MemberName, took: Duration) {
+    pub(crate) fn record_giving_way(&mut self, name: &MemberName, took: Duration) {
         self.cut_short.insert(name.clone(), took);
     }
 
-    pub fn has_measured(&self, name: &MemberName) -> bool {
+    pub(crate) fn has_measured(&self, name: &MemberName) -> bool {
         self.runs.contains_key(name)
     }
 
@@ -111,7 +111,7 @@ impl Turns {
     }
 
     /// Starts or continues the wait for a check. Returns how many turns have passed.
-    pub fn wait_for(
+    pub(crate) fn wait_for(
         &mut self,
         proposal: EntryId,
         name: &MemberName,

@@ -13,5 +13,5 @@ pub use branch::starting_point;
 pub use directories::{MemberDirectory, member_directories};
 pub use enrol::enrol;
 pub use leave::leave;
-pub use new::{Elsewhere, NewTeam, Team, TeamMember, new_team};
+pub use new::{Elsewhere, NewTeam, Team, new_team};
 pub use remove::{Departure, RemoveFromTeam, remove_from_team};

@@ -13,7 +13,7 @@ use crate::cli::table::{Data, Examples};
 /// Admit the first three together, on the machine of your panel. Its settings for CI, maintainers
 /// and merges become those of the team. Later admissions work in any clone with the owner's key.
 #[derive(Debug, clap::Args)]
-pub struct AdmitArgs {
+pub(crate) struct AdmitArgs {
     /// The tickets that the machines have printed.
     #[arg(required = true, value_name = "TICKET")]
     tickets: Vec<String>,
@@ -33,7 +33,7 @@ pub struct AdmitArgs {
     owner: OwnerArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum machines admit TICKET TICKET TICKET",
         "Go from one machine to four.",
@@ -44,9 +44,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Team>();
+pub(crate) const DATA: Data = Data::of::<Team>();
 
-pub fn run(args: AdmitArgs) -> CommandResult {
+pub(crate) fn run(args: AdmitArgs) -> CommandResult {
     let change = MachineChange {
         tickets: args.tickets,
         removed: parse_names(&args.replace)?,

@@ -12,7 +12,7 @@ use crate::cli::table::{Commands as _, Data, Examples, command_table};
 ///
 /// Each further machine first runs `git quorum start` with --join, which prints its ticket.
 #[derive(Debug, clap::Args)]
-pub struct MachinesArgs {
+pub(crate) struct MachinesArgs {
     #[command(subcommand)]
     command: MachinesCommand,
 }
@@ -25,10 +25,10 @@ command_table! {
     Settings(settings::SettingsArgs) "settings";
 }
 
-pub const EXAMPLES: Examples = admit::EXAMPLES;
+pub(crate) const EXAMPLES: Examples = admit::EXAMPLES;
 
-pub const DATA: Data = Data::Subcommands(MachinesCommand::TABLE);
+pub(crate) const DATA: Data = Data::Subcommands(MachinesCommand::TABLE);
 
-pub fn run(args: MachinesArgs) -> CommandResult {
+pub(crate) fn run(args: MachinesArgs) -> CommandResult {
     args.command.run()
 }

@@ -23,12 +23,15 @@ pub(super) struct OwnerArgs {
 }
 
 impl OwnerArgs {
-    pub fn timeout(&self) -> Duration {
+    pub(crate) fn timeout(&self) -> Duration {
         Duration::from_secs(self.timeout)
     }
 
     /// Runs an action as the owner, and prints the team afterwards.
-    pub fn run(&self, action: impl FnOnce(&Site<'_>) -> Result<Answer<Team>>) -> CommandResult {
+    pub(crate) fn run(
+        &self,
+        action: impl FnOnce(&Site<'_>) -> Result<Answer<Team>>,
+    ) -> CommandResult {
         at_site(self.owner_key.as_deref(), |site| {
             reply(action(site)?, text, never)
         })

@@ -12,7 +12,7 @@ use crate::cli::table::{Data, Examples};
 /// At least four machines must be left, or exactly one. A quorum of the present machines votes on
 /// the removal, so keep them running until the command has ended.
 #[derive(Debug, clap::Args)]
-pub struct RemoveArgs {
+pub(crate) struct RemoveArgs {
     /// The machines.
     #[arg(required = true, value_name = "NAME")]
     names: Vec<String>,
@@ -20,14 +20,14 @@ pub struct RemoveArgs {
     owner: OwnerArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
+pub(crate) const EXAMPLES: Examples = &[(
     "git quorum machines remove codex copilot gemini",
     "Go back from four machines to one.",
 )];
 
-pub const DATA: Data = Data::of::<Team>();
+pub(crate) const DATA: Data = Data::of::<Team>();
 
-pub fn run(args: RemoveArgs) -> CommandResult {
+pub(crate) fn run(args: RemoveArgs) -> CommandResult {
     let change = MachineChange {
         removed: parse_names(&args.names)?,
         timeout: args.owner.timeout(),

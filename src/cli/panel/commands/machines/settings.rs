@@ -13,7 +13,7 @@ use crate::cli::{CommandResult, shell};
 ///
 /// A list such as --expect replaces the earlier one, and an empty value clears it.
 #[derive(Debug, clap::Args)]
-pub struct SettingsArgs {
+pub(crate) struct SettingsArgs {
     /// Review the requests for this branch too. Repeat for each.
     #[arg(long, value_name = "BRANCH")]
     protect: Vec<String>,
@@ -51,7 +51,7 @@ pub struct SettingsArgs {
     requests: RequestArgs,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum machines settings", "Show the settings."),
     (
         "git quorum machines settings --auto-merge 'dependabot/*'",
@@ -59,9 +59,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Team>();
+pub(crate) const DATA: Data = Data::of::<Team>();
 
-pub fn run(args: SettingsArgs) -> CommandResult {
+pub(crate) fn run(args: SettingsArgs) -> CommandResult {
     let change = SettingsChange {
         branches: BranchOptions {
             protect: args.protect,

@@ -40,7 +40,7 @@ const REVIEWERS_GRACE: Duration = Duration::from_secs(5);
 /// It needs no ledger, key or service, runs no tests, and changes nothing in the repository. The
 /// exit status is 6 if a reviewer objects. Otherwise it is 1 if a reviewer has no result.
 #[derive(Debug, clap::Args)]
-pub struct PreviewArgs {
+pub(crate) struct PreviewArgs {
     /// Review these instead: a commit, A..B for each commit of a range, or A...B for all of B's
     /// commits as one change.
     #[arg(value_name = "REVISIONS")]
@@ -58,7 +58,7 @@ pub struct PreviewArgs {
     post: bool,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     ("git quorum preview", "Review what you are working on."),
     (
         "git quorum preview main~10..main",
@@ -70,9 +70,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Previewed>();
+pub(crate) const DATA: Data = Data::of::<Previewed>();
 
-pub fn run(args: PreviewArgs) -> CommandResult {
+pub(crate) fn run(args: PreviewArgs) -> CommandResult {
     let (view, next) = if args.post {
         let next = Hint::words("read the comment on the pull request");
         (review_and_post(&args)?, next)

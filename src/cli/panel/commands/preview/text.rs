@@ -13,7 +13,7 @@ use crate::cli::style::{Role, Text};
 const NOT_READ_SHOWN: usize = 5;
 
 /// One change is shown with all that its reviewers said. Of several, only the obstacles are shown.
-pub fn report(view: &Previewed) -> Text {
+pub(crate) fn report(view: &Previewed) -> Text {
     let mut lines = vec![Text::of(Role::Plain, summary(view))];
     let is_single = view.changes.len() == 1;
     let mut explained = Vec::new();
@@ -37,7 +37,7 @@ pub fn report(view: &Previewed) -> Text {
 }
 
 /// Says why the exit status is not 0.
-pub fn refusal(view: &Previewed) -> String {
+pub(crate) fn refusal(view: &Previewed) -> String {
     match view.count(Fate::Stopped) {
         0 => format!(
             "A reviewer has no result for {}. That is no approval.",
@@ -48,7 +48,7 @@ pub fn refusal(view: &Previewed) -> String {
 }
 
 /// Returns the line of a change: its commit, its outcome and its title.
-pub fn heading(change: &PreviewedChange) -> Text {
+pub(crate) fn heading(change: &PreviewedChange) -> Text {
     let mut text = Text::default();
     if let Some(commit) = change.commit {
         text = text.with(Role::Id, commit.short()).with(Role::Plain, "  ");

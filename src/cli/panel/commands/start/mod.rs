@@ -43,7 +43,7 @@ const MOVING: &str = "Moving and recovery";
 /// With --pull-requests, the forge merges instead: the reviewers read its pull requests, and its CI
 /// tests them. A list such as --expect replaces the earlier one, and an empty value clears it.
 #[derive(Debug, clap::Args)]
-pub struct StartArgs {
+pub(crate) struct StartArgs {
     /// Add a reviewer: a preset (claude, codex, copilot, gemini, llm, opencode),
     /// NAME=PRESET:MODEL, NAME=llm:MODEL@URL for a local server, or NAME=COMMAND. Repeat for each.
     #[arg(long = "reviewer", value_name = "REVIEWER", help_heading = REVIEWERS)]
@@ -173,7 +173,7 @@ struct BranchArgs {
     unprotect: Vec<String>,
 }
 
-pub const EXAMPLES: Examples = &[
+pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum start",
         "Find reviewers and tests, or start the service again.",
@@ -192,9 +192,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Started, Coverage>();
+pub(crate) const DATA: Data = Data::either::<Started, Coverage>();
 
-pub fn run(args: StartArgs) -> CommandResult {
+pub(crate) fn run(args: StartArgs) -> CommandResult {
     let owner_key = args.owner_key.clone();
     let only_shows_ci = args.show_ci;
     let request = args.into_request()?;

@@ -18,7 +18,7 @@ pub(crate) struct LandedBranch {
 }
 
 impl LandedBranch {
-    pub fn read(session: &Session, branch: RefName) -> Result<Self> {
+    pub(crate) fn read(session: &Session, branch: RefName) -> Result<Self> {
         let tally = &session.loaded.tally;
         refuse_forge_branch(tally, &branch)?;
         let Some(commit) = session.ref_value(branch.as_str())? else {

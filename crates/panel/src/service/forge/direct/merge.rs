@@ -31,7 +31,7 @@ pub(crate) struct ForgeMerger<'a> {
 }
 
 impl<'a> ForgeMerger<'a> {
-    pub fn new(context: &'a Context, member: MemberName, options: WriteOptions) -> Self {
+    pub(crate) fn new(context: &'a Context, member: MemberName, options: WriteOptions) -> Self {
         Self {
             context,
             member,
@@ -41,7 +41,7 @@ impl<'a> ForgeMerger<'a> {
     }
 
     /// Takes the merge of the forge's commit a step further, and returns where it stands.
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         session: &Session,
         landed: &LandedBranch,
@@ -76,7 +76,7 @@ impl<'a> ForgeMerger<'a> {
     }
 
     /// Withdraws a merge that has no more use.
-    pub fn withdraw(&self, session: &Session) -> Result<()> {
+    pub(crate) fn withdraw(&self, session: &Session) -> Result<()> {
         if let Some(own) = self
             .unfinished(session)?
             .filter(|it| !it.state.is_decided())

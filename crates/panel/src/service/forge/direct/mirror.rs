@@ -75,7 +75,7 @@ pub(in crate::service::forge) struct Mirror {
 
 impl Mirror {
     /// Takes up the stored state.
-    pub fn open(
+    pub(crate) fn open(
         clone: &mut impl MirrorClone,
         settings: &MirrorSettings,
         schedule: &mut Schedule,
@@ -125,7 +125,7 @@ impl Mirror {
     }
 
     /// Brings the state up to date, and announces a new condition. A failure is a condition too.
-    pub fn update(
+    pub(crate) fn update(
         &mut self,
         clone: &mut impl MirrorClone,
         tally: &Tally,
@@ -154,17 +154,17 @@ impl Mirror {
     }
 
     /// Returns whether the branch has a value that a visit may push.
-    pub fn is_decided(&self) -> bool {
+    pub(crate) fn is_decided(&self) -> bool {
         self.landed.is_decided
     }
 
     /// Returns whether the forge is known to have what has landed.
-    pub fn is_delivered(&self) -> bool {
+    pub(crate) fn is_delivered(&self) -> bool {
         self.state.mirrored == Some(self.landed.commit)
     }
 
     /// Says why the forge denies access. Unlike a lost network, that does not pass by itself.
-    pub fn denial(&self) -> Option<String> {
+    pub(crate) fn denial(&self) -> Option<String> {
         match &self.state.condition {
             denied @ MirrorCondition::Denied { .. } => {
                 Some(denied.error("push to the forge").message)
@@ -174,7 +174,7 @@ impl Mirror {
     }
 
     /// Returns the time until a visit has something to push.
-    pub fn until_work(
+    pub(crate) fn until_work(
         &self,
         schedule: &Schedule,
         publishing: &Publishing,
@@ -190,7 +190,7 @@ impl Mirror {
         }
     }
 
-    pub fn begin_visit(&mut self, offer: &Offer) -> MirrorVisit {
+    pub(crate) fn begin_visit(&mut self, offer: &Offer) -> MirrorVisit {
         if self.state.memory != Some(ForgeMemory::Lost) {
             self.maybe_pushed = self.landed.commit;
         }
@@ -206,7 +206,7 @@ impl Mirror {
         }
     }
 
-    pub fn record(&mut self, report: &MirrorReport, schedule: &mut Schedule) {
+    pub(crate) fn record(&mut self, report: &MirrorReport, schedule: &mut Schedule) {
         self.has_report = true;
         self.visited = Some(report.landed);
         self.foreign = None;
@@ -236,7 +236,7 @@ impl Mirror {
     }
 
     /// Stores the state if it has changed. `pause` is the time until the next visit.
-    pub fn save(
+    pub(crate) fn save(
         &mut self,
         clone: &mut impl MirrorClone,
         last_push: Option<i64>,

@@ -69,7 +69,7 @@ impl MirrorState {
     }
 
     /// Records that the panel does not push the branch any more.
-    pub fn turn_off(directory: &Path) -> Result<()> {
+    pub(crate) fn turn_off(directory: &Path) -> Result<()> {
         let condition = MirrorCondition::Off;
         match Self::read(directory)? {
             Some(state) => Self { condition, ..state }.write(directory),
@@ -78,7 +78,7 @@ impl MirrorState {
     }
 
     /// Records that the memory may be outdated.
-    pub fn forget(directory: &Path) -> Result<()> {
+    pub(crate) fn forget(directory: &Path) -> Result<()> {
         let memory = Some(ForgeMemory::Lost);
         match Self::stored(directory)? {
             Some(state) => Self { memory, ..state }.write(directory),
@@ -87,7 +87,7 @@ impl MirrorState {
     }
 
     /// Gives the successor of a panel the memory of its mirror.
-    pub fn pass_on(old: &Path, new: &Path) -> Result<()> {
+    pub(crate) fn pass_on(old: &Path, new: &Path) -> Result<()> {
         Self::stored(old)?.map_or(Ok(()), |state| state.write(new))
     }
 
@@ -182,7 +182,7 @@ impl MirrorState {
     }
 
     /// Returns what the owner does next, in her clone. `None` if all is well.
-    pub fn next_step(&self) -> Option<Hint> {
+    pub(crate) fn next_step(&self) -> Option<Hint> {
         let action = match self.condition {
             MirrorCondition::Current | MirrorCondition::Pending | MirrorCondition::Off => {
                 return None;
@@ -213,7 +213,7 @@ impl MirrorState {
 
     /// Returns the owner's other choice if the forge has lost commits, or will never take them: to
     /// remove them here too.
-    pub fn other_step(&self) -> Option<Hint> {
+    pub(crate) fn other_step(&self) -> Option<Hint> {
         match self.condition {
             MirrorCondition::Rewritten { forge }
             | MirrorCondition::Forgotten { forge: Some(forge) } => {

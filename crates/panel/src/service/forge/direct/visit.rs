@@ -52,7 +52,7 @@ pub(crate) enum SyncResult {
 }
 
 impl MirrorVisit {
-    pub fn run(self, forge: &dyn Connection) -> MirrorReport {
+    pub(crate) fn run(self, forge: &dyn Connection) -> MirrorReport {
         let mut report = MirrorReport {
             landed: self.landed.commit,
             mirrored: None,

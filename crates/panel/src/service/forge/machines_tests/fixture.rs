@@ -26,7 +26,7 @@ use crate::service::forge::remote::{ForgeRemote, LEDGERS};
 use crate::service::forge::testing::{MAIN, proposal_of_file};
 
 /// The voters are `v1` to `v4`, and the witnesses `w1` to `w4`.
-pub struct Machines {
+pub(crate) struct Machines {
     pub sandbox: Sandbox,
     pub forge: Repo,
     /// Its gate gets every new entry.
@@ -38,14 +38,14 @@ pub struct Machines {
     pub start: Oid,
 }
 
-pub struct Machine {
+pub(crate) struct Machine {
     pub gate: Repo,
     pub forge: ForgeRemote,
     clone: Repo,
     context: Context,
 }
 
-pub fn set(repo: &Repo, name: &str, value: Option<Oid>) {
+pub(crate) fn set(repo: &Repo, name: &str, value: Option<Oid>) {
     repo.transaction(&[RefEdit::force(name.to_owned(), value)])
         .unwrap();
 }
@@ -87,11 +87,11 @@ fn charter(witnesses: usize, start: Oid) -> Value {
 }
 
 impl Machines {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self::with_witnesses(4)
     }
 
-    pub fn with_witnesses(count: usize) -> Self {
+    pub(crate) fn with_witnesses(count: usize) -> Self {
         let sandbox = Sandbox::new();
         let forge = sandbox.bare("forge");
         let gate = sandbox.bare("first");
@@ -139,19 +139,19 @@ impl Machines {
     }
 
     /// Returns the full name of a ref of the ledger.
-    pub fn name(&self, rest: &str) -> String {
+    pub(crate) fn name(&self, rest: &str) -> String {
         format!("{}{rest}", self.refs.prefix())
     }
 
-    pub fn on_forge(&self) -> BTreeMap<String, Oid> {
+    pub(crate) fn on_forge(&self) -> BTreeMap<String, Oid> {
         self.forge.list(&[]).unwrap()
     }
 
-    pub fn charter(&self, witnesses: usize) -> Value {
+    pub(crate) fn charter(&self, witnesses: usize) -> Value {
         charter(witnesses, self.start)
     }
 
-    pub fn charter_without(&self, name: &str) -> Value {
+    pub(crate) fn charter_without(&self, name: &str) -> Value {
         let mut charter = self.charter(4);
         charter["members"]
             .as_array_mut()
@@ -163,7 +163,7 @@ impl Machines {
         charter
     }
 
-    pub fn say(&mut self, member: &str, statements: Vec<Statement>) -> EntryId {
+    pub(crate) fn say(&mut self, member: &str, statements: Vec<Statement>) -> EntryId {
         let (id, oid) = self.sign(member, member, self.tally.charter_in_force(), statements);
         set(
             &self.first.gate,
@@ -174,14 +174,14 @@ impl Machines {
     }
 
     /// Moves the branch on the forge.
-    pub fn move_branch(&self, value: Oid) {
+    pub(crate) fn move_branch(&self, value: Oid) {
         let refspec = format!("+{value}:{MAIN}");
         self.first.gate.copy_into(&self.forge, &[refspec]).unwrap();
     }
 
     /// Runs the first poll of the second machine's driver. Returns whether its branch then looks
     /// rewritten.
-    pub fn poll_relay(&self) -> bool {
+    pub(crate) fn poll_relay(&self) -> bool {
         let machine = &self.second;
         let mirror = json!({
             "member": "w2", "key": "key", "url": self.forge.git_dir(), "publish_ledger": true,
@@ -205,7 +205,7 @@ impl Machines {
     }
 
     /// Proposes a charter that gives a new name a liar's key. Returns an entry with that name.
-    pub fn impersonate(&mut self, name: &str) -> Oid {
+    pub(crate) fn impersonate(&mut self, name: &str) -> Oid {
         let mut charter = self.charter(1);
         let mut stranger = member(name, &["machine"]);
         stranger["key"] = json!(key("liar"));
@@ -253,7 +253,7 @@ impl Machines {
         (unsigned.id, oid)
     }
 
-    pub fn propose(&mut self, member: &str, file: &str) -> (EntryId, Oid) {
+    pub(crate) fn propose(&mut self, member: &str, file: &str) -> (EntryId, Oid) {
         let commit = self
             .sandbox
             .commit_text(&self.first.gate, &[self.start], &[(file, file)]);
@@ -263,7 +263,7 @@ impl Machines {
         (id, commit)
     }
 
-    pub fn propose_charter(&mut self, charter: Value) -> EntryId {
+    pub(crate) fn propose_charter(&mut self, charter: Value) -> EntryId {
         let proposal = CharterProposal {
             base: self.tally.charter_in_force(),
             charter: ProposedCharter::Known(serde_json::from_value(charter).unwrap()),
@@ -274,7 +274,7 @@ impl Machines {
     }
 
     /// Decides without the second machine. `v4` casts the last vote.
-    pub fn decide(&mut self, proposal: EntryId) {
+    pub(crate) fn decide(&mut self, proposal: EntryId) {
         let voters = ["v1", "v3", "v4"];
         let round = 0.into();
         let approval = Statement::Review(Review {
@@ -306,12 +306,12 @@ impl Machines {
 }
 
 impl Machine {
-    pub fn value(&self, name: &str) -> Option<Oid> {
+    pub(crate) fn value(&self, name: &str) -> Option<Oid> {
         self.gate.read(name).unwrap()
     }
 
     /// Syncs the clone as a member does, which includes the push of `kept/`.
-    pub fn sync(&self) -> Session {
+    pub(crate) fn sync(&self) -> Session {
         let mut session = Session::open(self.clone.clone(), &self.context).unwrap();
         let loaded = &mut session.loaded;
         let mut shown = exchange(&self.clone, loaded, "origin").unwrap().remote_refs;
@@ -319,7 +319,7 @@ impl Machine {
         session
     }
 
-    pub fn updates(&self) -> Vec<RefPush> {
+    pub(crate) fn updates(&self) -> Vec<RefPush> {
         let mut publisher = Publisher::default();
         publisher.update(&self.sync()).unwrap();
         let offer = Offer {
@@ -331,12 +331,12 @@ impl Machine {
         offer.updates(&self.forge, &listed).unwrap().refs
     }
 
-    pub fn publish(&self) {
+    pub(crate) fn publish(&self) {
         self.forge.push(&self.updates()).unwrap();
     }
 
     /// Polls as the second machine's relay, which must never find a rival.
-    pub fn take(&self) -> Findings {
+    pub(crate) fn take(&self) -> Findings {
         let listed = self.forge.list_matching(&[LEDGERS]).unwrap();
         let intake = Intake::new(self.sync(), &self.forge, "origin", &listed).unwrap();
         let findings = intake

@@ -27,7 +27,7 @@ pub(super) struct Writes<'a> {
 }
 
 impl<'a> Writes<'a> {
-    pub fn new(poll: &'a Poll<'a>, reader: &'a mut Reader) -> Self {
+    pub(crate) fn new(poll: &'a Poll<'a>, reader: &'a mut Reader) -> Self {
         Self {
             poll,
             planned_logins: reader.view.logins.clone(),
@@ -37,12 +37,12 @@ impl<'a> Writes<'a> {
     }
 
     /// Returns whether an action must wait for the next visit.
-    pub fn must_wait(&self, action: &Action) -> bool {
+    pub(crate) fn must_wait(&self, action: &Action) -> bool {
         self.has_merged && matches!(action, Action::Merge { .. })
     }
 
     /// Calls the API for an action. The branch of [`Action::Open`] must be on the forge.
-    pub fn perform(&mut self, action: &Action) -> Result<()> {
+    pub(crate) fn perform(&mut self, action: &Action) -> Result<()> {
         let forge = self.poll.forge;
         match action {
             Action::SetStatus(commit, status) | Action::LinkStatus(commit, status) => {
@@ -100,7 +100,7 @@ impl<'a> Writes<'a> {
 
     /// Treats a failed merge or update as refused, so that the page says why, and the next request
     /// gets its turn. A spent budget comes back without anybody's help.
-    pub fn note_failure(&mut self, action: &Action, error: &Error) {
+    pub(crate) fn note_failure(&mut self, action: &Action, error: &Error) {
         if let Action::Merge { number, .. } | Action::Update(number, _) = action
             && *error != Error::BudgetSpent
         {

@@ -25,7 +25,13 @@ struct Attempt {
 
 impl Attempts {
     /// Records an attempt. `first` is the pause after the first one.
-    pub fn record(&mut self, action: Action, failure: Option<Error>, now: i64, first: Duration) {
+    pub(crate) fn record(
+        &mut self,
+        action: Action,
+        failure: Option<Error>,
+        now: i64,
+        first: Duration,
+    ) {
         let earlier = self.0.iter().position(|it| it.action == action);
         let mut backoff =
             earlier.map_or_else(Backoff::default, |at| self.0.swap_remove(at).backoff);
@@ -38,19 +44,19 @@ impl Attempts {
     }
 
     /// Forgets the actions that are no longer planned.
-    pub fn keep(&mut self, planned: &[Action]) {
+    pub(crate) fn keep(&mut self, planned: &[Action]) {
         self.0.retain(|it| planned.contains(&it.action));
     }
 
     /// Returns how long an action must still wait.
-    pub fn pause_before(&self, action: &Action, now: i64) -> Duration {
+    pub(crate) fn pause_before(&self, action: &Action, now: i64) -> Duration {
         let attempt = self.0.iter().find(|it| it.action == *action);
         attempt.map_or(Duration::ZERO, |it| it.backoff.left(now))
     }
 
     /// Returns the failure of a status that the token may not post. GitHub can answer 404 in
     /// place of 403.
-    pub fn denied_status(&self) -> Option<&Error> {
+    pub(crate) fn denied_status(&self) -> Option<&Error> {
         self.0
             .iter()
             .filter(|it| matches!(it.action, Action::SetStatus(..)))
@@ -59,7 +65,7 @@ impl Attempts {
     }
 
     /// Returns why planned actions have failed.
-    pub fn failures(&self) -> impl Iterator<Item = &Error> {
+    pub(crate) fn failures(&self) -> impl Iterator<Item = &Error> {
         self.0.iter().filter_map(|it| it.failure.as_ref())
     }
 }

@@ -47,7 +47,7 @@ pub(super) struct CiReader {
 
 impl CiReader {
     /// Has the next poll read again the commits whose turn it is. Polls are `interval` apart.
-    pub fn expire(
+    pub(crate) fn expire(
         &mut self,
         known: &BTreeMap<Oid, SeenCi>,
         awaited: &BTreeSet<Oid>,
@@ -95,7 +95,7 @@ impl CiReader {
         }
     }
 
-    pub fn read(
+    pub(crate) fn read(
         &mut self,
         forge: &dyn Forge,
         settings: &RequestSettings,

@@ -43,7 +43,7 @@ pub(crate) enum Place {
 
 impl Place {
     /// Ledgers and markers hold these words.
-    pub fn word(self) -> &'static str {
+    pub(crate) fn word(self) -> &'static str {
         match self {
             Self::Comment => "Comment",
             Self::Review => "Review",
@@ -54,7 +54,7 @@ impl Place {
 
 impl Command {
     /// Returns the commands of a post, as yet without what only the forge can tell.
-    pub fn all_in(post: &Post) -> Vec<Self> {
+    pub(crate) fn all_in(post: &Post) -> Vec<Self> {
         let mut commands = Self::all_in_part(post, &post.body);
         let start = String::from_iter(post.body.chars().take(START_CHARS));
         for (command, early) in commands.iter_mut().zip(Self::all_in_part(post, &start)) {
@@ -67,7 +67,7 @@ impl Command {
     }
 
     /// Names the command within its request.
-    pub fn key(&self) -> String {
+    pub(crate) fn key(&self) -> String {
         format!("{}-{}-{}", self.place.word(), self.post, self.index)
     }
 

@@ -61,7 +61,7 @@ pub(crate) struct PersonsReview {
 
 impl PersonsReview {
     /// Returns each account's last verdict, unless that is dismissed. A mere comment ends none.
-    pub fn standing(posts: &[Post]) -> Vec<Self> {
+    pub(crate) fn standing(posts: &[Post]) -> Vec<Self> {
         let mut reviews: Vec<Self> = Vec::new();
         for post in posts {
             let PostKind::Review { state, commit } = &post.kind else {
@@ -87,33 +87,33 @@ impl PersonsReview {
 
 impl Conversation {
     /// Returns the panel's summary, or else the newest one of another machine.
-    pub fn any_summary(&self) -> Option<&Post> {
+    pub(crate) fn any_summary(&self) -> Option<&Post> {
         self.summary.as_ref().or(self.peer_summaries.last())
     }
 
     /// Returns whether people have done the same in both readings.
-    pub fn has_acts_of(&self, other: &Self) -> bool {
+    pub(crate) fn has_acts_of(&self, other: &Self) -> bool {
         self.commands == other.commands
             && self.reviews == other.reviews
             && self.pushes == other.pushes
     }
 
     /// Returns a writer whose request for changes stands.
-    pub fn objector(&self) -> Option<&Account> {
+    pub(crate) fn objector(&self) -> Option<&Account> {
         let mut reviews = self.reviews.iter();
         let review = reviews.find(|it| !it.approves && it.may_write != Answer::No)?;
         Some(&review.author)
     }
 
-    pub fn has_posted(&self, purpose: Purpose, key: impl ToString) -> bool {
+    pub(crate) fn has_posted(&self, purpose: Purpose, key: impl ToString) -> bool {
         self.markers.contains(&purpose.marker(key))
     }
 
-    pub fn has_refused(&self, command: &Command) -> bool {
+    pub(crate) fn has_refused(&self, command: &Command) -> bool {
         self.has_posted(Purpose::Refusal, command.key())
     }
 
-    pub fn has_answered(&self, command: &Command) -> bool {
+    pub(crate) fn has_answered(&self, command: &Command) -> bool {
         self.has_posted(Purpose::Answer, command.key()) || self.has_refused(command)
     }
 }

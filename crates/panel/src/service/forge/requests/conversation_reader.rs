@@ -57,7 +57,7 @@ pub(super) struct Source<'a> {
 }
 
 impl ConversationReader {
-    pub fn read(&mut self, source: &Source<'_>, seen: &SeenRequest) -> Result<Conversation> {
+    pub(crate) fn read(&mut self, source: &Source<'_>, seen: &SeenRequest) -> Result<Conversation> {
         let Source {
             forge, settings, ..
         } = source;
@@ -111,7 +111,7 @@ impl ConversationReader {
     }
 
     /// Has the next reading ask the forge again who may write.
-    pub fn forget_access(&mut self) {
+    pub(crate) fn forget_access(&mut self) {
         self.access.clear();
         self.access_since = self.read_at;
     }

@@ -100,7 +100,7 @@ impl<K: Ord, V: Clone> Remembered<K, V> {
 
 impl<'a> Branch<'a> {
     /// Walks each branch from its value.
-    pub fn walk_all(
+    pub(crate) fn walk_all(
         session: &'a Session,
         branches: &[(&Period, Oid)],
         Memo(memos): &'a mut Memo,

@@ -44,7 +44,7 @@ impl Purpose {
         Self::End,
     ];
 
-    pub fn marker(self, key: impl ToString) -> Marker {
+    pub(crate) fn marker(self, key: impl ToString) -> Marker {
         Marker {
             purpose: self,
             key: key.to_string(),
@@ -67,12 +67,12 @@ impl Purpose {
 
 impl Marker {
     /// Returns whether one machine posts it for all. Each speaker has a summary of its own.
-    pub fn is_for_all_machines(&self) -> bool {
+    pub(crate) fn is_for_all_machines(&self) -> bool {
         !matches!(self.purpose, Purpose::Summary | Purpose::End)
     }
 
     /// Returns whether a post with this marker is needless after one with `old`.
-    pub fn repeats(&self, old: &Self) -> bool {
+    pub(crate) fn repeats(&self, old: &Self) -> bool {
         let answers = |it: &Self| matches!(it.purpose, Purpose::Answer | Purpose::Refusal);
         self.is_for_all_machines()
             && self.key == old.key
@@ -80,7 +80,7 @@ impl Marker {
     }
 
     /// Returns the markers of a post. Each is a whole line, so a quotation has none.
-    pub fn all_in(body: &str) -> impl Iterator<Item = Self> {
+    pub(crate) fn all_in(body: &str) -> impl Iterator<Item = Self> {
         body.lines().filter_map(|line| {
             let (word, key) = line
                 .strip_prefix(START)?

@@ -72,14 +72,14 @@ pub(crate) struct Wanted {
 
 impl Poll<'_> {
     /// Returns whether a request targets one of the panel's branches.
-    pub fn covers(&self, seen: &SeenRequest) -> bool {
+    pub(crate) fn covers(&self, seen: &SeenRequest) -> bool {
         self.branches
             .iter()
             .any(|it| it.short() == seen.request.target)
     }
 
     /// Finds out whether all calls fail after one has. Returns `None` if the others can go on.
-    pub fn probe_outage(&self, error: &Error) -> Option<Error> {
+    pub(crate) fn probe_outage(&self, error: &Error) -> Option<Error> {
         match error {
             // One huge or damaged request can fail like this while the forge answers all else.
             Error::Unreachable { .. } | Error::Server { .. } => self.forge.account().err(),
@@ -108,7 +108,7 @@ impl Poll<'_> {
 
 impl Reader {
     /// Returns the pause between two polls.
-    pub fn interval(&self, settings: &RequestSettings, now: i64) -> Duration {
+    pub(crate) fn interval(&self, settings: &RequestSettings, now: i64) -> Duration {
         if self
             .active_at
             .is_some_and(|at| time_between(at, now) < ACTIVE)
@@ -120,13 +120,13 @@ impl Reader {
     }
 
     /// Returns the accounts that the view takes for those of the machines.
-    pub fn machines(&self) -> &BTreeSet<String> {
+    pub(crate) fn machines(&self) -> &BTreeSet<String> {
         &self.ci.machines
     }
 
     /// Has everything read again that depends on the accounts of the machines, if they have
     /// changed.
-    pub fn set_machines(&mut self, accounts: &BTreeSet<String>) {
+    pub(crate) fn set_machines(&mut self, accounts: &BTreeSet<String>) {
         if self.ci.machines != *accounts {
             self.ci.machines.clone_from(accounts);
             self.ci.fresh.clear();
@@ -137,7 +137,7 @@ impl Reader {
     }
 
     /// Forgets the requests that are over, unless they are `wanted`.
-    pub fn forget_closed(&mut self, wanted: &BTreeSet<u64>) {
+    pub(crate) fn forget_closed(&mut self, wanted: &BTreeSet<u64>) {
         let requests = &mut self.view.requests;
         requests.retain(|number, it| it.is_open() || wanted.contains(number));
         self.conversations
@@ -145,13 +145,13 @@ impl Reader {
     }
 
     /// Has the next poll read the posts of a request again. Returns what was known of them.
-    pub fn forget_conversation(&mut self, number: u64) -> Option<Conversation> {
+    pub(crate) fn forget_conversation(&mut self, number: u64) -> Option<Conversation> {
         self.view.requests.get_mut(&number)?.conversation.take()
     }
 
     /// Has the next poll read the conversations with a summary whose turn it is. A forge need not
     /// report it as a change of a request if a post is edited, deleted or dismissed.
-    pub fn expire_conversations(&mut self, awaited: &BTreeSet<u64>) {
+    pub(crate) fn expire_conversations(&mut self, awaited: &BTreeSet<u64>) {
         let watched = self
             .conversations
             .iter()
@@ -166,12 +166,12 @@ impl Reader {
     }
 
     /// Has the next poll read the CI and the status of a commit again.
-    pub fn forget_ci(&mut self, commit: Oid) {
+    pub(crate) fn forget_ci(&mut self, commit: Oid) {
         self.ci.fresh.remove(&commit);
     }
 
     /// Has the next poll read again the commits whose turn it is.
-    pub fn expire_ci(&mut self, poll: &Poll<'_>) {
+    pub(crate) fn expire_ci(&mut self, poll: &Poll<'_>) {
         let interval = self.interval(poll.settings, poll.now);
         self.ci.expire(
             &self.view.ci,
@@ -182,7 +182,7 @@ impl Reader {
     }
 
     /// Reads what has changed. An error that concerns one request is added to `errors`.
-    pub fn poll(
+    pub(crate) fn poll(
         &mut self,
         poll: &Poll<'_>,
         errors: &mut Vec<git_quorum_team::Error>,
@@ -224,11 +224,11 @@ impl Reader {
     }
 
     /// Has the next poll look the maintainers up again.
-    pub fn forget_logins(&mut self) {
+    pub(crate) fn forget_logins(&mut self) {
         self.looked_up_at = None;
     }
 
-    pub fn read_logins(&mut self, poll: &Poll<'_>) -> Result<()> {
+    pub(crate) fn read_logins(&mut self, poll: &Poll<'_>) -> Result<()> {
         for maintainer in &poll.settings.maintainers {
             let login = poll.forge.present_login(maintainer)?;
             self.view.logins.insert(maintainer.id.clone(), login);
@@ -302,7 +302,7 @@ impl Reader {
     }
 
     /// Reads a request again, with its CI and its posts. Returns whether all are as they were.
-    pub fn confirm(&mut self, poll: &Poll<'_>, number: u64, head: Oid) -> Result<bool> {
+    pub(crate) fn confirm(&mut self, poll: &Poll<'_>, number: u64, head: Oid) -> Result<bool> {
         let request = poll.forge.request(number)?;
         if !self.knows(&request) {
             self.update(request)?;
@@ -329,7 +329,7 @@ impl Reader {
     }
 
     /// Reads one request. A request that the forge has deleted counts as closed.
-    pub fn read_request(&mut self, forge: &dyn Forge, number: u64) -> Result<()> {
+    pub(crate) fn read_request(&mut self, forge: &dyn Forge, number: u64) -> Result<()> {
         match forge.find_request(number)? {
             None => self.update(Request {
                 number,
@@ -346,7 +346,7 @@ impl Reader {
     }
 
     /// Takes the new state of a request. Whatever belongs to it is read again.
-    pub fn update(&mut self, request: Request) -> Result<()> {
+    pub(crate) fn update(&mut self, request: Request) -> Result<()> {
         let head: Oid = request.head.parse().map_err(|_| Error::Malformed {
             reason: format!("pull request #{} has no head", request.number),
         })?;

@@ -32,7 +32,7 @@ const LEAST_WAIT: u32 = 3;
 /// How a panel handles the pull requests of its branches.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct RequestSettings {
+pub(crate) struct RequestSettings {
     /// The forge's API and the repository.
     pub forge: Address,
     /// A file with the [`Identity`] for the API.
@@ -127,7 +127,7 @@ impl RequestSettings {
     /// Reads the token, and returns the forge's API. Sends nothing.
     ///
     /// The API is reached with the proxy and certificates of `git`, the environment of the panel's Git.
-    pub fn connect(&self, git: &Environment) -> Result<Box<dyn Forge>> {
+    pub(crate) fn connect(&self, git: &Environment) -> Result<Box<dyn Forge>> {
         let identity = Identity::read(&self.token_file)?;
         identity.connect(&self.forge, git).map_err(|error| {
             Error::new(

@@ -79,7 +79,7 @@ pub(crate) struct RequestTracker {
 }
 
 impl RequestTracker {
-    pub fn new(
+    pub(crate) fn new(
         settings: &RequestSettings,
         periods: Vec<Period>,
         proposer: &MemberName,
@@ -107,21 +107,21 @@ impl RequestTracker {
     }
 
     /// Returns the proposals that the panel may review and check.
-    pub fn live(&self) -> &BTreeMap<EntryId, LiveProposal> {
+    pub(crate) fn live(&self) -> &BTreeMap<EntryId, LiveProposal> {
         &self.plan.live
     }
 
     /// Returns the open requests with their states. It is empty while the forge cannot be read.
-    pub fn open_requests(&self) -> &[OpenRequest] {
+    pub(crate) fn open_requests(&self) -> &[OpenRequest] {
         &self.plan.open
     }
 
     #[cfg(all(test, feature = "ci"))]
-    pub fn plan(&self) -> &Plan {
+    pub(crate) fn plan(&self) -> &Plan {
         &self.plan
     }
 
-    pub fn poll_interval(&self, now: i64) -> Duration {
+    pub(crate) fn poll_interval(&self, now: i64) -> Duration {
         let follows_others = !self.machines.is_empty() && (!self.has_lanes || self.has_news(now));
         if self.plan.is_waiting || follows_others {
             return self.settings.active_interval();
@@ -130,7 +130,7 @@ impl RequestTracker {
     }
 
     /// Returns how closely the panel must follow the other machines.
-    pub fn pace(&self, now: i64) -> Pace {
+    pub(crate) fn pace(&self, now: i64) -> Pace {
         if self.machines.is_empty() {
             Pace::Idle
         } else if !self.has_lanes || (self.plan.is_waiting && self.has_news(now)) {
@@ -144,7 +144,7 @@ impl RequestTracker {
         !time_left(self.news_at, ANSWER_TIME, now).is_zero()
     }
 
-    pub fn set_has_lanes(&mut self, has_lanes: bool) {
+    pub(crate) fn set_has_lanes(&mut self, has_lanes: bool) {
         if self.has_lanes != has_lanes {
             self.has_lanes = has_lanes;
             self.basis = None;
@@ -152,7 +152,7 @@ impl RequestTracker {
     }
 
     /// Reconciles after a visit, a new entry or a review. Returns what the members sign now.
-    pub fn update(
+    pub(crate) fn update(
         &mut self,
         clone: &mut impl RequestClone,
         tally: &Tally,
@@ -178,7 +178,7 @@ impl RequestTracker {
     }
 
     /// Returns why requests wait.
-    pub fn failures(&self, schedule: &Schedule, now: i64) -> Vec<Error> {
+    pub(crate) fn failures(&self, schedule: &Schedule, now: i64) -> Vec<Error> {
         let of_visits = self.errors.iter().chain(&self.publishing_error);
         let all = of_visits
             .chain(self.attempts.failures())
@@ -193,7 +193,7 @@ impl RequestTracker {
     }
 
     /// Returns a failure that holds all requests up.
-    pub fn outage(&self) -> Option<&Error> {
+    pub(crate) fn outage(&self) -> Option<&Error> {
         let view = &self.reader.view;
         if !view.is_current || view.values.is_empty() {
             return self.errors.last();
@@ -217,7 +217,7 @@ impl RequestTracker {
     }
 
     /// Returns the time until a visit has something to write, or a fetch to make for a signature.
-    pub fn until_work(
+    pub(crate) fn until_work(
         &self,
         schedule: &Schedule,
         publishing: &Publishing,
@@ -235,7 +235,7 @@ impl RequestTracker {
 
     /// Prepares a visit with at most one push. New requests and the ledger take turns, because a
     /// merge looks like a gap until its receipt is on the forge.
-    pub fn begin_visit(
+    pub(crate) fn begin_visit(
         &mut self,
         schedule: &Schedule,
         offer: &Offer,
@@ -282,7 +282,7 @@ impl RequestTracker {
         }
     }
 
-    pub fn record(&mut self, observed: Observed, reception: Option<&Reception>, now: i64) {
+    pub(crate) fn record(&mut self, observed: Observed, reception: Option<&Reception>, now: i64) {
         self.basis = None;
         self.reader = observed.reader;
         self.errors = observed.errors;

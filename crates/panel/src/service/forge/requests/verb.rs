@@ -12,9 +12,9 @@ pub(crate) enum Verb {
 }
 
 impl Verb {
-    pub const ALL: [Self; 4] = [Self::Dispute, Self::Accept, Self::Dismiss, Self::Waive];
+    pub(crate) const ALL: [Self; 4] = [Self::Dispute, Self::Accept, Self::Dismiss, Self::Waive];
 
-    pub fn word(self) -> &'static str {
+    pub(crate) fn word(self) -> &'static str {
         match self {
             Self::Dispute => "dispute",
             Self::Accept => "accept",
@@ -24,7 +24,7 @@ impl Verb {
     }
 
     /// Returns the command as a code span, which gives no command itself.
-    pub fn usage(self, code: &str) -> String {
+    pub(crate) fn usage(self, code: &str) -> String {
         match self {
             Self::Dispute => format!("`{PREFIX} {} WHY`", self.word()),
             _ => format!("`{PREFIX} {} {code} WHY`", self.word()),

@@ -110,7 +110,7 @@ pub(crate) enum Intent {
 
 impl ForgeView {
     /// Returns the present logins of those maintainers who still have an account.
-    pub fn logins_of<'a>(
+    pub(crate) fn logins_of<'a>(
         &'a self,
         maintainers: impl IntoIterator<Item = &'a Account>,
     ) -> Vec<&'a str> {
@@ -123,13 +123,13 @@ impl ForgeView {
 }
 
 impl SeenCi {
-    pub fn log_of(&self, run: &Run) -> Option<&JobLog> {
+    pub(crate) fn log_of(&self, run: &Run) -> Option<&JobLog> {
         let (id, log) = self.log.as_ref()?;
         (*id == run.id).then_some(log)
     }
 
     /// Returns whether the forge shows the panel's status as green.
-    pub fn is_green(&self) -> bool {
+    pub(crate) fn is_green(&self) -> bool {
         self.status
             .as_ref()
             .is_some_and(|it| it.state == CheckState::Success)
@@ -137,17 +137,17 @@ impl SeenCi {
 }
 
 impl SeenRequest {
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.request.state == RequestState::Open
     }
 
-    pub fn has_label(&self) -> bool {
+    pub(crate) fn has_label(&self) -> bool {
         let mut labels = self.request.labels.iter();
         labels.any(|label| label.eq_ignore_ascii_case(LABEL))
     }
 
     /// Returns the commit that the merge left on the branch. `None` if the request is not merged.
-    pub fn merge_commit(&self) -> Option<Oid> {
+    pub(crate) fn merge_commit(&self) -> Option<Oid> {
         match &self.request.state {
             RequestState::Merged { commit } => commit.parse().ok(),
             RequestState::Open | RequestState::Closed => None,
@@ -155,7 +155,7 @@ impl SeenRequest {
     }
 
     /// Returns the proposal after which the request's own branch is named.
-    pub fn local_change(&self) -> Option<EntryId> {
+    pub(crate) fn local_change(&self) -> Option<EntryId> {
         if self.request.is_fork {
             return None;
         }

@@ -66,7 +66,7 @@ pub(crate) struct Observed {
 }
 
 impl RequestVisit {
-    pub fn run(mut self, forge: &dyn Connection) -> RequestReport {
+    pub(crate) fn run(mut self, forge: &dyn Connection) -> RequestReport {
         let mut report = RequestReport::default();
         let observed = &mut report.observed;
         observed.reader = std::mem::take(&mut self.reader);

@@ -71,7 +71,7 @@ struct Spent {
 
 impl Waits {
     /// Counts the time since the last plan.
-    pub fn advance(&mut self, now: i64) {
+    pub(crate) fn advance(&mut self, now: i64) {
         for (awaited, spent) in &mut self.spent {
             if self.running.contains(awaited) {
                 spent.time += time_between(spent.until, now).min(LONGEST_STEP);
@@ -81,7 +81,7 @@ impl Waits {
     }
 
     /// Lets these waits run from now on, and pauses all others. Returns whether one of them is new.
-    pub fn run(&mut self, running: BTreeSet<Awaited>, now: i64) -> bool {
+    pub(crate) fn run(&mut self, running: BTreeSet<Awaited>, now: i64) -> bool {
         let has_new = running.iter().any(|it| !self.spent.contains_key(it));
         for awaited in &running {
             self.spent.entry(awaited.clone()).or_default().until = now;
@@ -92,11 +92,11 @@ impl Waits {
         has_new
     }
 
-    pub fn spent_on(&self, awaited: &Awaited) -> Duration {
+    pub(crate) fn spent_on(&self, awaited: &Awaited) -> Duration {
         self.spent.get(awaited).map_or(Duration::ZERO, |it| it.time)
     }
 
-    pub fn is_running(&self, awaited: &Awaited) -> bool {
+    pub(crate) fn is_running(&self, awaited: &Awaited) -> bool {
         self.running.contains(awaited)
     }
 }

@@ -62,7 +62,7 @@ pub(super) struct Failure {
 }
 
 impl Failure {
-    pub fn is_first_of_provider(&self) -> bool {
+    pub(crate) fn is_first_of_provider(&self) -> bool {
         self.last.reaction == Reaction::RetryProvider && self.backoff.failures == 1
     }
 }
@@ -73,12 +73,12 @@ pub(super) fn hearing_key(rejection: &Opinion) -> Digest {
 }
 
 impl Attempts {
-    pub fn get(&self, id: &ReviewId) -> Option<&Attempt> {
+    pub(crate) fn get(&self, id: &ReviewId) -> Option<&Attempt> {
         self.attempts.get(id)
     }
 
     /// Returns an attempt, which begins now if it is new.
-    pub fn begin(&mut self, id: &ReviewId, uptime: Duration) -> &mut Attempt {
+    pub(crate) fn begin(&mut self, id: &ReviewId, uptime: Duration) -> &mut Attempt {
         self.attempts.entry(id.clone()).or_insert_with(|| Attempt {
             since: uptime,
             ..Attempt::default()
@@ -86,18 +86,18 @@ impl Attempts {
     }
 
     /// Returns the failure of a reviewer on all changes, and then that on this one.
-    pub fn failures(&self, id: &ReviewId) -> impl DoubleEndedIterator<Item = &Failure> {
+    pub(crate) fn failures(&self, id: &ReviewId) -> impl DoubleEndedIterator<Item = &Failure> {
         let own = self.get(id).and_then(|it| it.failure.as_ref());
         self.outages.get(&id.reviewer).into_iter().chain(own)
     }
 
     /// Returns whether a reviewer waits for its quota or for the owner.
-    pub fn has_outage(&self, name: &MemberName, now: i64) -> bool {
+    pub(crate) fn has_outage(&self, name: &MemberName, now: i64) -> bool {
         let outage = self.outages.get(name);
         outage.is_some_and(|it| !it.backoff.left(now).is_zero())
     }
 
-    pub fn finish(
+    pub(crate) fn finish(
         &mut self,
         planning: &Planning<'_>,
         id: &ReviewId,
@@ -148,7 +148,7 @@ impl Attempts {
 
     /// Ends the runs that no change has a use for, and those of paused reviewers. After a pause, a
     /// reviewer starts afresh.
-    pub fn end_unwanted(&mut self, planning: &mut Planning<'_>, rejected: &[&Rejection]) {
+    pub(crate) fn end_unwanted(&mut self, planning: &mut Planning<'_>, rejected: &[&Rejection]) {
         let (tally, situation) = (planning.tally, planning.situation);
         let mut ids = Vec::from_iter(situation.changes.iter().map(|it| it.id));
         ids.extend(&situation.conflicting);
@@ -201,7 +201,7 @@ impl Attempts {
     }
 
     /// The executor adds what only it knows: the use of today, and whether there is a login.
-    pub fn health(
+    pub(crate) fn health(
         &self,
         situation: &Situation<'_>,
         name: &MemberName,

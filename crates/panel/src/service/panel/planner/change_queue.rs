@@ -38,7 +38,7 @@ pub(super) struct ChangeQueue {
 
 impl ChangeQueue {
     /// Finds the changes that are in a queue, and limits the size of batches.
-    pub fn update(&mut self, planning: &mut Planning<'_>) {
+    pub(crate) fn update(&mut self, planning: &mut Planning<'_>) {
         let tally = planning.tally;
         let situation = planning.situation;
         self.queued
@@ -71,13 +71,13 @@ impl ChangeQueue {
     }
 
     /// Returns whether a change is reviewed at once, and tested only when it is approved.
-    pub fn skips_early_test(&self, change: EntryId) -> bool {
+    pub(crate) fn skips_early_test(&self, change: EntryId) -> bool {
         self.queued.contains(&change)
     }
 
     /// Returns whether a proposal leaves its slot to changes that have waited longer. Otherwise
     /// new changes could land one by one for ever, each before the members have made a batch.
-    pub fn yields(&mut self, planning: &mut Planning<'_>, slot: &Slot, id: EntryId) -> bool {
+    pub(crate) fn yields(&mut self, planning: &mut Planning<'_>, slot: &Slot, id: EntryId) -> bool {
         let tally = planning.tally;
         let situation = planning.situation;
         let first = tally.first_version(id);

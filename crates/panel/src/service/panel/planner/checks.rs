@@ -83,13 +83,13 @@ impl Run {
 
 impl Checks {
     /// Returns the check of each job that runs.
-    pub fn running(&self) -> impl Iterator<Item = &MemberName> {
+    pub(crate) fn running(&self) -> impl Iterator<Item = &MemberName> {
         let running = self.runs.iter().filter(|(_, run)| run.since.is_some());
         running.map(|(id, _)| &id.check)
     }
 
     /// Returns the changes whose last run had no result.
-    pub fn unchecked_changes(&self, tally: &Tally) -> BTreeSet<EntryId> {
+    pub(crate) fn unchecked_changes(&self, tally: &Tally) -> BTreeSet<EntryId> {
         self.without_result
             .iter()
             .map(|id| tally.first_version(*id))
@@ -97,7 +97,7 @@ impl Checks {
     }
 
     /// Returns why checks get no result, while a change waits for one.
-    pub fn obstacle(&self) -> Option<&str> {
+    pub(crate) fn obstacle(&self) -> Option<&str> {
         if self.without_result.is_empty() {
             return None;
         }
@@ -105,7 +105,7 @@ impl Checks {
     }
 
     /// Takes note of how long a check takes on the main branch.
-    pub fn observe(&mut self, result: &Result<MainCheck>) {
+    pub(crate) fn observe(&mut self, result: &Result<MainCheck>) {
         if let Ok(main) = result
             && let Some(longest) = main.longest_run
         {
@@ -113,7 +113,12 @@ impl Checks {
         }
     }
 
-    pub fn finish(&mut self, planning: &Planning<'_>, id: &CheckId, result: Result<CheckOutcome>) {
+    pub(crate) fn finish(
+        &mut self,
+        planning: &Planning<'_>,
+        id: &CheckId,
+        result: Result<CheckOutcome>,
+    ) {
         let Some(run) = self.runs.get_mut(id) else {
             return;
         };
@@ -136,7 +141,7 @@ impl Checks {
     }
 
     /// Ends and forgets the runs whose reports cannot matter any more.
-    pub fn end_unwanted(&mut self, planning: &mut Planning<'_>) {
+    pub(crate) fn end_unwanted(&mut self, planning: &mut Planning<'_>) {
         let (tally, changes) = (planning.tally, &planning.situation.changes);
         self.without_result
             .retain(|id| changes.iter().any(|it| it.id == tally.first_version(*id)));
@@ -158,7 +163,7 @@ impl Checks {
     }
 
     /// Signs the results of the runs that have ended.
-    pub fn report(&self, planning: &mut Planning<'_>) {
+    pub(crate) fn report(&self, planning: &mut Planning<'_>) {
         for (id, run) in &self.runs {
             match &run.result {
                 Some(Ok(outcome)) => {
@@ -180,7 +185,7 @@ impl Checks {
     }
 
     /// Starts the runs that authors have asked for. There is one for a change, so they can go first.
-    pub fn test_again(&mut self, planning: &mut Planning<'_>) {
+    pub(crate) fn test_again(&mut self, planning: &mut Planning<'_>) {
         let tally = planning.tally;
         let situation = planning.situation;
         let changes = situation.changes.iter();
@@ -203,7 +208,7 @@ impl Checks {
 
     /// Tests the approved version that comes first in each slot, and the head of each approved pull
     /// request.
-    pub fn test_for_landing(&mut self, planning: &mut Planning<'_>) {
+    pub(crate) fn test_for_landing(&mut self, planning: &mut Planning<'_>) {
         self.queue.update(planning);
         planning.plan.queue.without_result = self.without_result.clone();
         for slot in planning.tally.next_ref_slots() {
@@ -264,7 +269,7 @@ impl Checks {
     }
 
     /// Tests a change that lacks approvals on its own base, also if its branch has moved on.
-    pub fn test_early(&mut self, planning: &mut Planning<'_>, change: &OpenChange) -> Tests {
+    pub(crate) fn test_early(&mut self, planning: &mut Planning<'_>, change: &OpenChange) -> Tests {
         let tally = planning.tally;
         if repeat_failures(planning, change.id) {
             return Tests::Pending;

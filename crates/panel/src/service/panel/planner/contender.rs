@@ -65,7 +65,7 @@ pub(super) struct Contender {
 }
 
 impl Contender {
-    pub fn new(change: EntryId) -> Self {
+    pub(crate) fn new(change: EntryId) -> Self {
         Self {
             change,
             phase: Phase::Stalled,
@@ -80,7 +80,7 @@ impl Contender {
         }
     }
 
-    pub fn pass_to(&mut self, revision: EntryId) {
+    pub(crate) fn pass_to(&mut self, revision: EntryId) {
         // Otherwise an author could keep a turn for ever, by revising before each verdict.
         if self.turn == TurnState::Landing {
             self.turn = TurnState::Waiting;
@@ -90,7 +90,7 @@ impl Contender {
         self.change = revision;
     }
 
-    pub fn enter(&mut self, phase: Phase) {
+    pub(crate) fn enter(&mut self, phase: Phase) {
         self.turn = match phase {
             Phase::Exempt => TurnState::Landing,
             Phase::Clean if self.awaits_author() => TurnState::Resolved,
@@ -112,7 +112,7 @@ impl Contender {
 
     /// Starts the clock of an author who has heard of her turn, and takes back an offer to one who
     /// has left. `longest` is the time that she gets after an expiry.
-    pub fn follow_offer(&mut self, now: Duration, longest: Duration) {
+    pub(crate) fn follow_offer(&mut self, now: Duration, longest: Duration) {
         let TurnState::Offered { since } = self.turn else {
             return;
         };
@@ -129,24 +129,24 @@ impl Contender {
         }
     }
 
-    pub fn is_out_of_time(&self, now: Duration) -> bool {
+    pub(crate) fn is_out_of_time(&self, now: Duration) -> bool {
         matches!(self.turn, TurnState::Resolving { until } if until <= now)
     }
 
-    pub fn expire(&mut self) {
+    pub(crate) fn expire(&mut self) {
         self.turn = TurnState::Waiting;
         self.has_expired = true;
         self.loses_place = true;
     }
 
-    pub fn awaits_author(&self) -> bool {
+    pub(crate) fn awaits_author(&self) -> bool {
         matches!(
             self.turn,
             TurnState::Offered { .. } | TurnState::Resolving { .. }
         )
     }
 
-    pub fn can_take_turn(&self, now: Duration) -> bool {
+    pub(crate) fn can_take_turn(&self, now: Duration) -> bool {
         match self.phase {
             Phase::Clean | Phase::Exempt => true,
             Phase::Conflicting => self.last_seen.is_some_and(|seen| now < seen + PRESENCE),
@@ -155,7 +155,7 @@ impl Contender {
     }
 
     /// Returns when time alone ends its turn, or its author's presence.
-    pub fn deadline(&self) -> Option<Duration> {
+    pub(crate) fn deadline(&self) -> Option<Duration> {
         match (self.turn, self.phase) {
             (TurnState::Resolving { until }, _) => Some(until),
             (_, Phase::Conflicting) => Some(self.last_seen? + PRESENCE),

@@ -30,7 +30,7 @@ impl History {
     /// A version is a change that this one replaces. So is a recent one of the same author, with the
     /// same title and a common file, and one with the same fingerprint. So neither a new branch nor
     /// leaving out `--replaces` starts a new count.
-    pub fn of(
+    pub(crate) fn of(
         tally: &Tally,
         change: EntryId,
         (paths, fingerprint): (&BTreeSet<String>, Option<Digest>),
@@ -84,7 +84,7 @@ impl History {
     }
 
     /// Returns the changes whose findings a reviewer gets.
-    pub fn earlier(&self) -> Vec<EntryId> {
+    pub(crate) fn earlier(&self) -> Vec<EntryId> {
         [&self.versions[..], &self.related].concat()
     }
 }

@@ -27,7 +27,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    pub fn new(limit: usize) -> Self {
+    pub(crate) fn new(limit: usize) -> Self {
         Self {
             limit,
             running: 0,
@@ -37,7 +37,7 @@ impl Load {
     }
 
     /// Returns the load as a panel sees it that has this limit, and so many `running` reviews.
-    pub fn with_own_reviews(self, limit: Option<NonZeroU16>, running: usize) -> Self {
+    pub(crate) fn with_own_reviews(self, limit: Option<NonZeroU16>, running: usize) -> Self {
         let own_reviews = limit.map(|it| usize::from(it.get()).saturating_sub(running));
         Self {
             own_reviews,
@@ -67,7 +67,7 @@ impl Load {
             && (priority != Priority::Early || self.early < self.limit.div_ceil(2))
     }
 
-    pub fn add(&mut self, priority: Priority) {
+    pub(crate) fn add(&mut self, priority: Priority) {
         if priority == Priority::OwnReview {
             self.own_reviews = self.own_reviews.map(|left| left.saturating_sub(1));
             return;
@@ -76,7 +76,7 @@ impl Load {
         self.early += usize::from(priority == Priority::Early);
     }
 
-    pub fn remove(&mut self, priority: Priority) {
+    pub(crate) fn remove(&mut self, priority: Priority) {
         self.running -= usize::from(priority != Priority::OwnReview);
         self.early -= usize::from(priority == Priority::Early);
     }

@@ -34,19 +34,19 @@ struct Tracked {
 }
 
 impl MainChecks {
-    pub fn results(&self) -> impl Iterator<Item = &MainCheck> {
+    pub(crate) fn results(&self) -> impl Iterator<Item = &MainCheck> {
         self.0.values().filter_map(|it| it.result.as_ref())
     }
 
     /// Returns the checks that run on the main branch now.
-    pub fn running(&self) -> impl Iterator<Item = &MemberName> {
+    pub(crate) fn running(&self) -> impl Iterator<Item = &MemberName> {
         let running = self.0.iter().filter(|(_, tracked)| tracked.is_running);
         running.map(|(check, _)| check)
     }
 
     /// Takes note of a run on a proposal. After a failure, the command ran on its base too. If that
     /// contradicts the result on the main branch, the check runs there again.
-    pub fn observe(&mut self, tally: &Tally, run: &CheckId, result: &Result<CheckOutcome>) {
+    pub(crate) fn observe(&mut self, tally: &Tally, run: &CheckId, result: &Result<CheckOutcome>) {
         let passed_on_base = match result {
             Ok(outcome) if !outcome.passed => true,
             Err(error) if error.code == Code::CommandFailed => false,
@@ -60,7 +60,7 @@ impl MainChecks {
         }
     }
 
-    pub fn finish(
+    pub(crate) fn finish(
         &mut self,
         planning: &mut Planning<'_>,
         check: &MemberName,
@@ -80,7 +80,7 @@ impl MainChecks {
     }
 
     /// Starts the runs that are due.
-    pub fn advance(&mut self, planning: &mut Planning<'_>) {
+    pub(crate) fn advance(&mut self, planning: &mut Planning<'_>) {
         let (situation, roster) = (planning.situation, planning.roster);
         let checks = checks_with_commands(situation.charter);
         self.0.retain(|check, tracked| {
@@ -155,7 +155,7 @@ impl Tracked {
 
 impl MainBranch {
     /// Returns a result of a check on this branch, without a log.
-    pub fn result(&self, check: &MemberName, passed: bool, text: String) -> MainCheck {
+    pub(crate) fn result(&self, check: &MemberName, passed: bool, text: String) -> MainCheck {
         MainCheck {
             check: check.clone(),
             branch: self.name.short().to_owned(),

@@ -58,7 +58,7 @@ pub(crate) struct Planner {
 }
 
 impl Planner {
-    pub fn new(roster: Roster) -> Self {
+    pub(crate) fn new(roster: Roster) -> Self {
         Self {
             roster,
             attempts: Attempts::default(),
@@ -70,7 +70,7 @@ impl Planner {
 
     /// Ends and grants the turns that the next plan respects. `overlap` says whether two changes edit
     /// the same lines. That takes merges, so it is only called for a waiter and those ahead of it.
-    pub fn take_turns(
+    pub(crate) fn take_turns(
         &mut self,
         situation: &Situation<'_>,
         overlap: impl FnMut(EntryId, EntryId) -> bool,
@@ -82,7 +82,12 @@ impl Planner {
 
     /// Takes the `results` of the jobs that have ended, and returns what to do now. `load` counts the
     /// jobs of all panels. Jobs for a landing come first, and then the oldest change.
-    pub fn plan(&mut self, situation: &Situation<'_>, load: Load, results: Vec<JobResult>) -> Plan {
+    pub(crate) fn plan(
+        &mut self,
+        situation: &Situation<'_>,
+        load: Load,
+        results: Vec<JobResult>,
+    ) -> Plan {
         let mut planning = Planning::new(situation, &self.roster, load);
         for result in results {
             match result {
@@ -119,18 +124,22 @@ impl Planner {
     }
 
     /// Returns how a reviewer is doing. The planner does not know its usage.
-    pub fn reviewer_health(&self, situation: &Situation<'_>, name: &MemberName) -> ReviewerHealth {
+    pub(crate) fn reviewer_health(
+        &self,
+        situation: &Situation<'_>,
+        name: &MemberName,
+    ) -> ReviewerHealth {
         let has_stand_in = self.roster.with_stand_in.contains(name);
         self.attempts.health(situation, name, has_stand_in)
     }
 
     /// Returns why checks get no result, while a change waits for one.
-    pub fn obstacle_to_checks(&self) -> Option<&str> {
+    pub(crate) fn obstacle_to_checks(&self) -> Option<&str> {
         self.checks.obstacle()
     }
 
     /// Returns the known results of checks on the main branch.
-    pub fn results_on_main(&self) -> impl Iterator<Item = &MainCheck> {
+    pub(crate) fn results_on_main(&self) -> impl Iterator<Item = &MainCheck> {
         self.main.results()
     }
 }

@@ -120,7 +120,7 @@ pub(crate) enum JobResult {
 }
 
 impl Work {
-    pub fn id(&self) -> JobId {
+    pub(crate) fn id(&self) -> JobId {
         match self {
             Self::Review { id, .. } => JobId::Review(id.clone()),
             Self::Check(id) => JobId::Check(id.clone()),
@@ -129,7 +129,7 @@ impl Work {
     }
 
     /// Returns who runs which check. `None` for a review.
-    pub fn tester_and_check(&self) -> Option<(&MemberName, &MemberName)> {
+    pub(crate) fn tester_and_check(&self) -> Option<(&MemberName, &MemberName)> {
         match self {
             Self::Review { .. } => None,
             Self::Check(id) => Some((&id.member, &id.check)),
@@ -138,7 +138,7 @@ impl Work {
     }
 
     /// Returns the result of a job that could not do this work.
-    pub fn failed(&self, error: Error) -> JobResult {
+    pub(crate) fn failed(&self, error: Error) -> JobResult {
         match self.id() {
             JobId::Review(id) => JobResult::Review(id, Err(error.into())),
             JobId::Check(id) => JobResult::Check(id, Err(error)),
@@ -168,7 +168,7 @@ pub(super) struct Planning<'a> {
 }
 
 impl<'a> Planning<'a> {
-    pub fn new(situation: &'a Situation<'a>, roster: &'a Roster, load: Load) -> Self {
+    pub(crate) fn new(situation: &'a Situation<'a>, roster: &'a Roster, load: Load) -> Self {
         Self {
             situation,
             tally: situation.tally,
@@ -184,14 +184,14 @@ impl<'a> Planning<'a> {
     }
 
     /// Returns the digest of the design decisions in force. `None` if there are none.
-    pub fn design_digest(&self) -> Option<Digest> {
+    pub(crate) fn design_digest(&self) -> Option<Digest> {
         *self
             .design_digest
             .get_or_init(|| Design::of(self.tally).digest())
     }
 
     /// Has a member sign a statement, unless the ledger has it already.
-    pub fn sign(&mut self, member: &MemberName, statement: Statement) {
+    pub(crate) fn sign(&mut self, member: &MemberName, statement: Statement) {
         if is_due(self.tally, member, &statement) {
             let own = self.plan.statements.entry(member.clone()).or_default();
             own.push(statement);
@@ -199,7 +199,12 @@ impl<'a> Planning<'a> {
     }
 
     /// Signs a reviewer's verdict on a rejected change. An approval becomes a notice.
-    pub fn sign_on_rejected(&mut self, member: &MemberName, change: EntryId, reading: &Reading) {
+    pub(crate) fn sign_on_rejected(
+        &mut self,
+        member: &MemberName,
+        change: EntryId,
+        reading: &Reading,
+    ) {
         if reading.verdict == Verdict::Reject {
             self.sign(member, Statement::Review(reading.review(change, &[])));
         } else if self.tally.opinion(member, change).is_none() {
@@ -208,14 +213,14 @@ impl<'a> Planning<'a> {
     }
 
     /// Returns the reviewers that may judge a change of an author.
-    pub fn reviewers_for(&self, author: &MemberName) -> Vec<&'a MemberName> {
+    pub(crate) fn reviewers_for(&self, author: &MemberName) -> Vec<&'a MemberName> {
         let mut reviewers = Vec::from_iter(&self.roster.reviewers);
         reviewers.retain(|name| *name != author && self.situation.charter.member(name).is_some());
         reviewers
     }
 
     /// Says that a change needs the owner, unless she has rejected it. Then it is the author's turn.
-    pub fn leave_to_owner(&mut self, member: &MemberName, change: EntryId, why: Referral) {
+    pub(crate) fn leave_to_owner(&mut self, member: &MemberName, change: EntryId, why: Referral) {
         let charter = self.situation.charter;
         if let Referral::DailyLimit { .. } = why {
             self.plan.over_budget.insert(change);
@@ -226,14 +231,14 @@ impl<'a> Planning<'a> {
     }
 
     /// Returns whether as many jobs of a check run as a tester has directories.
-    pub fn lacks_directory(&self, tester: &MemberName, check: &MemberName) -> bool {
+    pub(crate) fn lacks_directory(&self, tester: &MemberName, check: &MemberName) -> bool {
         let limit = self.roster.testers.get(tester).and_then(|it| it.parallel);
         let running = self.tests.iter().filter(|it| *it == check).count();
         limit.is_some_and(|limit| running >= limit.get().into())
     }
 
     /// Ends a test, which frees its directory.
-    pub fn end_test(&mut self, id: &CheckId) {
+    pub(crate) fn end_test(&mut self, id: &CheckId) {
         self.plan.end.push(JobId::Check(id.clone()));
         if let Some(index) = self.tests.iter().position(|it| *it == id.check) {
             self.tests.remove(index);
@@ -241,7 +246,7 @@ impl<'a> Planning<'a> {
     }
 
     /// Starts a job. Returns `false` if the job has to wait for room, or for a directory.
-    pub fn start(&mut self, work: Work, priority: Priority) -> bool {
+    pub(crate) fn start(&mut self, work: Work, priority: Priority) -> bool {
         let test = work.tester_and_check();
         if test.is_some_and(|(tester, check)| self.lacks_directory(tester, check)) {
             return false;
@@ -264,7 +269,7 @@ impl<'a> Planning<'a> {
     }
 
     /// Returns how many reviews of an author's changes this plan starts.
-    pub fn reviews_of(&self, name: &MemberName) -> u32 {
+    pub(crate) fn reviews_of(&self, name: &MemberName) -> u32 {
         let mut count = 0;
         let started = self.plan.start.iter().map(|job| &job.work);
         for work in started.chain(self.retries.iter().map(|(_, work)| work)) {
@@ -274,7 +279,7 @@ impl<'a> Planning<'a> {
     }
 
     /// Asks for another plan when a pause is over. Returns whether it still lasts.
-    pub fn waits_for(&mut self, left: Duration) -> bool {
+    pub(crate) fn waits_for(&mut self, left: Duration) -> bool {
         if !left.is_zero() {
             self.wake_after(left);
         }

@@ -54,7 +54,7 @@ pub(super) enum Obstacle {
 
 impl Referral {
     /// Returns the notice that calls the owner to a change.
-    pub fn on(self, change: EntryId) -> Statement {
+    pub(crate) fn on(self, change: EntryId) -> Statement {
         const DISPUTED: &str = "the author disputes a finding";
         let words = match self {
             Self::DailyLimit { author, limit } => {

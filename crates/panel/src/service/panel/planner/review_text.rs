@@ -23,7 +23,7 @@ pub(super) struct Remarks {
 }
 
 impl Remarks {
-    pub fn parse(text: &str) -> Self {
+    pub(crate) fn parse(text: &str) -> Self {
         Self {
             omits_findings: is_cut(text),
             repeats_dismissed: text.lines().last() == Some(REPEATS_DISMISSED),
@@ -44,7 +44,7 @@ pub(super) enum HearingVerdict {
 }
 
 impl HearingVerdict {
-    pub fn parse(verdict: Verdict, text: &str) -> Self {
+    pub(crate) fn parse(verdict: Verdict, text: &str) -> Self {
         match text.lines().find_map(Finding::parse) {
             Some(finding) => Self::Reports(finding),
             None if verdict == Verdict::Reject => Self::Upholds,

@@ -35,16 +35,16 @@ pub(crate) struct Roster {
 }
 
 impl Roster {
-    pub fn has_member(&self, name: &MemberName) -> bool {
+    pub(crate) fn has_member(&self, name: &MemberName) -> bool {
         self.reviewers.contains(name) || self.testers.contains_key(name)
     }
 
-    pub fn is_mirror(&self, name: &MemberName) -> bool {
+    pub(crate) fn is_mirror(&self, name: &MemberName) -> bool {
         self.mirror.as_ref() == Some(name)
     }
 
     /// Returns whether a change waits for members outside the panel alone.
-    pub fn leaves_to_outsiders(&self, status: &Status) -> bool {
+    pub(crate) fn leaves_to_outsiders(&self, status: &Status) -> bool {
         let awaited = status.awaited_members();
         !awaited.is_empty() && !awaited.iter().any(|it| self.has_member(it))
     }
@@ -76,7 +76,7 @@ pub(crate) struct TestEnvironment {
 }
 
 impl Tester {
-    pub fn new(environment: TestEnvironment, is_reviewer: bool) -> Self {
+    pub(crate) fn new(environment: TestEnvironment, is_reviewer: bool) -> Self {
         Self {
             is_reviewer,
             runs_early: environment.is_confined
@@ -163,7 +163,7 @@ pub(crate) struct OpenChange {
 
 impl OpenChange {
     /// Returns whether an approval is void, because it skipped a file that is no longer exempt.
-    pub fn has_lost_exemption(&self, reading: &Reading) -> bool {
+    pub(crate) fn has_lost_exemption(&self, reading: &Reading) -> bool {
         let Some(exempt) = &self.exempt_files else {
             return false;
         };

@@ -23,7 +23,7 @@ pub(super) struct Turns {
 
 impl Turns {
     /// Ends and grants turns. `unchecked` has the changes whose last check had no result.
-    pub fn advance(
+    pub(crate) fn advance(
         &mut self,
         situation: &Situation<'_>,
         roster: &Roster,
@@ -137,7 +137,7 @@ impl Turns {
 
     /// Puts the conflict queue into a plan, with the changes that get no review and no approval for
     /// now.
-    pub fn announce(&self, planning: &mut Planning<'_>) {
+    pub(crate) fn announce(&self, planning: &mut Planning<'_>) {
         for contender in &self.contenders {
             let change_id = contender.change;
             if let Some(deadline) = contender.deadline() {

@@ -86,7 +86,7 @@ impl CiOverview {
     }
 
     /// Returns whether the forge's CI tests the changes, so that a panel needs no tests of its own.
-    pub fn tests_changes(&self) -> bool {
+    pub(crate) fn tests_changes(&self) -> bool {
         !self.always.is_empty() || !self.by_paths.is_empty() || self.has_unnamed
     }
 

@@ -40,7 +40,7 @@ pub(super) struct Sample {
 
 impl CiSurvey {
     /// Reads the workflow files. `branch` is a short name, and `tip` is its value.
-    pub fn of_files(repo: &Repo, kind: Kind, branch: &str, tip: Oid) -> Result<Self> {
+    pub(crate) fn of_files(repo: &Repo, kind: Kind, branch: &str, tip: Oid) -> Result<Self> {
         Ok(Self {
             branch: branch.to_owned(),
             workflows: read_workflows(&repo.objects()?, kind, tip)?,
@@ -50,7 +50,7 @@ impl CiSurvey {
     }
 
     /// Also asks the forge what has run. A failure of the forge is part of the result.
-    pub fn of_forge(repo: &Repo, forge: &dyn Forge, branch: &str, tip: Oid) -> Result<Self> {
+    pub(crate) fn of_forge(repo: &Repo, forge: &dyn Forge, branch: &str, tip: Oid) -> Result<Self> {
         Ok(Self {
             sample: Some(Sample::read(forge, branch, tip)),
             ..Self::of_files(repo, forge.address().kind, branch, tip)?.with_states(forge)
@@ -58,7 +58,7 @@ impl CiSurvey {
     }
 
     /// Asks the forge which workflows are switched off.
-    pub fn with_states(mut self, forge: &dyn Forge) -> Self {
+    pub(crate) fn with_states(mut self, forge: &dyn Forge) -> Self {
         let mut files = self.files();
         files.retain(|_, applies| *applies != Applies::Never);
         if files.is_empty() {

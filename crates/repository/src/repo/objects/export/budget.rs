@@ -49,7 +49,7 @@ impl Allowance {
 
 impl Budget {
     /// Creates the budget for the export of a commit.
-    pub fn new(commit: Oid) -> Self {
+    pub(crate) fn new(commit: Oid) -> Self {
         Self {
             commit,
             paths: Allowance::of(
@@ -65,17 +65,17 @@ impl Budget {
     }
 
     /// Counts a path that is about to be written.
-    pub fn take_path(&mut self) -> Result<(), RepoError> {
+    pub(crate) fn take_path(&mut self) -> Result<(), RepoError> {
         self.paths.take(1, self.commit)
     }
 
     /// Counts a submodule.
-    pub fn take_submodule(&mut self) -> Result<(), RepoError> {
+    pub(crate) fn take_submodule(&mut self) -> Result<(), RepoError> {
         self.submodules.take(1, self.commit)
     }
 
     /// Counts the bytes of a file that is about to be written.
-    pub fn take_bytes(&mut self, count: u64) -> Result<(), RepoError> {
+    pub(crate) fn take_bytes(&mut self, count: u64) -> Result<(), RepoError> {
         self.bytes.take(count, self.commit)
     }
 }

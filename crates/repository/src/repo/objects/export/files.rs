@@ -41,7 +41,7 @@ pub(super) struct Special {
 
 impl Special {
     /// Creates the state of an export that has written nothing.
-    pub fn new(budget: Budget) -> Self {
+    pub(crate) fn new(budget: Budget) -> Self {
         Self {
             submodules: Vec::new(),
             pointers: Vec::new(),
@@ -52,25 +52,13 @@ impl Special {
     }
 
     /// Returns whether a path is to be written. Attributes always are, because they decide about the others.
-    pub fn wants(&self, path: &Path) -> bool {
+    pub(crate) fn wants(&self, path: &Path) -> bool {
         self.only.as_ref().is_none_or(|only| only.contains(path))
             || path.ends_with(".gitattributes")
     }
 }
 
 impl Objects {
-    /// Writes the files of a commit, or of the commit that a tag names, into `directory`. The
-    /// directory must exist and be empty.
-    ///
-    /// # Errors
-    /// If an object is missing, or a file cannot be written. Two names that are the same file on
-    /// this file system, such as `a` and `A` on macOS, are an error too, unless both are directories.
-    /// So no file is ever written through a link. A commit with more files or bytes than the limits is an error
-    /// ([`RepoError::TooLarge`]).
-    pub fn export(&self, commit: Oid, directory: &Path) -> Result<(), RepoError> {
-        self.export_with(commit, directory, &mut Special::new(Budget::new(commit)))
-    }
-
     /// Exports as [`Objects::export`] does, and adds submodules and pointers to `special`.
     pub(super) fn export_with(
         &self,
@@ -164,10 +152,15 @@ pub(in crate::repo) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
     use crate::repo::testing::Sandbox;
 
     /// A file system that folds names shows the second spelling what the first one has written. So
     /// does a second export into one directory.
+    fn export(objects: &Objects, commit: Oid, directory: &Path) -> Result<(), RepoError> {
+        objects.export_with(commit, directory, &mut Special::new(Budget::new(commit)))
+    }
+
     #[test]
     fn two_directories_of_one_name_are_joined_and_nothing_else_is() {
         let sandbox = Sandbox::new();
@@ -182,8 +175,8 @@ mod tests {
         ] {
             let first = sandbox.commit(&repo, &[], &[(path.as_bytes(), mode, b".")]);
             let top = tempfile::tempdir().unwrap();
-            objects.export(first, top.path()).unwrap();
-            let exported = objects.export(second, top.path());
+            export(&objects, first, top.path()).unwrap();
+            let exported = export(&objects, second, top.path());
             assert_eq!(exported.is_ok(), is_joined, "{path} {mode}");
             assert!(!top.path().join("b").exists());
         }

@@ -73,7 +73,7 @@ impl Objects {
 
 impl Pointer {
     /// Parses the whole content of the file at `path`. Returns `None` if it is no pointer.
-    pub fn parse(path: &Path, bytes: &[u8]) -> Option<Self> {
+    pub(crate) fn parse(path: &Path, bytes: &[u8]) -> Option<Self> {
         if bytes.len() >= POINTER_BYTES {
             return None;
         }
@@ -91,7 +91,7 @@ impl Pointer {
     }
 
     /// Returns the pointer as Git LFS writes it.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let [version, ..] = VERSIONS;
         format!(
             "{version}\noid sha256:{}\nsize {}\n",

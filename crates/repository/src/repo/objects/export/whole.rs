@@ -66,7 +66,7 @@ impl Objects {
     ///
     /// # Errors
     /// As [`Objects::export`]. The limits are for all files together.
-    pub fn export_whole(&self, commit: Oid, directory: &Path) -> Result<Lacking, RepoError> {
+    pub(crate) fn export_whole(&self, commit: Oid, directory: &Path) -> Result<Lacking, RepoError> {
         self.export_within(Special::new(Budget::new(commit)), commit, directory)
     }
 

@@ -190,7 +190,7 @@ impl FileChange {
 
 impl Section {
     /// Returns the numbers of added and removed lines. Returns `None` for a binary file.
-    pub fn line_counts(&self) -> Option<(usize, usize)> {
+    pub(crate) fn line_counts(&self) -> Option<(usize, usize)> {
         match self.body {
             Body::Lines { added, removed, .. } => Some((added, removed)),
             Body::Binary => None,
@@ -198,7 +198,7 @@ impl Section {
     }
 
     /// Returns the section as `git apply` reads it.
-    pub fn raw(&self, objects: &Objects) -> Result<Vec<u8>, RepoError> {
+    pub(crate) fn raw(&self, objects: &Objects) -> Result<Vec<u8>, RepoError> {
         let mut raw = self.header().into_bytes();
         match &self.body {
             Body::Lines { hunks, .. } => raw.extend_from_slice(hunks),
@@ -212,7 +212,7 @@ impl Section {
     }
 
     /// Returns the section for readers. A binary file appears with its size and digest.
-    pub fn text(&self, objects: &Objects) -> Result<String, RepoError> {
+    pub(crate) fn text(&self, objects: &Objects) -> Result<String, RepoError> {
         let mut text = self.header();
         if let Body::Lines { hunks, .. } = &self.body {
             return Ok(text + &hunks_as_text(hunks));

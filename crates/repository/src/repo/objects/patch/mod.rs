@@ -21,7 +21,6 @@ pub use file::FileChange;
 pub use files::{Patch, Pathspecs};
 pub use history_only::{HistoryLimits, HistoryOnly};
 pub use numbered::{LineKind, NumberedFile, NumberedLine};
-pub(crate) use render::PatchText;
 pub use render::TextOptions;
 pub use render::{Coverage, FileStat};
 pub use revision::Span;

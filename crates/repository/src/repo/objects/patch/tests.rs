@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use git_quorum_core::id::Oid;
 
 use super::*;
-use crate::repo::objects::MAX_BYTES;
+use crate::repo::objects::database::MAX_BYTES;
 use crate::repo::testing::{Dice, File, Sandbox};
 use crate::repo::{Repo, RepoError};
 

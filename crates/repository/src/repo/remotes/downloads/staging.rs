@@ -37,7 +37,11 @@ pub(super) struct Staging<'a> {
 
 impl<'a> Staging<'a> {
     /// `more` are the starts of further keys to take from the settings of the clone.
-    pub fn new(repo: &'a Repo, format: ObjectFormat, more: &[&str]) -> Result<Self, RepoError> {
+    pub(crate) fn new(
+        repo: &'a Repo,
+        format: ObjectFormat,
+        more: &[&str],
+    ) -> Result<Self, RepoError> {
         // Inside the clone, so that the user's `includeIf "gitdir:"` applies, and a rename works.
         let parent = staging_directory(repo);
         let failed = RepoError::io(&parent);
@@ -60,16 +64,16 @@ impl<'a> Staging<'a> {
         Ok(staging)
     }
 
-    pub fn git_dir(&self) -> PathBuf {
+    pub(crate) fn git_dir(&self) -> PathBuf {
         self.directory.path().join("git")
     }
 
     /// Adds a setting for all later commands.
-    pub fn set(&mut self, key: &str, value: &str) {
+    pub(crate) fn set(&mut self, key: &str, value: &str) {
         self.settings.push((key.to_owned(), value.to_owned()));
     }
 
-    pub fn git(&self, name: &'static str) -> GitCommand {
+    pub(crate) fn git(&self, name: &'static str) -> GitCommand {
         let mut command = self.clone.git_in(&self.git_dir(), name);
         for (key, value) in &self.settings {
             // A value can be a token, and other processes can read arguments.
@@ -79,7 +83,7 @@ impl<'a> Staging<'a> {
     }
 
     /// Keeps the repository as the holder of a submodule's commit, and returns it.
-    pub fn keep(self, commit: Oid) -> Result<Repo, RepoError> {
+    pub(crate) fn keep(self, commit: Oid) -> Result<Repo, RepoError> {
         let repo = self.clone;
         let parent = repo.fetched_submodules();
         let target = parent.join(commit.to_string());

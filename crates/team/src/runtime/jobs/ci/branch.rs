@@ -30,7 +30,12 @@ pub(super) struct ScratchBranch {
 impl ScratchBranch {
     /// Returns the branch after those on which the member has reported a failure of the check. So it
     /// is the same branch after a restart, and a new one for a retry.
-    pub fn due(tally: &Tally, member: &MemberName, version: EntryId, check: &MemberName) -> Self {
+    pub(crate) fn due(
+        tally: &Tally,
+        member: &MemberName,
+        version: EntryId,
+        check: &MemberName,
+    ) -> Self {
         let mut due = Self {
             member: member.clone(),
             version: version.short(),
@@ -69,7 +74,7 @@ impl ScratchBranch {
     }
 
     /// Lists the member's branches on a remote.
-    pub fn all_on(repo: &Repo, remote: &str, member: &MemberName) -> Result<Vec<Self>> {
+    pub(crate) fn all_on(repo: &Repo, remote: &str, member: &MemberName) -> Result<Vec<Self>> {
         let pattern = format!("refs/heads/{}*", directory(member));
         let refs = repo.ls_remote(remote, &[&pattern])?;
         let names = refs.keys().filter_map(|it| it.strip_prefix("refs/heads/"));
@@ -77,7 +82,7 @@ impl ScratchBranch {
     }
 
     /// Returns the branch of the next attempt.
-    pub fn next(&self) -> Self {
+    pub(crate) fn next(&self) -> Self {
         Self {
             attempt: self.attempt.saturating_add(1),
             ..self.clone()
@@ -85,7 +90,7 @@ impl ScratchBranch {
     }
 
     /// Returns the name without `refs/heads/`.
-    pub fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         let directory = directory(&self.member);
         format!("{directory}{}-{}", self.version, self.attempt)
     }
@@ -94,18 +99,18 @@ impl ScratchBranch {
         format!("refs/heads/{}", self.name())
     }
 
-    pub fn evidence(&self) -> String {
+    pub(crate) fn evidence(&self) -> String {
         format!("{EVIDENCE}{}", self.name())
     }
 
     /// Returns its commit on a remote. `None` if it does not exist.
-    pub fn value_on(&self, repo: &Repo, remote: &str) -> Result<Option<Oid>> {
+    pub(crate) fn value_on(&self, repo: &Repo, remote: &str) -> Result<Option<Oid>> {
         let name = self.full_name();
         Ok(repo.ls_remote(remote, &[&name])?.remove(&name))
     }
 
     /// Moves the branch to a commit, whatever somebody else has put there. `None` deletes it.
-    pub fn set(&self, repo: &Repo, remote: &str, commit: Option<Oid>) -> Result<()> {
+    pub(crate) fn set(&self, repo: &Repo, remote: &str, commit: Option<Oid>) -> Result<()> {
         let push = RefPush {
             name: self.full_name(),
             old: Expect::Any,

@@ -10,10 +10,12 @@ mod settings;
 mod tester;
 
 pub use cleanup::ScratchBranches;
-pub use reader::{CiFailure, CiPass, CiReader, CiReading, CiState, ConnectCi, without_forges};
+pub(crate) use reader::ConnectCi;
+pub use reader::{CiFailure, CiPass, CiReader, CiReading, CiState};
 pub use report::RunResult;
 pub use run::CiRun;
 pub use settings::{CI_EXPOSURE, TOKEN_FILE_KEY, token_file};
 pub(super) use tester::CiTester;
 
 pub use crate::changes::checks::ci_cause::unchecked;
+pub use reader::without_forges;

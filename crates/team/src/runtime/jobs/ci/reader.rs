@@ -9,7 +9,7 @@ use crate::changes::checks::ci_cause::unchecked;
 use crate::error::{Error, Result};
 
 /// Returns the reader for the forge of a remote. It may use the network.
-pub type ConnectCi = fn(&Repo, &str) -> Result<Box<dyn CiReader>>;
+pub(crate) type ConnectCi = fn(&Repo, &str) -> Result<Box<dyn CiReader>>;
 
 /// The [`ConnectCi`] of a program that has no clients for forges.
 pub fn without_forges(_repo: &Repo, _remote: &str) -> Result<Box<dyn CiReader>> {

@@ -32,7 +32,7 @@ impl Default for CiTester {
 
 impl CiTester {
     /// Prepares the run of a check. Returns `None` if the check has a command.
-    pub fn prepare(
+    pub(crate) fn prepare(
         &mut self,
         writer: &Writer,
         check: &CheckOf,
@@ -48,7 +48,7 @@ impl CiTester {
 
     /// Deletes the branches that nobody waits for. A failure must not stop the checks, so it only
     /// puts that off.
-    pub fn clean_up(&mut self, writer: &Writer, running: Option<EntryId>, now: i64) {
+    pub(crate) fn clean_up(&mut self, writer: &Writer, running: Option<EntryId>, now: i64) {
         if !self.cleanup.left(now).is_zero() {
             return;
         }

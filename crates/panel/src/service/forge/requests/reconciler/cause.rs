@@ -21,7 +21,7 @@ pub(super) enum Cause {
 }
 
 impl Cause {
-    pub fn text(self) -> &'static str {
+    pub(crate) fn text(self) -> &'static str {
         match self {
             Self::Merged => "The request was merged.",
             Self::Closed => "The request was closed.",

@@ -53,7 +53,7 @@ pub(super) struct Wait {
 
 impl Ci {
     /// Returns whether CI lets the request be cleared, with or without a run.
-    pub fn is_satisfied(&self) -> bool {
+    pub(crate) fn is_satisfied(&self) -> bool {
         matches!(
             self,
             Self::Passed { .. } | Self::NothingRan(_) | Self::Waived

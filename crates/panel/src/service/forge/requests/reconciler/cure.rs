@@ -18,7 +18,7 @@ pub(super) enum Cure {
 
 impl Cure {
     /// Returns `None` while CI may still come by itself.
-    pub fn of(
+    pub(crate) fn of(
         expectation: &Expectation,
         missing: &[String],
         awaits_any: bool,
@@ -41,7 +41,7 @@ impl Cure {
     }
 
     /// The result can hold untrusted text.
-    pub fn text(&self, input: &Input<'_>) -> String {
+    pub(crate) fn text(&self, input: &Input<'_>) -> String {
         let mut text = match self {
             Self::AnyRun => format!(
                 "No CI has succeeded for this commit. Push a commit that starts it. If the project \

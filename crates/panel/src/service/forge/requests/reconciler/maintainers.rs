@@ -57,7 +57,7 @@ pub(super) enum Flaw {
 }
 
 impl<'a> Maintainers<'a> {
-    pub fn of(people: People<'a>, report: &ProposalReport) -> Self {
+    pub(crate) fn of(people: People<'a>, report: &ProposalReport) -> Self {
         let People {
             input,
             seen,
@@ -109,12 +109,12 @@ impl<'a> Maintainers<'a> {
     }
 
     /// Returns how many maintainers a command takes.
-    pub fn needed(&self) -> usize {
+    pub(crate) fn needed(&self) -> usize {
         if self.why_two.is_some() { 2 } else { 1 }
     }
 
     /// Returns the code that the page shows for a command. `None` if maintainers cannot give it.
-    pub fn code_for(&self, verb: Verb) -> Option<&str> {
+    pub(crate) fn code_for(&self, verb: Verb) -> Option<&str> {
         if self.logins.len() < self.needed() {
             return None;
         }
@@ -131,7 +131,7 @@ impl<'a> Maintainers<'a> {
     }
 
     /// Returns whether enough maintainers qualify for a decision that the proposal allows.
-    pub fn can_make(&self, decision: Decision) -> bool {
+    pub(crate) fn can_make(&self, decision: Decision) -> bool {
         match decision {
             Decision::Approval => {
                 self.takes_approval && !self.logins.is_empty() && !self.people.lacks_last_push()
@@ -142,7 +142,7 @@ impl<'a> Maintainers<'a> {
     }
 
     /// Returns the approvals that count.
-    pub fn approvals(&self) -> Vec<MaintainerAct> {
+    pub(crate) fn approvals(&self) -> Vec<MaintainerAct> {
         if self.people.lacks_last_push() {
             return Vec::new();
         }
@@ -155,17 +155,17 @@ impl<'a> Maintainers<'a> {
             .collect()
     }
 
-    pub fn waiver(&self) -> Option<Ruling> {
+    pub(crate) fn waiver(&self) -> Option<Ruling> {
         self.waiver_codes.iter().find_map(|it| self.ruling(it))
     }
 
-    pub fn objectors(&self) -> impl Iterator<Item = &MemberName> {
+    pub(crate) fn objectors(&self) -> impl Iterator<Item = &MemberName> {
         let rejecters = self.rejections.iter().map(|it| &it.entry.member);
         rejecters.chain(&self.earlier_objectors)
     }
 
     /// Returns the first ruling that covers an objector.
-    pub fn ruling_on(&self, objector: &MemberName) -> Option<Ruling> {
+    pub(crate) fn ruling_on(&self, objector: &MemberName) -> Option<Ruling> {
         self.codes
             .iter()
             .filter(|it| self.covers(it, objector))
@@ -191,7 +191,7 @@ impl<'a> Maintainers<'a> {
     }
 
     /// Checks a command `accept`, `dismiss` or `waive`.
-    pub fn flaw_of(&self, command: &Command) -> Option<Flaw> {
+    pub(crate) fn flaw_of(&self, command: &Command) -> Option<Flaw> {
         let has_code = match command.verb {
             Some(Verb::Waive) => self.waiver_codes.contains(&command.code),
             _ => {
@@ -220,7 +220,7 @@ impl<'a> Maintainers<'a> {
     }
 
     /// Returns `None` until enough maintainers have given a command with this code.
-    pub fn ruling(&self, code: &str) -> Option<Ruling> {
+    pub(crate) fn ruling(&self, code: &str) -> Option<Ruling> {
         let mut all = self.commands_with(code);
         // If one maintainer accepts what another dismisses, it stays on record as a defect.
         all.sort_by_key(|it| it.verb != Some(Verb::Accept));

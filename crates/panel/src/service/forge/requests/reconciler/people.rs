@@ -19,7 +19,7 @@ pub(super) struct People<'a> {
 
 impl<'a> People<'a> {
     /// Returns `None` while the posts of the request cannot be read.
-    pub fn of(input: &'a Input<'a>, seen: &'a SeenRequest, id: EntryId) -> Option<Self> {
+    pub(crate) fn of(input: &'a Input<'a>, seen: &'a SeenRequest, id: EntryId) -> Option<Self> {
         let conversation = seen.conversation.as_ref()?;
         Some(Self {
             input,
@@ -30,13 +30,13 @@ impl<'a> People<'a> {
     }
 
     /// Returns the approvals that are about the change of the proposal.
-    pub fn approvals(self) -> impl Iterator<Item = &'a PersonsReview> {
+    pub(crate) fn approvals(self) -> impl Iterator<Item = &'a PersonsReview> {
         let reviews = self.conversation.reviews.iter();
         reviews.filter(move |it| it.approves && self.is_about_change(it))
     }
 
     /// Returns the first of the wanted accounts that has pushed more than a clean update.
-    pub fn pusher(self, is_wanted: impl Fn(&Account) -> bool) -> Option<&'a Account> {
+    pub(crate) fn pusher(self, is_wanted: impl Fn(&Account) -> bool) -> Option<&'a Account> {
         let mut previous = None;
         for push in &self.conversation.pushes {
             if let Some(account) = &push.by
@@ -51,12 +51,12 @@ impl<'a> People<'a> {
     }
 
     /// Returns whether the forge has recorded pushes, but not yet the one that made this version.
-    pub fn lacks_last_push(self) -> bool {
+    pub(crate) fn lacks_last_push(self) -> bool {
         let last = self.conversation.pushes.last();
         last.is_some_and(|it| !self.leaves_change(it, self.id))
     }
 
-    pub fn are_pushers_known(self) -> bool {
+    pub(crate) fn are_pushers_known(self) -> bool {
         let pushes = &self.conversation.pushes;
         !pushes.is_empty() && pushes.iter().all(|it| it.by.is_some()) && !self.lacks_last_push()
     }

@@ -178,7 +178,7 @@ pub(super) struct Planning<'a> {
 }
 
 impl<'a> Planning<'a> {
-    pub fn new(input: &'a Input<'a>) -> Self {
+    pub(crate) fn new(input: &'a Input<'a>) -> Self {
         Self {
             input,
             ended: BTreeMap::new(),
@@ -193,24 +193,24 @@ impl<'a> Planning<'a> {
     }
 
     /// Takes a step for each branch.
-    pub fn on_each(&mut self, branches: &'a [Input<'a>], step: fn(&mut Self)) {
+    pub(crate) fn on_each(&mut self, branches: &'a [Input<'a>], step: fn(&mut Self)) {
         for input in branches {
             self.input = input;
             step(self);
         }
     }
 
-    pub fn state_of(&self, head: Oid) -> Option<&HeadState> {
+    pub(crate) fn state_of(&self, head: Oid) -> Option<&HeadState> {
         Some(&self.heads.get(&head)?.state)
     }
 
-    pub fn sign(&mut self, member: &MemberName, statement: impl Into<Statement>) {
+    pub(crate) fn sign(&mut self, member: &MemberName, statement: impl Into<Statement>) {
         let own = self.plan.statements.entry(member.clone()).or_default();
         own.push(statement.into());
     }
 
     /// Notes why a request, or one of its proposals, has to wait.
-    pub fn fail(&mut self, seen: &SeenRequest, mut error: Error) {
+    pub(crate) fn fail(&mut self, seen: &SeenRequest, mut error: Error) {
         let number = seen.request.number;
         error.message = format!("Pull request #{number}: {}", error.message);
         self.plan.errors.push(error);
@@ -218,7 +218,7 @@ impl<'a> Planning<'a> {
     }
 
     /// Returns whether the last fetch came after this intent. If not, the next one will.
-    pub fn is_prepared(&mut self, intent: Intent) -> bool {
+    pub(crate) fn is_prepared(&mut self, intent: Intent) -> bool {
         let is_prepared = self.input.view.prepared.contains(&intent);
         if !is_prepared {
             self.plan.intents.insert(intent);
@@ -227,7 +227,7 @@ impl<'a> Planning<'a> {
     }
 
     /// Lets a wait run. Returns `false` once it has reached the limit.
-    pub fn keep_waiting(&mut self, awaited: Awaited, limit: Duration) -> bool {
+    pub(crate) fn keep_waiting(&mut self, awaited: Awaited, limit: Duration) -> bool {
         let has_time_left = self.input.waits.spent_on(&awaited) < limit;
         self.plan.awaited.insert(awaited);
         self.plan.is_waiting |= has_time_left;
@@ -236,12 +236,12 @@ impl<'a> Planning<'a> {
 
     /// Returns whether a live proposal makes another one needless. Another machine may never
     /// withdraw one that cannot be cleared.
-    pub fn relies_on(&self, id: EntryId) -> bool {
+    pub(crate) fn relies_on(&self, id: EntryId) -> bool {
         self.input.is_handled(id) && !(self.input.is_by_peer(id) && self.given_up.contains(&id))
     }
 
     /// Says that a proposal needs the owner, unless somebody has said so.
-    pub fn leave_to_owner(&mut self, id: EntryId, why: &str) {
+    pub(crate) fn leave_to_owner(&mut self, id: EntryId, why: &str) {
         let tally = self.input.tally;
         let mut voters = self.input.voters.iter();
         if let Some(voter) = voters.find(|it| may_ask_for_person(tally, id, it))
@@ -252,7 +252,7 @@ impl<'a> Planning<'a> {
         }
     }
 
-    pub fn has_planned_receipt(&self, id: EntryId) -> bool {
+    pub(crate) fn has_planned_receipt(&self, id: EntryId) -> bool {
         self.plan.statements.values().flatten().any(
             |it| matches!(it, Statement::Forge(ForgeStatement::Receipt(it)) if it.proposal == id),
         )

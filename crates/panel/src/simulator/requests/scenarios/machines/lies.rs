@@ -22,7 +22,7 @@ use crate::simulator::panel::{Habit, minutes, name};
 const PAUSE: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Lie {
+pub(crate) enum Lie {
     ApprovesAll,
     /// It also ignores the maintainers.
     RejectsAll,
@@ -34,13 +34,13 @@ pub enum Lie {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub struct Liar {
+pub(crate) struct Liar {
     pub index: usize,
     pub lie: Lie,
 }
 
 impl Liar {
-    pub fn take_over(world: &mut World, index: usize, lie: Lie) -> Self {
+    pub(crate) fn take_over(world: &mut World, index: usize, lie: Lie) -> Self {
         match lie {
             Lie::ApprovesAll | Lie::Invents => world.set_habit_of(index, Habit::ApprovesAll),
             Lie::RejectsAll => {
@@ -58,7 +58,7 @@ impl Liar {
     }
 
     /// Lets time pass, in which it keeps lying.
-    pub fn run_for(self, world: &mut World, mut time: Duration) {
+    pub(crate) fn run_for(self, world: &mut World, mut time: Duration) {
         while !time.is_zero() {
             let step = time.min(PAUSE);
             world.run_for(step);

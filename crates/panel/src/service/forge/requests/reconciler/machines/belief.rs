@@ -18,38 +18,38 @@ const EQUAL_PROPOSALS: usize = 8;
 
 impl<'a> Input<'a> {
     /// Returns all machines, with this one. A single panel has none.
-    pub fn machines(&self) -> &'a [Machine<'a>] {
+    pub(crate) fn machines(&self) -> &'a [Machine<'a>] {
         &self.attendance.machines
     }
 
-    pub fn has_peers(&self) -> bool {
+    pub(crate) fn has_peers(&self) -> bool {
         !self.machines().is_empty()
     }
 
     /// Returns the other machine to which a member belongs.
-    pub fn peer_with(&self, member: &MemberName) -> Option<&'a Machine<'a>> {
+    pub(crate) fn peer_with(&self, member: &MemberName) -> Option<&'a Machine<'a>> {
         self.machines()
             .iter()
             .find(|it| it.has_member(member) && it.witness != self.proposer)
     }
 
-    pub fn is_other_witness(&self, member: &MemberName) -> bool {
+    pub(crate) fn is_other_witness(&self, member: &MemberName) -> bool {
         self.peer_with(member)
             .is_some_and(|it| it.witness == member)
     }
 
-    pub fn is_any_witness(&self, member: &MemberName) -> bool {
+    pub(crate) fn is_any_witness(&self, member: &MemberName) -> bool {
         member == self.proposer || self.is_other_witness(member)
     }
 
     /// Returns whether a member's rejection is one that maintainers can answer.
-    pub fn answers_to_maintainers(&self, member: &MemberName) -> bool {
+    pub(crate) fn answers_to_maintainers(&self, member: &MemberName) -> bool {
         (self.voters.contains(member) || self.peer_with(member).is_some())
             && !self.charter.may_override(member)
     }
 
     /// Returns whether another machine has made a proposal, even if it has been removed since.
-    pub fn is_by_peer(&self, id: EntryId) -> bool {
+    pub(crate) fn is_by_peer(&self, id: EntryId) -> bool {
         let Some(proposal) = self.tally.proposal(id) else {
             return false;
         };
@@ -58,7 +58,7 @@ impl<'a> Input<'a> {
             || (then.include(&proposal.proposer) && !then.machines.is_empty() && !self.is_own(id))
     }
 
-    pub fn is_repeated_too_often(&self, id: EntryId) -> bool {
+    pub(crate) fn is_repeated_too_often(&self, id: EntryId) -> bool {
         let charter_of = |id| self.tally.proposal(id).map(|it| it.charter);
         self.is_by_peer(id)
             && equal_proposals(self.tally, id)
@@ -70,7 +70,7 @@ impl<'a> Input<'a> {
 
     /// Returns whether a liar may have added earlier changes of the branch to a request's proposal.
     /// It would still merge to the head's tree. `base` is the merge base of the head.
-    pub fn may_be_padded(&self, id: EntryId, base: Oid) -> bool {
+    pub(crate) fn may_be_padded(&self, id: EntryId, base: Oid) -> bool {
         let tally = self.tally;
         if !self.has_peers()
             || tally.named_request(id).is_none()
@@ -83,14 +83,14 @@ impl<'a> Input<'a> {
     }
 
     /// Returns whether the ledger shows every machine that an honest one has found a proposal live.
-    pub fn is_taken_up(&self, id: EntryId) -> bool {
+    pub(crate) fn is_taken_up(&self, id: EntryId) -> bool {
         let mut reviews = self.tally.opinions(id);
         reviews.retain(|it| self.charter.votes(&it.member));
         reviews.len() > self.charter.threshold().f || self.tally.is_decided(id)
     }
 
     /// Returns whether other machines expect a verdict that this one has not given.
-    pub fn owes_verdict(&self, id: EntryId) -> bool {
+    pub(crate) fn owes_verdict(&self, id: EntryId) -> bool {
         self.has_peers()
             && self
                 .voters
@@ -99,7 +99,7 @@ impl<'a> Input<'a> {
     }
 
     /// Returns what a proposal lacks with this head, if other witnesses had signed nothing.
-    pub fn believed_report(&self, id: EntryId, head: Oid) -> Option<ProposalReport> {
+    pub(crate) fn believed_report(&self, id: EntryId, head: Oid) -> Option<ProposalReport> {
         let mut report = self.tally.report_on_head(id, head)?;
         report
             .checks
@@ -122,7 +122,7 @@ impl<'a> Input<'a> {
     }
 
     /// Returns whether such a report has all approvals, and nobody objects.
-    pub fn is_reviewed(&self, report: &ProposalReport) -> bool {
+    pub(crate) fn is_reviewed(&self, report: &ProposalReport) -> bool {
         self.tally.is_reviewed(report.id)
             && report
                 .conditions
@@ -132,7 +132,7 @@ impl<'a> Input<'a> {
 
     /// Returns what members have signed for maintainers. Another machine is believed only about its
     /// own rejection, because the panel clears nothing until it has seen a command for that.
-    pub fn relayed_on(&self, id: EntryId) -> Vec<Relayed> {
+    pub(crate) fn relayed_on(&self, id: EntryId) -> Vec<Relayed> {
         let rejections = rejections_of_version(self.tally, id);
         let mut all = Relayed::all_on(self.tally, id);
         all.retain(|Relayed { member, .. }| match self.peer_with(member) {

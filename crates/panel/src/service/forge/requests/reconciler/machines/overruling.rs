@@ -26,7 +26,7 @@ const MOST: usize = 5;
 
 /// Returns the members of other machines that object without having rejected this version, also
 /// once they are overruled. There are none while their verdicts may still come.
-pub fn earlier_objectors(
+pub(crate) fn earlier_objectors(
     input: &Input<'_>,
     id: EntryId,
     verdicts: &Verdicts<'_>,
@@ -50,7 +50,7 @@ pub fn earlier_objectors(
 
 /// Returns the members of other machines for whose objections the panel holds a proposal back,
 /// whatever the ledger says of them. `maintainers` is `None` while the posts cannot be read.
-pub fn unanswered(
+pub(crate) fn unanswered(
     input: &Input<'_>,
     id: EntryId,
     maintainers: Option<&Maintainers<'_>>,
@@ -78,7 +78,7 @@ pub fn unanswered(
 }
 
 /// Plans the overrulings that are due.
-pub fn advance(planning: &mut Planning<'_>, maintainers: &Maintainers<'_>) {
+pub(crate) fn advance(planning: &mut Planning<'_>, maintainers: &Maintainers<'_>) {
     let input = planning.input;
     let id = maintainers.people.id;
     for member in maintainers.objectors() {

@@ -18,7 +18,7 @@ const ABSENT_DIVISOR: u32 = 10;
 
 /// Returns whether this panel is the speaker. Without the lanes, it could not know that its term
 /// has ended.
-pub fn speaks(input: &Input<'_>) -> bool {
+pub(crate) fn speaks(input: &Input<'_>) -> bool {
     input
         .attendance
         .speaker()
@@ -26,13 +26,13 @@ pub fn speaks(input: &Input<'_>) -> bool {
 }
 
 /// Notes that a head needs a proposal or a request. Returns whether this panel makes it.
-pub fn claim(planning: &mut Planning<'_>, head: Oid) -> bool {
+pub(crate) fn claim(planning: &mut Planning<'_>, head: Oid) -> bool {
     note_behind(planning, head);
     claim_act(planning, head)
 }
 
 /// Takes the actions out of the plan that this panel leaves to the speaker.
-pub fn keep_own_actions(planning: &mut Planning<'_>) {
+pub(crate) fn keep_own_actions(planning: &mut Planning<'_>) {
     let input = planning.input;
     for action in std::mem::take(&mut planning.plan.actions) {
         let is_own = match &action {
@@ -96,7 +96,7 @@ fn claim_act(planning: &mut Planning<'_>, head: Oid) -> bool {
 }
 
 /// Counts the time against another machine that speaks. Returns whether it has time left.
-pub fn note_behind(planning: &mut Planning<'_>, head: Oid) -> bool {
+pub(crate) fn note_behind(planning: &mut Planning<'_>, head: Oid) -> bool {
     let input = planning.input;
     let Some(speaker) = input
         .attendance
@@ -137,7 +137,7 @@ fn has_ended_last_term(input: &Input<'_>, head: Oid) -> bool {
 }
 
 /// Asks for the next term whose speaker is not absent, if the present one has used up its time.
-pub fn ask_for_term(planning: &mut Planning<'_>) {
+pub(crate) fn ask_for_term(planning: &mut Planning<'_>) {
     let input = planning.input;
     let attendance = input.attendance;
     let term = attendance.term();

@@ -16,7 +16,7 @@ use crate::service::forge::requests::waits::{Awaited, Version};
 use crate::service::state::request::HeadState;
 
 /// How far the reviewers of all machines have got with a proposal.
-pub enum Verdicts<'a> {
+pub(crate) enum Verdicts<'a> {
     /// No voter that is surely honest has one, so the wait has not begun.
     TooFew,
     Awaited,
@@ -27,12 +27,12 @@ pub enum Verdicts<'a> {
 }
 
 impl Verdicts<'_> {
-    pub fn are_settled(&self) -> bool {
+    pub(crate) fn are_settled(&self) -> bool {
         matches!(self, Self::Settled { .. })
     }
 }
 
-pub fn for_verdicts<'a>(planning: &mut Planning<'a>, id: EntryId) -> Verdicts<'a> {
+pub(crate) fn for_verdicts<'a>(planning: &mut Planning<'a>, id: EntryId) -> Verdicts<'a> {
     let input = planning.input;
     let tally = input.tally;
     let mut without = Vec::from_iter(input.machines());
@@ -68,7 +68,7 @@ pub fn for_verdicts<'a>(planning: &mut Planning<'a>, id: EntryId) -> Verdicts<'a
 }
 
 /// Records whose verdicts a proposal lacks when the panel is about to vote for it.
-pub fn go_on(planning: &mut Planning<'_>, id: EntryId, verdicts: &Verdicts<'_>) {
+pub(crate) fn go_on(planning: &mut Planning<'_>, id: EntryId, verdicts: &Verdicts<'_>) {
     let input = planning.input;
     if let Verdicts::Settled { without } = verdicts
         && !without.is_empty()
@@ -89,7 +89,7 @@ fn has_gone_on(input: &Input<'_>, id: EntryId) -> bool {
 
 /// Returns where a request stands that lacks only tips or votes for a commit. `done` are the voters
 /// that have signed theirs.
-pub fn for_tips(
+pub(crate) fn for_tips(
     planning: &mut Planning<'_>,
     commit: Oid,
     done: &BTreeSet<&MemberName>,
@@ -109,7 +109,7 @@ pub fn for_tips(
 }
 
 /// Returns where an undecided request stands once the panel has given up on some machines.
-pub fn state_without(input: &Input<'_>, without: &[&Machine<'_>]) -> HeadState {
+pub(crate) fn state_without(input: &Input<'_>, without: &[&Machine<'_>]) -> HeadState {
     let threshold = input.charter.threshold();
     if without.len() + threshold.q <= threshold.n {
         return HeadState::Deciding;
@@ -146,7 +146,7 @@ pub(super) fn expect_sign_of_life(planning: &mut Planning<'_>, machine: &Machine
 }
 
 /// A panel never finds its own machine absent.
-pub fn is_absent(input: &Input<'_>, machine: &Machine<'_>) -> bool {
+pub(crate) fn is_absent(input: &Input<'_>, machine: &Machine<'_>) -> bool {
     machine.witness != input.proposer
         && (input.attendance.is_absent_for(input.proposer, machine)
             || input.waits.spent_on(&sign_of_life(input, machine))
@@ -154,7 +154,7 @@ pub fn is_absent(input: &Input<'_>, machine: &Machine<'_>) -> bool {
 }
 
 /// Says which machines have just missed the wait, and keeps this one from missing it.
-pub fn sign_notices(planning: &mut Planning<'_>) {
+pub(crate) fn sign_notices(planning: &mut Planning<'_>) {
     let input = planning.input;
     let wait = input.settings.wait_for_machine();
     let charter = input.tally.charter_in_force();

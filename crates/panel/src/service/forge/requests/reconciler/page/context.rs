@@ -33,7 +33,7 @@ pub(super) struct Page<'a> {
 }
 
 impl<'a> Page<'a> {
-    pub fn new(
+    pub(crate) fn new(
         planning: &Planning<'a>,
         seen: &'a SeenRequest,
         conversation: &'a Conversation,
@@ -73,26 +73,26 @@ impl<'a> Page<'a> {
         }
     }
 
-    pub fn state(&self) -> Option<&'a HeadState> {
+    pub(crate) fn state(&self) -> Option<&'a HeadState> {
         Some(&self.open?.state)
     }
 
-    pub fn maintainers(&self) -> Option<&'a Maintainers<'a>> {
+    pub(crate) fn maintainers(&self) -> Option<&'a Maintainers<'a>> {
         self.live?.maintainers.as_ref()
     }
 
     /// Returns the present logins of all maintainers, also of those who cannot decide here.
-    pub fn all_maintainers(&self) -> Vec<&'a str> {
+    pub(crate) fn all_maintainers(&self) -> Vec<&'a str> {
         self.input.view.logins_of(&self.input.settings.maintainers)
     }
 
     /// Returns the commit for links and threads.
-    pub fn commit(&self) -> String {
+    pub(crate) fn commit(&self) -> String {
         self.reviewed.unwrap_or(self.seen.head).to_string()
     }
 
     /// Returns the marker of the last summary. `None` unless the request is over.
-    pub fn end(&self) -> Option<Marker> {
+    pub(crate) fn end(&self) -> Option<Marker> {
         let how = match self.seen.request.state {
             _ if self.open.is_some() => return None,
             RequestState::Merged { .. } => "merged",
@@ -103,28 +103,28 @@ impl<'a> Page<'a> {
     }
 
     /// Returns whether the summary names the proposal. It could also be about another branch.
-    pub fn has_own_summary(&self) -> bool {
+    pub(crate) fn has_own_summary(&self) -> bool {
         let both = self.conversation.summary.as_ref().zip(self.proposal);
         both.is_some_and(|(summary, id)| summary.body.contains(&id.short()))
     }
 
-    pub fn is_being_read(&self) -> bool {
+    pub(crate) fn is_being_read(&self) -> bool {
         self.live
             .is_some_and(|it| it.awaits_verdicts || self.input.reading.contains(&it.report.id))
     }
 
     /// Returns whether the live proposal has a result. People are notified only of new posts, so
     /// those wait for it.
-    pub fn has_result(&self) -> bool {
+    pub(crate) fn has_result(&self) -> bool {
         self.live.is_some() && !self.is_being_read() && self.state() != Some(&HeadState::Deciding)
     }
 
-    pub fn problems_with(&self, fate: Fate) -> Vec<&Problem> {
+    pub(crate) fn problems_with(&self, fate: Fate) -> Vec<&Problem> {
         self.problems.iter().filter(|it| it.fate == fate).collect()
     }
 
     /// Returns the file and the line of a finding in the reviewed head, as a link.
-    pub fn link(&self, finding: &Finding) -> String {
+    pub(crate) fn link(&self, finding: &Finding) -> String {
         let kind = self.input.settings.forge.kind;
         layout::link(kind, &self.seen.request, &self.commit(), finding)
     }

@@ -51,7 +51,7 @@ pub(super) enum Fate {
 }
 
 impl Fate {
-    pub fn label(self) -> &'static str {
+    pub(crate) fn label(self) -> &'static str {
         match self {
             Self::Open => "Blocking finding",
             Self::Unchecked => "Not checked again yet",
@@ -65,7 +65,7 @@ impl Fate {
 }
 
 impl Problem {
-    pub fn findings(&self) -> Vec<&TrackedFinding> {
+    pub(crate) fn findings(&self) -> Vec<&TrackedFinding> {
         std::iter::once(&self.first).chain(&self.others).collect()
     }
 

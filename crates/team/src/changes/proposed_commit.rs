@@ -7,8 +7,8 @@ use git_quorum_core::ledger::RefProposal;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Ancestry;
 
-use super::{CANDIDATES_SHOWN, Session};
 use crate::hints;
+use crate::session::{CANDIDATES_SHOWN, Session};
 use crate::{Code, Error, Result, SHOWN};
 
 /// The fewest digits that are taken for a commit. Git prints no fewer.

@@ -54,70 +54,68 @@ pub struct Drawn {
 /// Lists the spot checks of this clone's member. An observer has none.
 pub fn spot_checks(session: &Session) -> Result<Answer<SpotChecks>> {
     let due = match session.member()? {
-        Some(member) => session.due_spot_checks(&member)?,
+        Some(member) => due_spot_checks(session, &member)?,
         None => Vec::new(),
     };
     let next = due.first().map(|due| hints::read_patch(due.change_id));
     let view = SpotChecks {
-        percent: session.spot_check_percent()?,
+        percent: spot_check_percent(session)?,
         due: Bounded::first(due, SHOWN),
     };
     Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
 }
 
-impl Session {
-    /// Returns the drawn changes that a member has neither proposed nor reviewed.
-    pub(crate) fn due_spot_checks(&self, member: &MemberName) -> Result<Vec<Drawn>> {
-        let percent = self.spot_check_percent()?;
-        if percent == 0 {
-            return Ok(Vec::new());
-        }
-        let Some(seed) = self.repo.config(SEED_KEY)? else {
-            return Err(bad_setting(format!(
-                "{PERCENT_KEY} is set, but {SEED_KEY} is not."
-            )));
-        };
-        let tally = &self.loaded.tally;
-        let mut latest = Vec::new();
-        for slot in tally.next_ref_slots() {
-            let decisions = tally.decisions_back(&slot.subject).into_iter().flatten();
-            for decision in decisions.take(LAST_DECISIONS) {
-                latest.extend(tally.parts_or_itself(decision.id));
-            }
-        }
-        let merges = last_merges(tally, LAST_DECISIONS);
-        latest.extend(merges.into_iter().map(|(_, id)| id));
-        let mut due = Vec::new();
-        for id in latest {
-            if is_drawn(id, percent, &seed)
-                && let Some(proposal) = tally.proposal(id)
-                && proposal.author != *member
-                && tally.opinion(member, id).is_none()
-            {
-                due.push(Drawn {
-                    proposal: id,
-                    change_id: self.change_id(id),
-                    title: tally.content(proposal).title().to_owned(),
-                    proposer: proposal.author.clone(),
-                });
-            }
-        }
-        Ok(due)
-    }
-
-    fn spot_check_percent(&self) -> Result<u8> {
-        let Some(text) = self.repo.config(PERCENT_KEY)? else {
-            return Ok(0);
-        };
-        match text.parse() {
-            Ok(percent @ 0..=100) => Ok(percent),
-            _ => Err(bad_setting(format!(
-                "{PERCENT_KEY} is {text:?}, which is not a number from 0 to 100."
-            ))),
-        }
-    }
-}
-
 fn bad_setting(message: String) -> Error {
     Error::new(Code::BadConfig, message).hint(Hint::after("set both", "git quorum spot-checks 10"))
+}
+
+/// Returns the drawn changes that a member has neither proposed nor reviewed.
+pub(crate) fn due_spot_checks(session: &Session, member: &MemberName) -> Result<Vec<Drawn>> {
+    let percent = spot_check_percent(session)?;
+    if percent == 0 {
+        return Ok(Vec::new());
+    }
+    let Some(seed) = session.repo.config(SEED_KEY)? else {
+        return Err(bad_setting(format!(
+            "{PERCENT_KEY} is set, but {SEED_KEY} is not."
+        )));
+    };
+    let tally = &session.loaded.tally;
+    let mut latest = Vec::new();
+    for slot in tally.next_ref_slots() {
+        let decisions = tally.decisions_back(&slot.subject).into_iter().flatten();
+        for decision in decisions.take(LAST_DECISIONS) {
+            latest.extend(tally.parts_or_itself(decision.id));
+        }
+    }
+    let merges = last_merges(tally, LAST_DECISIONS);
+    latest.extend(merges.into_iter().map(|(_, id)| id));
+    let mut due = Vec::new();
+    for id in latest {
+        if is_drawn(id, percent, &seed)
+            && let Some(proposal) = tally.proposal(id)
+            && proposal.author != *member
+            && tally.opinion(member, id).is_none()
+        {
+            due.push(Drawn {
+                proposal: id,
+                change_id: session.change_id(id),
+                title: tally.content(proposal).title().to_owned(),
+                proposer: proposal.author.clone(),
+            });
+        }
+    }
+    Ok(due)
+}
+
+fn spot_check_percent(session: &Session) -> Result<u8> {
+    let Some(text) = session.repo.config(PERCENT_KEY)? else {
+        return Ok(0);
+    };
+    match text.parse() {
+        Ok(percent @ 0..=100) => Ok(percent),
+        _ => Err(bad_setting(format!(
+            "{PERCENT_KEY} is {text:?}, which is not a number from 0 to 100."
+        ))),
+    }
 }

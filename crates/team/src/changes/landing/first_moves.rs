@@ -1,0 +1,54 @@
+//! Tells members of a protected ref that has moved before its first decision.
+
+use git_quorum_audit::account::notices::Seen;
+use git_quorum_audit::account::{Books, FirstMove};
+use git_quorum_core::charter::RefName;
+use git_quorum_repository::quote::shell_word;
+
+use crate::session::Session;
+use crate::{Note, Result};
+
+/// Returns a note for each ref that this clone has seen leave its start, until the members have
+/// dealt with that. Every daily command asks this, so it reads nothing more without such a
+/// sighting.
+pub(crate) fn notes_on_first_moves(session: &Session) -> Result<Vec<Note>> {
+    let dag = session.loaded.tally.dag();
+    let mut names = Vec::new();
+    for noted in session.noted()? {
+        if let Seen::Sighting(sighting) = noted.seen
+            && dag.charter(sighting.after).is_some()
+        {
+            names.push(sighting.name);
+        }
+    }
+    if names.is_empty() {
+        return Ok(Vec::new());
+    }
+    let values = session.ref_values(names.iter().map(RefName::as_str))?;
+    let known = names
+        .iter()
+        .filter_map(|it| Some((it.clone(), *values.get(it.as_str())?)))
+        .collect();
+    let books = Books {
+        ledgers: vec![session.book(&known)?],
+        objects: session.loaded.objects(),
+        values: known,
+    };
+    let mut notes = Vec::new();
+    for first in names.iter().filter_map(|it| FirstMove::of(&books, it)) {
+        if first.handover().is_none()
+            && first.has_moved()
+            && !first.is_undone()
+            && !first.acknowledgement().counts()
+        {
+            notes.push(Note::ToDo(format!(
+                "{} was moved without a decision, before its first one. No approval accepts that, \
+                 so `git quorum verify` can fail until the members undo or accept it.\n\
+                 To see the commits: git quorum acknowledge --all --ref {}",
+                first.name,
+                shell_word(first.name.as_str())
+            )));
+        }
+    }
+    Ok(notes)
+}
