@@ -7,7 +7,7 @@ use std::os::unix::net::UnixListener;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use ssh_key::rand_core::OsRng;
+use ssh_key::getrandom::SysRng;
 use ssh_key::{LineEnding, PrivateKey};
 use testutils::fixtures::interrupted::{
     LIMIT, SIGNALS, alice, interrupt, is_idle, signal, wait_until,
@@ -77,10 +77,8 @@ fn a_command_that_asks_for_a_passphrase_leaves_the_terminal_as_it_was() {
     let key = key.to_str().unwrap();
     let plain = team.world.key("alice");
     let unlocked = PrivateKey::read_openssh_file(&plain).unwrap();
-    let locked = unlocked.encrypt(&mut OsRng, "secret").unwrap();
-    locked
-        .write_openssh_file(key.as_ref(), LineEnding::LF)
-        .unwrap();
+    let locked = unlocked.encrypt(&mut SysRng, "secret").unwrap();
+    locked.write_openssh_file(&key, LineEnding::LF).unwrap();
     let (id, said) = (team.world.path("id"), team.world.path("said"));
     for (name, _) in SIGNALS {
         let (id_file, said_file) = (id.display(), said.display());

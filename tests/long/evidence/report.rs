@@ -1,6 +1,7 @@
 //! What a reader of `verify`, `why` and `audit` learns first.
 
 use git_quorum::{Context, Session, Verify, Why, verify, why};
+use serde_json::json;
 use testutils::fixtures::bypass::{slip, team};
 use testutils::fixtures::evidence::merges::scene::{Scene, report};
 use testutils::world::{Seat, Team};
