@@ -57,30 +57,33 @@ pub enum Workplace {
     NewBranch(Oid),
 }
 
-// The commands have whole ids. Git would take a short one for a tag of that name, which anyone can
-// push.
-impl Workplace {
-    pub fn of(repo: &Repo, commit: Oid) -> Self {
+impl Repo {
+    pub fn workplace(&self, commit: Oid) -> Workplace {
         // A new branch also works if the refs cannot be read.
-        Self::find(repo, commit).unwrap_or(Self::NewBranch(commit))
+        self.find_workplace(commit)
+            .unwrap_or(Workplace::NewBranch(commit))
     }
 
-    fn find(repo: &Repo, commit: Oid) -> Result<Self, RepoError> {
-        let head = repo.head()?;
-        let taken = repo.checked_out()?;
-        let mut branches = repo.list(&[BRANCHES])?;
+    fn find_workplace(&self, commit: Oid) -> Result<Workplace, RepoError> {
+        let head = self.head()?;
+        let taken = self.checked_out()?;
+        let mut branches = self.list(&[BRANCHES])?;
         branches.retain(|_, tip| *tip == commit);
         let branch = match &head {
             Some(current) if branches.contains_key(current) => Some(current),
             _ => branches.keys().find(|it| !taken.contains_key(*it)),
         };
         Ok(match branch.and_then(|it| it.strip_prefix(BRANCHES)) {
-            Some(name) if !name.starts_with('-') => Self::Branch(shell_word(name)),
-            _ if head.is_none() => Self::Detached(commit),
-            _ => Self::NewBranch(commit),
+            Some(name) if !name.starts_with('-') => Workplace::Branch(shell_word(name)),
+            _ if head.is_none() => Workplace::Detached(commit),
+            _ => Workplace::NewBranch(commit),
         })
     }
+}
 
+// The commands have whole ids. Git would take a short one for a tag of that name, which anyone can
+// push.
+impl Workplace {
     /// Returns the command that checks the commit out.
     pub fn switch(&self) -> String {
         match self {

@@ -197,6 +197,7 @@ Rule() {
     ask propose --wait
     git quorum comment "$(field data.id)" -m 'The tests are wrong.'
     choice waive 0 --key "$W/keys/owner"
+    at_terminal unused
     changes 'git quorum propose --wait'
 }
 

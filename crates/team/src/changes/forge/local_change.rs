@@ -2,7 +2,6 @@
 
 use git_quorum_core::consensus::Period;
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::store::{MergedOnto, merged_onto};
 
 use crate::change_step::ChangeStep;
@@ -84,7 +83,7 @@ pub(in crate::changes) fn starting_commit(
             period.start.short()
         );
         let next = ChangeStep::MergeByHand {
-            place: Workplace::of(&session.repo, branch.tip),
+            place: session.repo.workplace(branch.tip),
             onto: value,
             name: None,
         };

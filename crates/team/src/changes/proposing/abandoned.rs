@@ -5,7 +5,6 @@ use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::Proposal;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::Workplace;
 
 use super::branch::Branch;
 use super::copies::is_by_another;
@@ -161,7 +160,7 @@ impl Candidate<'_> {
     fn refusal(&self, message: String, after: Oid, onto: Oid) -> Error {
         Error::new(Code::NotDescendant, message).with_step(ChangeStep::Rebase {
             commit: self.branch.tip,
-            place: Workplace::of(&self.session.repo, self.branch.tip),
+            place: self.session.repo.workplace(self.branch.tip),
             after,
             onto,
             replaces: None,

@@ -3,7 +3,7 @@
 
 use git_quorum_core::id::Oid;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::{MergeOutcome, Workplace};
+use git_quorum_repository::repo::MergeOutcome;
 
 use super::branch::{Branch, is_decided_within};
 use super::branch_claim::local_branch;
@@ -115,7 +115,7 @@ fn refusal(merger: &Merger<'_>, landed: Oid, tip: Oid) -> Error {
         landed.short(),
         quote::line(merger.name.short())
     );
-    let switch = Workplace::of(&merger.writer.session().repo, tip).switch();
+    let switch = merger.writer.session().repo.workplace(tip).switch();
     let advice = format!(
         "to propose your edits as a new commit on top of it: {switch} && git reset --soft {landed} \
          && git commit -m TITLE && git quorum propose\n\

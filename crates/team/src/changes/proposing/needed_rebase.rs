@@ -6,7 +6,6 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Carried;
-use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::store::lacks_edits;
 
 use super::branch::Branch;
@@ -73,7 +72,7 @@ impl Session {
         };
         let step = ChangeStep::Rebase {
             commit,
-            place: Workplace::of(&self.repo, commit),
+            place: self.repo.workplace(commit),
             after: last_commit_below(self, name, start, commit)?,
             onto,
             replaces: Some(id),
@@ -102,7 +101,7 @@ pub(super) fn check_not_swallowed(
             );
             let step = ChangeStep::Rebase {
                 commit: tip,
-                place: Workplace::of(&session.repo, tip),
+                place: session.repo.workplace(tip),
                 after: last_commit_below(session, name, start, tip)?,
                 onto,
                 replaces: None,

@@ -3,7 +3,6 @@
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::repo::{Ident, MergeOutcome, ObjectKind};
 use git_quorum_repository::wording::with_commas;
 
@@ -83,7 +82,7 @@ impl Merger<'_> {
         let repo = &session.repo;
         let is_checked_out = repo.resolve("HEAD")? == Some(commit);
         let next = ChangeStep::MergeByHand {
-            place: Workplace::of(repo, commit),
+            place: repo.workplace(commit),
             onto,
             name: session
                 .protects_several_branches()?

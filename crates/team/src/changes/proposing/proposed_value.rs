@@ -6,7 +6,6 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::limits;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_word;
-use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::store::{Fit, holds_first_versions};
 
 use super::abandoned::Candidate;
@@ -686,7 +685,7 @@ fn squash_conflict(
         return Ok(error);
     };
     if objects.is_ancestor(onto, commit)? {
-        let switch = Workplace::of(&merger.writer.session().repo, commit).switch();
+        let switch = merger.writer.session().repo.workplace(commit).switch();
         return Ok(error.hint(format!(
             "your branch has commits that landed as {}; see what it changes beyond that: git diff \
              {onto} {commit}; then commit that alone, and propose it: {switch} && git reset \
@@ -699,7 +698,7 @@ fn squash_conflict(
     };
     Ok(error.with_step(ChangeStep::Rebase {
         commit,
-        place: Workplace::of(&merger.writer.session().repo, commit),
+        place: merger.writer.session().repo.workplace(commit),
         after,
         onto,
         replaces: None,

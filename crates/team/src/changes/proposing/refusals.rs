@@ -4,7 +4,6 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::{Untrusted, shell_word};
-use git_quorum_repository::repo::Workplace;
 
 use super::branch_change::BRANCHES;
 use super::footing::edits_do_not_apply;
@@ -112,7 +111,7 @@ impl Survey<'_> {
         Ok(
             Error::new(Code::NotDescendant, message).with_step(ChangeStep::Rebase {
                 commit: self.head.tip,
-                place: Workplace::of(&session.repo, self.head.tip),
+                place: session.repo.workplace(self.head.tip),
                 after: last,
                 onto: onto.unwrap_or(first),
                 replaces: None,

@@ -9,7 +9,6 @@ use git_quorum_core::charter::{History, MemberName};
 use git_quorum_core::consensus::{Need, Subject};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::RepoError;
-use git_quorum_repository::repo::Workplace;
 
 use super::stack_files::{StackFiles, Stacked, Stage};
 use crate::change_step::ChangeStep;
@@ -308,7 +307,7 @@ impl Session {
         };
         let rebase = |onto| ChangeStep::Rebase {
             commit: record.commit,
-            place: Workplace::of(&self.repo, record.commit),
+            place: self.repo.workplace(record.commit),
             after: after.unwrap_or(record.lower.commit),
             onto,
             replaces: Some(own),

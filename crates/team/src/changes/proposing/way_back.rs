@@ -3,7 +3,6 @@
 
 use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::repo::{Ancestry, Objects};
 
 use crate::change_step::ChangeStep;
@@ -92,7 +91,7 @@ impl Session {
             {
                 return Ok(Some(ChangeStep::Rebase {
                     commit,
-                    place: Workplace::of(&self.repo, commit),
+                    place: self.repo.workplace(commit),
                     after,
                     onto,
                     replaces: Some(top),

@@ -449,7 +449,7 @@ impl Way<'_> {
             } else if commit != *tip {
                 return Ok(ChangeStep::Rebase {
                     commit,
-                    place: Workplace::of(&self.session.repo, commit),
+                    place: self.session.repo.workplace(commit),
                     after: rebase.after,
                     onto: rebase.onto,
                     replaces: Some(self.change.change_id),
@@ -503,7 +503,7 @@ impl Rebase {
     /// Returns the command for the branch that ends at `tip`.
     pub(crate) fn command(self, session: &Session, tip: Oid) -> Result<String> {
         let rebase = format!("git rebase {}", self.arguments(session, tip)?);
-        Ok(match Workplace::of(&session.repo, tip) {
+        Ok(match session.repo.workplace(tip) {
             Workplace::Branch(name) => format!("{rebase} {name}"),
             other => format!("{} && {rebase}", other.switch()),
         })

@@ -7,7 +7,6 @@ use git_quorum_core::charter::{History, MemberName};
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_repository::repo::Workplace;
 use git_quorum_repository::store::holds_first_versions;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -315,7 +314,7 @@ impl Session {
         };
         let conflicts = self.repo.merge_conflicts(onto, commit).unwrap_or_default();
         if !conflicts.is_empty() {
-            let place = Workplace::of(&self.repo, commit);
+            let place = self.repo.workplace(commit);
             let with = Replacement::MergedByHand { place, onto };
             lost.repeat = Some(Repeat { proposal, with });
             lost.conflicts = conflicts;
