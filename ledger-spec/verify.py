@@ -88,7 +88,7 @@ from nacl.exceptions import CryptoError
 from second_verifier.accounts import Accounts
 from second_verifier.classes import classes
 from second_verifier.comparison import comparisons
-from second_verifier.doubts import doubts, earlier_mismatches
+from second_verifier.doubts import doubts, earlier_doubts
 from second_verifier.first_moves import failing
 from second_verifier.lines import edited_by_both, merge_lines
 from second_verifier.objects import Missing, Objects
@@ -1410,7 +1410,7 @@ def accounts_of(clone: Clone, ledger: Ledger, remote: str | None, doubted: dict[
     try:
         accounts = Accounts(ledger, clone.older, refs, Objects(ledger.format.name, clone.object))
         if doubted is not None:
-            accounts.doubted = {*doubted, *earlier_mismatches(accounts.objects, accounts.books[:-1])}
+            accounts.doubted = {*doubted, *earlier_doubts(accounts.objects, accounts.books)}
         statuses = accounts.report()
         if statuses is None:
             return dict.fromkeys(["accounts", "first_moves", "classes"])

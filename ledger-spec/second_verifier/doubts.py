@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import suppress
+from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
 from .acknowledgements import is_acknowledged, notices_with
@@ -68,6 +69,10 @@ def is_accepted(objects: Objects, book: Book, decision: Statement) -> bool:
 def doubts(objects: Objects, book: Book, results: dict[str, Comparison]) -> dict[str, str]:
     """Returns "open" or "accepted" for each doubt. The checked values are those of the protected refs."""
     values = {ref: value for ref, value in book.present.items() if protects(book.charters[-1], ref)}
+    return doubts_at(objects, book, results, values)
+
+
+def doubts_at(objects: Objects, book: Book, results: dict[str, Comparison], values: dict[str, str]) -> dict[str, str]:
     found = {}
     for proposal, result in results.items():
         decision = book.ledger.proposals[proposal]
@@ -81,7 +86,8 @@ def doubts(objects: Objects, book: Book, results: dict[str, Comparison]) -> dict
     return found
 
 
-def earlier_mismatches(objects: Objects, books: list[Book]) -> Iterator[str]:
-    """Yields the doubts about earlier ledgers. They fail nothing, and a handover excuses whatever is unread."""
-    for book in books:
-        yield from (proposal for proposal, result in comparisons(objects, book).items() if result is Comparison.MISMATCH)
+def earlier_doubts(objects: Objects, books: list[Book]) -> Iterator[str]:
+    """Yields the doubts about all ledgers but the last one. The checked values are those of their handovers."""
+    for book, successor in pairwise(books):
+        values = {ref: last["value"] for ref, last in successor.handovers.items() if last["value"]}
+        yield from doubts_at(objects, book, comparisons(objects, book), values)

@@ -23,7 +23,16 @@ def rules_of_people(before: Charter, after: Charter) -> list[tuple[set[str], set
         old, new = rule_of(before, subject), rule_of(after, subject)
         if old or new:
             pairs.append((holders(before, old), holders(after, new)))
+    if hires_overriders(before, after):
+        pairs.append((set(before.overriders), set(after.overriders)))
     return [(old, new) for old, new in pairs if old <= people(before)]
+
+
+def hires_overriders(before: Charter, after: Charter) -> bool:
+    """Checks whether further people hold `override` by an unchanged rule."""
+    is_unchanged = before.policy["override"] == after.policy["override"]
+    is_hire = any(not has_new_key(before, after, name) for name in after.overriders - before.overriders)
+    return is_unchanged and is_hire and after.overriders <= people(after)
 
 
 def identity(member: dict[str, Any]) -> list[Any]:

@@ -163,6 +163,8 @@ pub struct Failure {
     data: Option<Box<Value>>,
     /// What was found, for people. It is printed to standard output.
     text: Text,
+    /// A finished file that is printed instead of the text.
+    document: Option<Box<str>>,
     notes: Vec<String>,
     receipt: Option<Box<Receipt>>,
 }
@@ -182,6 +184,7 @@ impl Failure {
             hint: Box::new(error_hints::usual(code)),
             data: None,
             text: Text::default(),
+            document: None,
             notes: Vec::new(),
             receipt: None,
         }
@@ -261,6 +264,14 @@ impl Failure {
     /// The same failure with what was found, for people.
     pub fn with_text(self, text: Text) -> Self {
         Self { text, ..self }
+    }
+
+    /// See [`Reply::with_document`].
+    pub fn with_document(self, document: String) -> Self {
+        Self {
+            document: Some(document.into()),
+            ..self
+        }
     }
 
     /// The same failure with more notes.
@@ -448,8 +459,9 @@ fn print_notes(notes: &[String]) -> std::io::Result<()> {
 }
 
 fn print_failure(failure: &Failure) -> std::io::Result<()> {
-    if !failure.text.is_empty() {
-        print_text(&failure.text)?;
+    match &failure.document {
+        Some(document) => std::io::stdout().lock().write_all(document.as_bytes())?,
+        None => print_text(&failure.text)?,
     }
     print_notes(&failure.notes)?;
     if failure.is_result {

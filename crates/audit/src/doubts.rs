@@ -73,7 +73,7 @@ impl Doubt {
 }
 
 /// Returns the doubts about these decisions, in their order. `values` are those that the reader
-/// checks. With none, as for an earlier ledger, only mismatches remain.
+/// checks. For an earlier ledger, they are those of its handover.
 pub fn doubts(
     tally: &Tally,
     objects: &Objects,

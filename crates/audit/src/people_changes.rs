@@ -10,6 +10,7 @@ use git_quorum_core::ledger::{Entry, Statement, Verdict};
 
 use super::grounds::DecidingVotes;
 use super::judgements::judging;
+use super::weakening::hires_overriders;
 
 /// What a charter changes about one member.
 #[derive(Debug, Clone)]
@@ -126,7 +127,7 @@ fn change_of<'a>(
     (!affected.is_empty()).then_some((kind, affected))
 }
 
-/// Returns the requirements and approval rules that only people hold under `before`.
+/// Returns the rules that only people hold under `before`.
 fn rules_of_people<'a>(before: &'a Charter, after: &'a Charter) -> Vec<HeldRule<'a>> {
     let mut rules = Vec::new();
     for old in &before.rules().requirements {
@@ -147,8 +148,19 @@ fn rules_of_people<'a>(before: &'a Charter, after: &'a Charter) -> Vec<HeldRule<
             });
         }
     }
+    if hires_overriders(before, after) {
+        rules.push(HeldRule {
+            before: overriders(before),
+            after: overriders(after),
+        });
+    }
     rules.retain(|rule| rule.before.iter().all(|it| lists_person(before, it)));
     rules
+}
+
+fn overriders(charter: &Charter) -> BTreeSet<&MemberName> {
+    let names = charter.members().iter().map(|it| &it.name);
+    names.filter(|it| charter.may_override(it)).collect()
 }
 
 fn names_of_holders<'a>(charter: &'a Charter, rule: &Condition) -> BTreeSet<&'a MemberName> {

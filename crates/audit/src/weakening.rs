@@ -108,8 +108,25 @@ pub fn takes_override_from(tally: &Tally, proposal: EntryId, member: &MemberName
 
 /// Returns whether a proposed charter gives a member `override`, or ends objections.
 pub fn weakens_policy(tally: &Tally, proposal: EntryId) -> bool {
-    base_and_proposed(tally, proposal)
-        .is_some_and(|(before, after)| has_weaker_policy(before, after))
+    base_and_proposed(tally, proposal).is_some_and(|(before, after)| {
+        has_weaker_policy(before, after) && !only_hires_overriders(before, after)
+    })
+}
+
+/// Returns whether the policy is weaker only because people join an unchanged rule of people.
+fn only_hires_overriders(before: &Charter, after: &Charter) -> bool {
+    hires_overriders(before, after) && !ends_objections(before, after)
+}
+
+/// Returns whether further people hold `override` by an unchanged rule that only people held.
+pub(super) fn hires_overriders(before: &Charter, after: &Charter) -> bool {
+    let are_people = [before, after].into_iter().all(|charter| {
+        let mut members = charter.members().iter();
+        members.all(|it| is_person(it) || !charter.may_override(&it.name))
+    });
+    are_people
+        && before.policy().overriders == after.policy().overriders
+        && !new_overriders(before, after).all(|it| is_new_key_of_owner(before, after, it))
 }
 
 /// A holder's new key makes no new holder.
@@ -321,7 +338,11 @@ pub fn rule_changes(tally: &Tally, proposal: EntryId) -> Vec<RuleChange> {
         return Vec::new();
     };
     let mut changes = rule_changes_between(before, after);
-    changes.retain(|it| !matches!(it, RuleChange::Rule(rule) if rule.is_about_people));
+    changes.retain(|it| match it {
+        RuleChange::Rule(rule) => !rule.is_about_people,
+        RuleChange::Policy => !only_hires_overriders(before, after),
+        _ => true,
+    });
     changes.extend(
         people_changes(tally, proposal)
             .into_iter()

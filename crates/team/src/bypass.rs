@@ -17,6 +17,8 @@ pub struct Bypass {
     pub found: Option<Oid>,
     /// Whether both values are commits, and the ref's value does not contain the decided one.
     pub lacks_decided: bool,
+    /// A decision that does not count as approved, and that going back to `decided` would bring in.
+    pub doubted: Option<EntryId>,
     /// The change id of an open proposal that ratifies or undoes the move.
     pub proposal: Option<EntryId>,
 }
@@ -38,6 +40,16 @@ impl Bypass {
             return format!("Proposal {id} deals with that: git quorum show {id}");
         }
         let onto = shell_word(self.name.as_str());
+        let ratify = format!(
+            "To keep it, commit on top of it: git quorum propose --onto {onto} --ratify -m TITLE"
+        );
+        if let Some(decision) = self.doubted {
+            return format!(
+                "Do not go back to the value that was decided last: decision {} on the way there \
+                 differs from what was approved, or could not be compared with it.\n{ratify}",
+                decision.short()
+            );
+        }
         let undo = match self.decided {
             Some(decided) => format!(
                 "git quorum propose {} --onto {onto} --rewrite -m TITLE",
@@ -51,9 +63,7 @@ impl Bypass {
                 "To keep it and what was decided: git quorum propose {} --onto {onto} --merge --ratify -m TITLE\n",
                 decided.short()
             ),
-            _ => format!(
-                "To keep it, commit on top of it: git quorum propose --onto {onto} --ratify -m TITLE\n"
-            ),
+            _ => format!("{ratify}\n"),
         };
         let loss = match self.found {
             Some(_) => "\nUndoing it DROPS the commits that nobody decided.",

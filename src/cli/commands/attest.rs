@@ -9,7 +9,6 @@ use git_quorum_team::evidence::attest::{
 };
 use git_quorum_team::evidence::attest_merges::AttestedMerges;
 use git_quorum_team::evidence::wording::phrases::day;
-use git_quorum_team::session::backend::fetch_published;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
@@ -55,6 +54,9 @@ pub(crate) struct AttestArgs {
     /// The URI by which readers know you [default: one that names your key].
     #[arg(long, value_name = "URI")]
     verifier: Option<String>,
+    /// Do not fetch first: attest the value that this clone knows.
+    #[arg(long)]
+    offline: bool,
 }
 
 pub(crate) const EXAMPLES: Examples = &[
@@ -78,11 +80,11 @@ pub(crate) fn run(args: AttestArgs) -> CommandResult {
         level: args.level,
         resource: args.resource_uri,
         verifier: args.verifier,
+        is_offline: args.offline,
     };
     let repo = shell::open_repo()?;
     let context = shell::context();
     other_ledger::refuse(&repo, &context)?;
-    let fetched = fetch_published(&repo, None)?;
     let answer = attest_any(repo, &context, &request)?;
     let text = |view: &ForReaders<Attestation>| {
         let mut text = match &view.attestation {
@@ -93,7 +95,7 @@ pub(crate) fn run(args: AttestArgs) -> CommandResult {
         text.extend(view.caveat.iter().map(|it| format!("\n    WARNING: {it}")));
         format!("{text}\n{}", view.pem.trim_end())
     };
-    reply(answer.notes(fetched.notes), text, never)
+    reply(answer, text, never)
 }
 
 fn since_text(since: &Since) -> String {

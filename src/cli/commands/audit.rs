@@ -3,19 +3,15 @@
 
 use git_quorum_team::evidence::examination::AuditVerdict;
 use git_quorum_team::evidence::export::{CharterRecord, Document};
-use git_quorum_team::evidence::findings::kind::FindingKind;
 use git_quorum_team::evidence::json::audit::Report;
 use git_quorum_team::evidence::json::decision_row::DecisionRow;
 use git_quorum_team::evidence::register::{Audit, Audited, audit};
-use git_quorum_team::evidence::violation::require_evidence;
 use git_quorum_team::evidence::wording::labels::verdict_label;
-use git_quorum_team::hints;
-use git_quorum_team::session::backend::fetch_published;
 use git_quorum_team::{Error, Note, SHOWN};
 use serde::Serialize;
 
 use crate::cli::clean::clean_json;
-use crate::cli::reply::{never, reply, with_hint};
+use crate::cli::reply::{STALE, reply};
 use crate::cli::report::document;
 use crate::cli::report::{csv, html, markdown, parts, terminal};
 use crate::cli::style::Text;
@@ -29,7 +25,7 @@ enum Format {
     Text,
     /// The report as one JSON object.
     Json,
-    /// One row for each decision (RFC 4180).
+    /// One row for each decision and each bypass (RFC 4180).
     Csv,
     /// Markdown.
     Md,
@@ -42,8 +38,9 @@ enum Format {
 /// The report has five parts: the verdict, what needs attention, all changes (also the rejected
 /// ones), who had authority, and what it cannot prove.
 ///
-/// It checks every signature again, like `git quorum verify`. A violation is a part of the report,
-/// and does not change the exit status.
+/// It fetches first and checks every signature again, like `git quorum verify`. A violation is a part
+/// of the report, and does not change the exit status. If the fetch fails, the report is marked as
+/// stale, and the exit status is 1.
 ///
 /// A date begins and ends in UTC, by the times that members claim. An id means a position in the
 /// history of entries, which nobody can fake.
@@ -58,7 +55,7 @@ pub(crate) struct AuditArgs {
     /// Only decisions about this protected ref.
     #[arg(long = "ref", value_name = "REF")]
     name: Option<String>,
-    /// The format: text for a terminal, json, csv with a row for each decision, md, or html as one
+    /// The format: text for a terminal, json, csv with a row for each decision and each bypass, md, or html as one
     /// file that needs neither a network nor a script.
     #[arg(
         long,
@@ -82,7 +79,7 @@ pub(crate) struct AuditArgs {
     /// unprotected, unknown, or before the ledger.
     #[arg(long, conflicts_with = "reviewers")]
     commits: bool,
-    /// The ledger id. The command fetches that ledger first, so it works in a plain clone.
+    /// The ledger id. With it, the command works in a plain clone.
     #[arg(long, value_name = "ID")]
     genesis: Option<String>,
     /// Report on an earlier ledger that this one continues, up to the handover.
@@ -91,6 +88,9 @@ pub(crate) struct AuditArgs {
     /// Cut no list, and add every review and vote. In HTML, unfold these details for printing.
     #[arg(long)]
     all: bool,
+    /// Do not fetch first: report on what this clone has.
+    #[arg(long)]
+    offline: bool,
 }
 
 pub(crate) const EXAMPLES: Examples = &[
@@ -132,31 +132,14 @@ pub(crate) fn run(args: AuditArgs) -> CommandResult {
         name: args.name,
         sample: args.sample.zip(args.seed),
         certificates: args.format == Format::Html,
-        fetched: fetch_published(&repo, args.genesis.as_deref())?,
+        is_offline: args.offline,
         commits: args.commits,
         genesis: args.genesis,
         earlier: args.earlier,
         reviewers: args.reviewers,
     };
 
-    let mut answer = audit(repo.clone(), &context, &request)?;
-    let fetched = request.fetched;
-    let view = &answer.view;
-    let sync = if view.forge.next_step().is_some() {
-        fetched.sync_first(&repo, answer.next.as_ref())?
-    } else if view
-        .examination
-        .failures()
-        .any(|(it, _)| it.kind == FindingKind::NotSynced)
-    {
-        Some(hints::sync())
-    } else {
-        None
-    };
-    require_evidence(
-        fetched.failure.as_deref(),
-        &answer.view.examination.failure_kinds(),
-    )?;
+    let mut answer = audit(repo, &context, &request)?;
     let view = &answer.view;
     let mut document = file(args.format, view, args.all);
     let text = match args.format {
@@ -181,11 +164,11 @@ pub(crate) fn run(args: AuditArgs) -> CommandResult {
     if args.format == Format::Json {
         document = Some(json_text(&answer.view)?);
     }
-    let reply = with_hint(reply(answer.notes(fetched.notes), |_| text, never), sync)?;
-    Ok(match document {
-        Some(document) => reply.with_document(document),
-        None => reply,
-    })
+    match (reply(answer, |_| text, |_| STALE.to_owned()), document) {
+        (Ok(reply), Some(document)) => Ok(reply.with_document(document)),
+        (Err(failure), Some(document)) => Err(failure.with_document(document)),
+        (result, None) => result,
+    }
 }
 
 /// Returns the report for text and Markdown. `all` lifts the limit, and adds the details.

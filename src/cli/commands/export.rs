@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::evidence::export::{Export, Exported, export};
-use git_quorum_team::session::backend::fetch_published;
 
 use super::audit;
 use crate::cli::reply::{never, reply};
@@ -19,7 +18,7 @@ use crate::cli::{CommandResult, other_ledger, shell};
 /// certificate for each decision, all charters, and a Git bundle with the signed entries and the
 /// protected refs. Its script verify.sh checks all that with git, OpenSSL and Python alone.
 ///
-/// It exports what this clone has, so run `git quorum sync` first.
+/// It fetches first, and writes nothing if that fails.
 ///
 /// The same clone makes the same directory, byte for byte, with the same versions of git and
 /// git-quorum. Send the printed digest of manifest.json over a separate channel:
@@ -31,6 +30,9 @@ pub(crate) struct ExportArgs {
     /// The directory. It must not exist yet, or be empty.
     #[arg(value_name = "DIR")]
     folder: PathBuf,
+    /// Do not fetch first: export what this clone has.
+    #[arg(long)]
+    offline: bool,
 }
 
 pub(crate) const EXAMPLES: Examples = &[
@@ -50,14 +52,13 @@ pub(crate) fn run(args: ExportArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let context = shell::context();
     other_ledger::refuse(&repo, &context)?;
-    let fetched = fetch_published(&repo, None)?;
     let request = Export {
         directory: &args.folder,
-        fetched: &fetched,
+        is_offline: args.offline,
         documents: audit::documents,
     };
     let answer = export(repo, &context, &request)?;
-    reply(answer.notes(fetched.notes), exported_text, never)
+    reply(answer, exported_text, never)
 }
 
 fn exported_text(exported: &Exported) -> Text {

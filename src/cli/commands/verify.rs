@@ -7,17 +7,14 @@ use git_quorum_repository::wording::{counted, override_clause};
 use git_quorum_team::SHOWN;
 use git_quorum_team::evidence::audited_decision::AuditedDecision;
 use git_quorum_team::evidence::derivation::Detail;
+use git_quorum_team::evidence::examination::AuditVerdict;
 use git_quorum_team::evidence::findings::kind::FindingKind;
 use git_quorum_team::evidence::json::verify::Verified;
 use git_quorum_team::evidence::verification::Verify;
 use git_quorum_team::evidence::verify::verify;
-use git_quorum_team::evidence::violation::require_evidence;
 use git_quorum_team::evidence::wording::handovers::earlier_ledger;
-use git_quorum_team::hints;
-use git_quorum_team::session::backend;
-use git_quorum_team::session::published::Refresh;
 
-use crate::cli::reply::{reply, with_hint};
+use crate::cli::reply::{STALE, reply};
 use crate::cli::report::document::{Block, Section, Severity};
 use crate::cli::report::parts::{attention, changes, details, verdict};
 use crate::cli::report::terminal;
@@ -27,26 +24,25 @@ use crate::cli::{CommandResult, other_ledger, shell, texts};
 
 /// Check that everything on the protected refs has the required approvals.
 ///
-/// Recomputes every decision from the entries. Uses no cache. In a clone of `git quorum start`, it
-/// first fetches from the panel and the forge, and says so if that fails. Elsewhere it uses the
-/// network only with --wait, or with --genesis, which fetches that ledger and those that it
-/// continues.
+/// Fetches the ledger and the protected refs, and recomputes every decision from the entries. Uses no
+/// cache. If the fetch fails, the result is marked as stale, and the exit status is 1 unless a
+/// violation is proven.
 ///
 /// A branch of this clone may be behind what the remote showed: that is not a violation. It may
 /// have commits that have not landed. They are a violation only if you name the branch. origin/main
-/// means only the value that the remote has. A value that `git fetch` brought since the last
-/// `git quorum sync` is a violation if no known decision backs it.
+/// means only the value that the remote has. With --offline, a value that `git fetch` brought since
+/// the last `git quorum sync` fails if no known decision backs it.
 ///
 /// A move without a decision stays listed after the members have accepted or undone it. It is then
-/// an exception, which fails only --strict. So is a move before a ref's first decision, if the only
-/// evidence is a commit's date or the word of too few members. A note, such as a new member, fails
-/// nothing.
+/// an exception, which fails only --strict. So is a move before a ref's first decision, once that
+/// decision exists, if the only evidence is a commit's date or the word of too few members. A note,
+/// such as a new member, fails nothing.
 ///
-/// For a branch in pull-request mode, it verifies the forge's value, as this clone has fetched it
-/// last, and recomputes each merge from the trees. A commit that no clearance explains is a gap.
+/// For a branch in pull-request mode, it verifies the forge's value, and recomputes each merge from
+/// the trees. A commit that no clearance explains is a gap.
 ///
-/// Exit status 7: a value that no decision backs; an open bypass that a handover or the members'
-/// starts prove; a ref that was moved back; a broken agreement; a
+/// Exit status 7: a value that no decision backs; a ref without decisions that has left its start;
+/// an open bypass that a handover or the members' starts prove; a ref that was moved back; a broken agreement; a
 /// decision whose commits differ from the decided ones, or are missing although the ref has its
 /// value; a missing entry; a gap that no owner has acknowledged; a rewritten branch; or UNPINNED.
 #[derive(Debug, clap::Args)]
@@ -68,20 +64,26 @@ pub(crate) struct VerifyArgs {
     /// Leave out the changes and the settled findings from before this date or entry.
     #[arg(long, visible_alias = "since", value_name = "DATE|ID")]
     from: Option<String>,
-    /// The ledger id. The command fetches that ledger first, so it works in a plain clone.
+    /// The ledger id. With it, the command works in a plain clone.
     #[arg(long, value_name = "ID")]
     genesis: Option<String>,
     /// List every change, value and decision. In JSON, lift the limit of fifty of each.
     #[arg(long)]
     all: bool,
-    /// Fetch first. While a branch in pull-request mode does not pass, fetch and verify again for up
+    /// While a branch in pull-request mode does not pass, fetch and verify again for up
     /// to this many seconds. A fresh merge is a gap until its receipt arrives.
     #[arg(long, value_name = "SECONDS")]
     wait: Option<u64>,
+    /// Do not fetch first: verify what this clone has.
+    #[arg(long, conflicts_with = "wait")]
+    offline: bool,
 }
 
 pub(crate) const EXAMPLES: Examples = &[
-    ("git quorum verify", "Everything that this clone knows."),
+    (
+        "git quorum verify",
+        "All protected refs, as the remote has them now.",
+    ),
     (
         "git quorum verify --backed main --at HEAD --genesis ID",
         "As a required check: HEAD must be what a decision says main is.",
@@ -98,12 +100,6 @@ pub(crate) fn run(args: VerifyArgs) -> CommandResult {
     let context = shell::context();
     let repo = shell::open_repo()?;
     other_ledger::refuse(&repo, &context)?;
-    let asked = args.genesis.as_deref();
-    let backend = backend::of(&repo)?;
-    let fetched = match args.wait {
-        Some(_) => backend.fetch_before_waiting(&repo, asked)?,
-        None => backend.fetch_for_audit(&repo, asked)?,
-    };
     let request = Verify {
         refs: args.refs,
         at: args.at,
@@ -118,35 +114,25 @@ pub(crate) fn run(args: VerifyArgs) -> CommandResult {
         } else {
             Detail::Findings
         },
-        fetched: Refresh {
-            has_fetched: fetched.has_fetched || args.wait.is_some(),
-            ..fetched
-        },
+        is_offline: args.offline,
     };
-    let answer = verify(repo.clone(), &context, &request)?;
-    let fetched = request.fetched;
-    let found = &answer.view.examination;
-    require_evidence(fetched.failure.as_deref(), &found.failure_kinds())?;
-    let sync = if args.wait.is_none() && found.failing_branch().is_some() {
-        fetched.sync_first(&repo, answer.next.as_ref())?
-    } else if request.at.is_some() && found.has(FindingKind::NotSynced) {
-        Some(hints::sync())
-    } else {
-        None
-    };
+    let answer = verify(repo, &context, &request)?;
     let least = if args.all || args.strict {
         Severity::Exception
     } else {
         Severity::Unknown
     };
     let text = verified_text(&answer.view, least, args.all);
-    with_hint(reply(answer.notes(fetched.notes), |_| text, refusal), sync)
+    reply(answer, |_| text, refusal)
 }
 
 /// Why the result is negative.
 fn refusal(verified: &Verified) -> String {
     let found = &verified.examination;
     let violations = &verified.violations;
+    if found.is_stale() && found.verdict() != AuditVerdict::Failed {
+        return STALE.to_owned();
+    }
     if violations.shown.is_empty() && found.is_pinned {
         let count = found
             .findings

@@ -1,16 +1,19 @@
-//! Tables with commas (RFC 4180): one row for each decision, commit or reviewer.
+//! Tables with commas (RFC 4180): one row for each decision or other event, commit or reviewer.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use git_quorum_audit::account::{CommitStatus, EarlierVerdict};
 use git_quorum_audit::walk::CommitResult;
-use git_quorum_core::id::Oid;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::Subject;
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::analysis::reviewers::Reviewer;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{counted, kind_name, with_commas};
 use git_quorum_team::SHOWN;
 use git_quorum_team::evidence::account_view::ListedCommit;
+use git_quorum_team::evidence::events::{Event, EventKind, Evidence, ProvenBypass};
 use git_quorum_team::evidence::examination::Examination;
 use git_quorum_team::evidence::facts::Signer;
 use git_quorum_team::evidence::findings::index::FindingIndex;
@@ -101,6 +104,8 @@ const SAMPLE_COLUMNS: [&str; 6] = [
 struct Row {
     cells: Vec<Cell>,
     sample: [Cell; SAMPLE_COLUMNS.len()],
+    /// The last cell of a table of decisions.
+    kind: Option<&'static str>,
 }
 
 /// The first characters that make a spreadsheet compute a cell, also in their wide forms.
@@ -112,9 +117,9 @@ enum Cell {
     Text(String),
 }
 
-/// The table, with a head. Lines end as RFC 4180 has them. The gaps follow the decisions, and so do
-/// the merges whose clearances are not listed, and the changes of earlier ledgers. With a sample, it
-/// has only the drawn decisions.
+/// The table, with a head. Lines end as RFC 4180 has them. The decisions are followed by the events
+/// that have no listed decision: bypasses, gaps, further merges, and changes of earlier ledgers. With
+/// a sample, it has only the drawn decisions.
 pub(crate) fn table(view: &Audited) -> String {
     let Audited {
         register,
@@ -134,6 +139,9 @@ pub(crate) fn table(view: &Audited) -> String {
     let merges = forge.merges_by_clearance();
     let by_proposal = examination.changes.by_proposal();
     let findings = FindingIndex::of(&examination.findings);
+    let listed = HashSet::from_iter(register.decisions.iter().map(|it| it.facts.proposal));
+    let batches = HashSet::from_iter(register.decisions.iter().filter_map(ListedDecision::batch));
+    let (kinds, others) = match_events(examination.events(), listed);
     for row in &register.decisions {
         let id = row.facts.proposal;
         if !register.is_in_sample(Some(id)) {
@@ -158,23 +166,31 @@ pub(crate) fn table(view: &Audited) -> String {
             required_approvers(row, record),
             other_people(record.filter(|it| it.gap().is_none())),
         ];
-        rows.push(Row { cells: all, sample });
+        let kind = kinds
+            .get(&id)
+            .map_or(kind_without_event(row, &batches), |it| it.code());
+        rows.push(Row {
+            cells: all,
+            sample,
+            kind: Some(kind),
+        });
     }
-    for record in &examination.changes.records {
-        let is_listed = record
-            .proposal
-            .is_some_and(|id| clearances.contains_key(&id));
-        let (result, approved_at) = match &record.forge {
-            Some(ForgeCommit::Gap(_)) => (Some(CommitResult::Gap), None),
-            Some(ForgeCommit::Merge(merge)) if !is_listed => {
-                (Some(merge.result), record.decided.as_ref())
-            }
-            None if record.ledger != examination.ledger => (None, record.decided.as_ref()),
-            Some(ForgeCommit::Merge(_)) | None => continue,
-        };
-        if !register.is_in_sample(record.proposal) {
+    for event in others {
+        if !register.is_in_sample(event.record().and_then(|it| it.proposal)) {
             continue;
         }
+        let record = match event.evidence {
+            Evidence::Record(record) => record,
+            Evidence::Bypass(bypass) => {
+                rows.push(bypass_row(&names, event.name, bypass));
+                continue;
+            }
+        };
+        let (result, approved_at) = match &record.forge {
+            Some(ForgeCommit::Gap(_)) => (Some(CommitResult::Gap), None),
+            Some(ForgeCommit::Merge(merge)) => (Some(merge.result), record.decided.as_ref()),
+            None => (None, record.decided.as_ref()),
+        };
         let mut all = Vec::from(COLUMNS.map(|name| cell_without_decision(name, record)));
         if has_forge {
             let outcome = record.commit.zip(result);
@@ -191,9 +207,63 @@ pub(crate) fn table(view: &Audited) -> String {
                 optional(records::required_approvers(record)),
                 other_people(Some(record)),
             ],
+            kind: Some(event.kind.code()),
         });
     }
-    with_verdict(&names, rows, examination)
+    with_verdict(&names, &["kind"], rows, examination)
+}
+
+/// Returns the kinds of the events that have the row of a `listed` decision, and the other events.
+fn match_events(
+    events: Vec<Event<'_>>,
+    mut listed: HashSet<EntryId>,
+) -> (HashMap<EntryId, EventKind>, Vec<Event<'_>>) {
+    let mut kinds = HashMap::new();
+    let mut others = Vec::new();
+    for event in events {
+        let record = event.record().filter(|it| it.gap().is_none());
+        if let Some(id) = record.and_then(|it| it.proposal)
+            && listed.remove(&id)
+        {
+            kinds.insert(id, event.kind);
+        } else {
+            others.push(event);
+        }
+    }
+    (kinds, others)
+}
+
+fn kind_without_event(row: &ListedDecision, batches: &HashSet<EntryId>) -> &'static str {
+    match row.facts.subject {
+        Subject::Charter => "charter",
+        Subject::Question(_) => "answer",
+        Subject::Ref(_) if batches.contains(&row.facts.proposal) => "batch",
+        Subject::Ref(_) => "decided",
+    }
+}
+
+fn bypass_row(columns: &[&str], name: &RefName, bypass: ProvenBypass<'_>) -> Row {
+    let cells = columns.iter().map(|column| match *column {
+        "subject" => text(name),
+        "title" => optional(bypass.head.map(|it| &it.title)),
+        "to" | "commit" => text(&bypass.commit),
+        "commits" => number(bypass.incident.commits.len()),
+        "landed" => text(&true),
+        "problem" => text(&summary(bypass.finding)),
+        "merged" => optional(bypass.head.map(|it| &it.time)),
+        "written_by" | "merged_by" => text(&records::NOT_RECORDED),
+        "approving_models" | "approving_people" => text(&"none"),
+        _ => text(&""),
+    });
+    Row {
+        cells: cells.collect(),
+        sample: SAMPLE_COLUMNS.map(|column| match column {
+            "row_findings" => in_words(vec![bypass.finding]),
+            "other_people" => text(&"none"),
+            _ => text(&""),
+        }),
+        kind: Some(EventKind::Bypass.code()),
+    }
 }
 
 /// One row for each commit of each account, or for each one that a drawn decision has brought.
@@ -224,6 +294,7 @@ pub(crate) fn commits(commits: &[ListedCommit], view: &Audited) -> String {
         _ => None,
     };
     let rows = sampled.map(|it| Row {
+        kind: None,
         sample: [
             optional(it.approved_at.as_ref()),
             text(&it.description),
@@ -252,13 +323,14 @@ pub(crate) fn commits(commits: &[ListedCommit], view: &Audited) -> String {
             ),
         ],
     });
-    with_verdict(&names, rows, examination)
+    with_verdict(&names, &[], rows, examination)
 }
 
 /// Writes a table with its last columns. Every row has the verdict and the labels of all findings,
 /// so that no filter hides them. Only the first row spells the findings out.
 fn with_verdict(
     names: &[&str],
+    last_names: &[&str],
     rows: impl IntoIterator<Item = Row>,
     examination: &Examination,
 ) -> String {
@@ -270,13 +342,19 @@ fn with_verdict(
         all.push(format!("{} findings in all: {labels}", findings.len()));
     }
     let mut first = Some(all.join("; "));
-    let head = [names, &["verdict", "findings"], &SAMPLE_COLUMNS].concat();
+    let head = [names, &["verdict", "findings"], &SAMPLE_COLUMNS, last_names].concat();
     let mut lines = line(&Vec::from_iter(head.iter().map(text)));
     let verdict = verdict_label(examination.verdict());
-    for Row { mut cells, sample } in rows {
+    for Row {
+        mut cells,
+        sample,
+        kind,
+    } in rows
+    {
         cells.push(text(&verdict));
         cells.push(Cell::Text(first.take().unwrap_or_else(|| labels.clone())));
         cells.extend(sample);
+        cells.extend(kind.iter().map(text));
         lines += &line(&cells);
     }
     lines

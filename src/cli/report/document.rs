@@ -114,6 +114,8 @@ pub(crate) struct Decision {
     pub subject: Subject,
     pub title: String,
     pub author: String,
+    /// Who approved it, as the table of changes says. Empty if nobody had to.
+    pub approvers: String,
     /// In RFC 3339.
     pub time: String,
     /// The questions that find it.

@@ -102,7 +102,8 @@ pub(crate) fn approvers(record: &ChangeRecord) -> Vec<String> {
     });
     let mut names = Vec::from_iter(models.chain(people));
     // An override is a signed approval, so its owner is named already.
-    let rulings = stand_ins(record)
+    let rulings = record
+        .stand_ins()
         .into_iter()
         .filter(|it| it.kind != ExceptionKind::Override);
     let maintainers = claims::joined(rulings.flat_map(|it| &it.people));
@@ -131,32 +132,6 @@ pub(crate) fn required_approvers(record: &ChangeRecord) -> Option<String> {
         Some(rule) => rule.text.clone(),
         None => format!("{} of {}", quorum.needed, counted(quorum.voters, "voter")),
     })
-}
-
-/// Returns the acts of owners and maintainers without which a change would have lacked approvals.
-pub(crate) fn stand_ins(record: &ChangeRecord) -> Vec<&ChangeException> {
-    let (Some(quorum), None) = (record.quorum, record.gap()) else {
-        return Vec::new();
-    };
-    let approvers = &record.approvers;
-    let models = approvers.models.iter().filter(|it| !it.is_late);
-    let people = approvers
-        .people
-        .iter()
-        .filter(|it| it.basis == ApprovalBasis::Signed && !it.is_late);
-    let is_short = models.count() + people.count() + approvers.retracted.len() < quorum.needed;
-    let mut acts = Vec::from_iter(&record.exceptions);
-    acts.retain(|it| match it.kind {
-        ExceptionKind::Override => true,
-        ExceptionKind::Accepted | ExceptionKind::Dismissed => is_short,
-        _ => false,
-    });
-    // As many members as a quorum can do without may be lying.
-    let claimants = BTreeSet::from_iter(acts.iter().flat_map(|it| &it.claimed_by));
-    if claimants.len() + quorum.needed <= quorum.voters {
-        acts.retain(|it| it.claimed_by.is_empty());
-    }
-    acts
 }
 
 fn late(is_late: bool) -> &'static str {

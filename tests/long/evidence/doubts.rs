@@ -115,6 +115,58 @@ fn a_batch_that_exceeds_a_limit_is_a_mismatch() {
         "decision-differs"
     );
     assert_never_called_approved(&team.ann, batch);
+    let preview = team.ann.run(&["acknowledge", &batch.short()]);
+    assert!(preview.out.contains("+backdoor"), "{preview:?}");
+}
+
+#[test]
+fn nobody_accepts_files_that_a_limit_hides() {
+    let (team, parts) = overtaken("merges");
+    let abyss = ["d"; 700].join("/");
+    let forged = team.altered(&team.merges(&parts).unwrap(), |_, tree| {
+        team.with_file(&team.with_file(&tree, "backdoor"), &abyss)
+    });
+    let batch = team.carry_to(&parts, forged).short();
+    team.set_main(forged);
+    let preview = team.ann.run(&["acknowledge", &batch]);
+    assert!(preview.out.contains("+backdoor"), "{preview:?}");
+    assert!(preview.out.contains("could not be listed"), "{preview:?}");
+    let refused = team.ann.run(&["acknowledge", &batch, "-m", "Unread."]);
+    assert!(refused.err.contains("Nothing was signed"), "{refused:?}");
+}
+
+/// Lets a member create a successor in which she is alone, and switch to it. Returns the notes.
+fn recover(seat: &Seat, member: &str) -> String {
+    let key = seat.world.key(member).display().to_string();
+    let own = format!("--member={member}={key}.pub");
+    let reason = "--succeeds=The box was compromised.";
+    let created = seat.ok(&["init", reason, "--as", member, "--key", &key, &own]);
+    let ledger = created["ledger"].as_str().unwrap();
+    let switched = seat.run(&["switch-ledger", ledger, "--accept"]);
+    assert_eq!(switched.code, 0, "{switched:?}");
+    seat.join(member);
+    switched.err
+}
+
+#[test]
+fn a_handover_excuses_no_unread_decision() {
+    let (team, batch) = picked_and_buried();
+    let ben = clone_without_originals(&team, "ben");
+    let notes = recover(&ben, "ben");
+    assert!(notes.contains(&batch.short()), "{notes}");
+    ben.no(6, "NO_DECISION", &["why", "b:1"]);
+    ben.ok(&["why", "later:1"]);
+    assert_eq!(ben.ok(&["verify"])["verdict"], "with-exceptions");
+}
+
+#[test]
+fn after_a_handover_no_advice_leads_to_a_mismatch_that_never_landed() {
+    let (team, parts) = overtaken("merges");
+    let batch = team.carry_with_file(&parts, "backdoor");
+    recover(&team.ann, "ann");
+    let told = team.ann.run(&["sync"]).err + &team.ann.run(&["verify"]).err;
+    assert!(told.contains("Do not go back"), "{told}");
+    assert!(!told.contains(&team.commit_of(batch).short()), "{told}");
 }
 
 #[test]

@@ -11,6 +11,7 @@ mod earlier;
 #[path = "../../../bench/ledgers/history/main.rs"]
 mod example;
 mod export;
+mod fetching;
 mod history;
 mod honest;
 mod lines;

@@ -16,6 +16,7 @@ pub mod notices;
 mod row;
 pub mod sightings;
 pub mod starts;
+mod values;
 
 pub use accountant::{Account, Accountant, ForgeMove};
 pub use acknowledgement::{Acceptance, Acknowledgement, UnapprovedMove};
@@ -24,3 +25,4 @@ pub use cause::{Cause, Causes, CommitStatus, Way};
 pub use decided::{MIRROR_MERGE, is_mirror_merge, look_up, merged_from_forge};
 pub use first_move::FirstMove;
 pub use row::{EarlierVerdict, Fate, Row};
+pub use values::{PastValue, PastValues};

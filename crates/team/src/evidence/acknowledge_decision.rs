@@ -5,7 +5,7 @@ use git_quorum_audit::account::notices::AcceptedDecision;
 use git_quorum_audit::doubts::{AcceptedDecisions, Doubt, DoubtKind, doubts};
 use git_quorum_audit::{DecisionAudit, audit_decision, audit_decisions};
 use git_quorum_core::id::EntryId;
-use git_quorum_repository::repo::objects::patch::{Pathspecs, Span};
+use git_quorum_repository::repo::objects::patch::Span;
 
 use super::doubted::Expected;
 use super::findings::doubts::differing_files;
@@ -128,9 +128,7 @@ fn differing_lines(
     extent: Extent,
 ) -> Result<PatchView> {
     let expected = Expected::of(session, id)?;
-    let patch = expected
-        .repo
-        .patch(expected.commit, span.to, Pathspecs::default())?;
+    let patch = expected.repo.readable_patch(expected.commit, span.to)?;
     PatchView::of(&patch, None, extent)
 }
 
@@ -152,6 +150,7 @@ pub(super) fn sign(writer: &mut Writer, doubt: &Doubt, reason: &str) -> Result<(
         );
         return Err(Error::new(Code::Incomplete, message).hint(hints::sync_and_fetch()));
     }
+    view.check_readable(session)?;
     let notice = AcceptedDecision {
         decision: doubt.decision,
         reason: reason.to_owned(),

@@ -131,7 +131,11 @@ fn sign_first_move(writer: &mut Writer, request: &AcknowledgeMove, reason: &str)
             .acknowledgement()
             .reasons
             .contains_key(writer.member());
-        Ok((!is_signed).then(|| first.accepted_for(reason)))
+        if is_signed {
+            return Ok(None);
+        }
+        describe_first(session, first)?.check_readable(session)?;
+        Ok(Some(first.accepted_for(reason)))
     })?;
     let Some(notice) = notice else {
         return Ok(());

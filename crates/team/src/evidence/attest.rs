@@ -35,8 +35,8 @@ use crate::answer::Answer;
 use crate::error::{Error, Result};
 use crate::file::{json_line, write_new};
 use crate::hints;
-use crate::session::published::Refresh;
 use crate::session::ref_choice::choose_ref;
+use crate::session::refresh::Refresh;
 use crate::session::{Session, usual_remote};
 use crate::{Code, Context, Note};
 
@@ -55,6 +55,8 @@ pub struct Attest {
     pub resource: Option<String>,
     /// The URI of the auditor. `None` means one that names the key.
     pub verifier: Option<String>,
+    /// Whether to attest the value that this clone knows, without a fetch.
+    pub is_offline: bool,
 }
 
 /// An attestation that was written.
@@ -171,7 +173,9 @@ pub fn attest_any(
 }
 
 fn open(repo: Repo, context: &Context, request: &Attest) -> Result<(Session, AuditorKey)> {
-    let session = Session::open_whole(repo, context)?;
+    let fetched = Refresh::before_evidence(&repo, context, request.is_offline)?;
+    let mut session = Session::open_whole(repo, context)?;
+    session.notes.extend(fetched.notes);
     session.check_complete()?;
     session.check_pinned()?;
     let key = AuditorKey::from_file(&request.key, &context.passphrase)?;

@@ -17,7 +17,7 @@ use super::violation::verify_with_progress;
 use super::wording::findings;
 use crate::error::Result;
 use crate::session::Session;
-use crate::session::published::Refresh;
+use crate::session::refresh::Refresh;
 
 /// How many failing refs a caveat names.
 const REFS_NAMED: usize = 5;

@@ -1,8 +1,10 @@
 //! The one way from evidence to findings: the records of changes, then the accounts with the facts of
 //! each row, then the incidents, and last the class of each.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use git_quorum_audit::Violation;
 use git_quorum_audit::account::starts::Values;
 use git_quorum_audit::account::{Account, Accountant, Books};
 use git_quorum_audit::doubts::{Doubt, doubts};
@@ -30,7 +32,7 @@ use super::selection::Selection;
 use super::unexplained::unexplained_moves;
 use super::violation::{Failure, ViolationKind};
 use crate::Result;
-use crate::session::published::Refresh;
+use crate::session::refresh::Refresh;
 use crate::session::{Session, usual_remote};
 
 /// What a command has checked.
@@ -314,6 +316,9 @@ impl<'a> Derivation<'a> {
         for sighted in &facts.sightings {
             incidents.add_sighting(Arc::clone(sighted));
         }
+        for violation in self.unexplained_first_values(&incidents, facts) {
+            findings.push(classifier.of_violation(&violation));
+        }
         findings.extend(classifier.of_incidents(incidents));
         findings.extend(
             found
@@ -326,6 +331,39 @@ impl<'a> Derivation<'a> {
             (!it.fails(), !is_about_value)
         });
         Ok(findings)
+    }
+
+    /// Returns the values of refs that have no decision, and have left their starts. Lost lanes look
+    /// the same, so they fail even if nothing proves a bypass.
+    fn unexplained_first_values(
+        &self,
+        incidents: &Incidents<'_>,
+        facts: &RowFacts<'_>,
+    ) -> Vec<Violation> {
+        let verification = self.material.verification;
+        let failed = verification.violations.iter().filter_map(Violation::place);
+        let mut judged = BTreeSet::from_iter(failed.map(|(name, _)| name));
+        let mut found = Vec::new();
+        for audit in &verification.refs {
+            let name = &audit.name;
+            let first = facts.first_moves.get(name);
+            if audit.backing == Backing::NothingDecided
+                && audit.value == self.books.value(name)
+                && self.selection.has_ref(name)
+                && first.is_some_and(|it| it.handover().is_none())
+                && incidents.is_open_at_tip(name)
+                && !self.material.is_earlier
+                && judged.insert(name)
+            {
+                found.push(Violation::NotBacked {
+                    name: name.clone(),
+                    place: audit.place.clone(),
+                    value: audit.value,
+                    backing: audit.backing,
+                });
+            }
+        }
+        found
     }
 }
 

@@ -30,7 +30,7 @@ impl Doubted {
     }
 
     /// Compares the decisions that bring a change or a batch. `value` is the value of the ref that the
-    /// reader checks, and `None` for a change of an earlier ledger.
+    /// reader checks, which for an earlier ledger is that of its handover.
     pub(crate) fn examine(&mut self, ledger: &Session, id: EntryId, value: Option<Oid>) {
         let tally = &ledger.loaded.tally;
         let objects = ledger.loaded.objects();

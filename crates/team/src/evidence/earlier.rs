@@ -5,11 +5,14 @@
 //! latest ledger vouches for all earlier ones. Their results never change the verdict on the latest
 //! one, because a broken or lost ledger is a reason to create a successor.
 
+use std::collections::BTreeSet;
+
 use git_quorum_audit::cherry_picks::missing_first_version;
 use git_quorum_audit::doubts::{Doubt, doubts};
 use git_quorum_audit::{Location, RefAudit, Strictness, Violation, audit_ref};
-use git_quorum_core::consensus::{Fault, NotASuccessor};
-use git_quorum_core::id::EntryId;
+use git_quorum_core::charter::RefName;
+use git_quorum_core::consensus::{Fault, NotASuccessor, Tally};
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Succession;
 use git_quorum_repository::store::{LoadError, Trust, load};
 
@@ -28,7 +31,7 @@ pub struct EarlierLedger {
     /// The values of the refs in direct mode at the handover.
     pub values: Vec<RefAudit>,
     pub problems: Vec<EarlierProblem>,
-    /// Its mismatches. The handover excuses the decisions that cannot be compared.
+    /// The doubts about its decisions. A handover excuses none.
     pub doubts: Vec<Doubt>,
     /// `None` if this clone lacks the ledger.
     pub handover: Option<Consent>,
@@ -40,7 +43,9 @@ pub enum EarlierProblem {
     Absent,
     Succession(NotASuccessor),
     Violation(Violation),
-    /// Of so many decisions, only cherry-picks are here.
+    /// A value at the handover contains a decision that cannot be compared with its commits.
+    Unread(Box<Doubt>),
+    /// Of so many other decisions, only cherry-picks are here.
     FirstVersionsMissing(usize),
     Fault(Box<Fault>),
     Move(Box<UnexplainedMove>),
@@ -54,6 +59,7 @@ impl EarlierProblem {
             Self::Absent
                 | Self::Succession(NotASuccessor::UnknownDecision(_))
                 | Self::Violation(Violation::DecisionUnreadable { .. })
+                | Self::Unread(_)
                 | Self::FirstVersionsMissing(_)
         )
     }
@@ -142,15 +148,13 @@ impl Predecessor {
 
     /// Returns the values that the successor has taken over.
     pub(crate) fn values(&self) -> Vec<RefAudit> {
-        let tally = &self.session.loaded.tally;
-        let mut values = Vec::new();
-        for last in &self.succession.decided {
-            if tally.period(&last.name).is_none() {
-                let place = Location::Named("at the handover".to_owned());
-                values.extend(audit_ref(tally, &last.name, place, last.value));
-            }
-        }
-        values
+        values_at_handover(&self.session.loaded.tally, &self.succession)
+    }
+
+    /// Returns the value of one ref at the handover.
+    pub(crate) fn value(&self, name: &RefName) -> Option<Oid> {
+        let mut decided = self.succession.decided.iter();
+        decided.find(|it| it.name == *name)?.value
     }
 
     fn verify(&self, later: &Session) -> Result<EarlierLedger> {
@@ -171,11 +175,21 @@ impl Predecessor {
             }
         }
         let found = verify_with_progress(session, self.values(), Strictness::default());
+        let objects = session.loaded.objects();
+        view.doubts = doubts(tally, objects, &found.decisions, &found.refs);
+        let mut named = BTreeSet::from_iter(found.violations.iter().flat_map(Violation::decisions));
         let problems = &mut view.problems;
         problems.extend(found.violations.into_iter().map(EarlierProblem::Violation));
-        let objects = session.loaded.objects();
-        let decisions = found.decisions.iter();
-        let lacking = decisions
+        for doubt in &view.doubts {
+            if doubt.accepted.is_none() && named.insert(doubt.decision) {
+                problems.push(EarlierProblem::Unread(Box::new(doubt.clone())));
+            }
+        }
+        let others = found
+            .decisions
+            .iter()
+            .filter(|it| !named.contains(&it.proposal));
+        let lacking = others
             .filter_map(|it| missing_first_version(tally, objects, it))
             .count();
         if lacking > 0 {
@@ -187,11 +201,22 @@ impl Predecessor {
         for moved in unexplained_moves(session)? {
             problems.push(EarlierProblem::Move(Box::new(moved)));
         }
-        view.doubts = doubts(tally, objects, &found.decisions, &[]);
         view.decisions = found.decisions.len();
         view.values = found.refs;
         Ok(view)
     }
+}
+
+/// Returns the values of the refs in direct mode that a successor takes over from this ledger.
+pub(crate) fn values_at_handover(tally: &Tally, succession: &Succession) -> Vec<RefAudit> {
+    let mut values = Vec::new();
+    for last in &succession.decided {
+        if tally.period(&last.name).is_none() {
+            let place = Location::Named("at the handover".to_owned());
+            values.extend(audit_ref(tally, &last.name, place, last.value));
+        }
+    }
+    values
 }
 
 /// Verifies the ledgers before this one, the latest first. The list is empty for most ledgers.

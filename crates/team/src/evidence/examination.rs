@@ -1,7 +1,5 @@
 //! All that `verify` and `audit` have found, as one value. Every format selects from it.
 
-use std::collections::BTreeSet;
-
 use git_quorum_audit::{Backing, Location, RefAudit};
 use git_quorum_core::consensus::Fault;
 use git_quorum_core::id::EntryId;
@@ -13,7 +11,7 @@ use super::earlier::EarlierLedger;
 use super::findings::kind::{FindingKind, Severity};
 use super::findings::model::{AuditFinding, Basis};
 use super::freshness::Freshness;
-use super::incidents::{Incident, Key, Nature};
+use super::incidents::{Incident, Key};
 use super::merges::branch::BranchView;
 use super::records::history::Records;
 use super::records::record::ChangeRecord;
@@ -62,7 +60,7 @@ pub enum AuditVerdict {
     NothingVerified,
     /// The refs pass, but nothing says that this is the right ledger.
     Unconfirmed,
-    /// Evidence is missing.
+    /// Evidence is missing, or the fetch has failed.
     NotVerified,
     /// A ref does not hold what was decided.
     Failed,
@@ -74,6 +72,7 @@ impl AuditVerdict {
         match findings.iter().find(|it| it.fails()) {
             Some(worst) if worst.severity == Severity::Breach => Self::Failed,
             Some(_) => Self::NotVerified,
+            None if findings.iter().any(AuditFinding::is_failed_fetch) => Self::NotVerified,
             None if !is_pinned => Self::Unconfirmed,
             None if !has_changes => Self::NothingVerified,
             None if findings.iter().any(|it| it.severity != Severity::Note) => Self::WithExceptions,
@@ -94,7 +93,9 @@ impl Examination {
     }
 
     pub fn verdict(&self) -> AuditVerdict {
-        let has_changes = !self.of_period().is_empty();
+        let events = self.events();
+        let mut counted = events.iter().filter(|it| it.kind.is_counted());
+        let has_changes = counted.any(|it| it.record().is_some());
         AuditVerdict::of(&self.findings, self.is_pinned, has_changes)
     }
 
@@ -106,42 +107,11 @@ impl Examination {
             .filter(|it| it.has_come_in() && !self.freshness.may_lack(it))
     }
 
-    /// The same, without the gaps that were settled outside the period.
-    pub fn of_period(&self) -> Vec<&ChangeRecord> {
-        let old = self.findings.iter().filter(|it| it.is_old);
-        let settled = old.filter_map(AuditFinding::record);
-        let gaps = BTreeSet::from_iter(settled.map(|it| (&it.name, it.commit)));
-        let own = self
-            .arrived()
-            .filter(|it| !gaps.contains(&(&it.name, it.commit)));
-        own.collect()
-    }
-
     /// Returns the findings that say that a ref has or had commits without a known approval.
     pub(crate) fn unapproved(&self) -> impl Iterator<Item = &AuditFinding> {
         self.findings
             .iter()
             .filter(|it| it.kind.is_about_unapproved_commits())
-    }
-
-    /// Returns the proven bypasses whose commits a ref still has. Each is a change without a record.
-    /// A ref that has only inherited the commits has no bypass of its own.
-    pub fn bypasses(&self) -> Vec<&AuditFinding> {
-        if self.is_about_named_value() {
-            return Vec::new();
-        }
-        let mut found = Vec::new();
-        for finding in &self.findings {
-            if let Basis::Incident(key, incident, _) = &finding.basis
-                && finding.severity == Severity::Breach
-                && key.nature == Nature::Bypass
-                && key.inherited_from.is_none()
-                && !incident.commits.is_empty()
-            {
-                found.push(finding);
-            }
-        }
-        found
     }
 
     /// Returns whether there are refs in direct mode, and no ledger has decided about any of them.
@@ -167,6 +137,11 @@ impl Examination {
             return self.freshness.age();
         }
         None
+    }
+
+    /// Returns whether the fetch has failed, so that the result is about an earlier state.
+    pub fn is_stale(&self) -> bool {
+        self.findings.iter().any(AuditFinding::is_failed_fetch)
     }
 
     pub fn has(&self, kind: FindingKind) -> bool {

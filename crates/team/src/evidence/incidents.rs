@@ -288,6 +288,14 @@ impl<'a> Incidents<'a> {
         }
     }
 
+    /// Returns whether a ref has got its value in a way that nobody has proven or dealt with.
+    pub(crate) fn is_open_at_tip(&self, name: &RefName) -> bool {
+        [Nature::Bypass, Nature::Unknown].into_iter().any(|nature| {
+            let incident = self.all.get(&Key::new(name, None, nature));
+            incident.is_some_and(|it| matches!(it.outcome, Outcome::Open))
+        })
+    }
+
     /// Returns `None` unless an incident is proven and open.
     fn way_out(&self, key: &Key) -> Option<WayOut> {
         if let Outcome::Proven(way_out) = self.all.get(key)?.outcome {

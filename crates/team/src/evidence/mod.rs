@@ -18,6 +18,7 @@ pub mod consent;
 pub mod derivation;
 mod doubted;
 pub(crate) mod earlier;
+pub mod events;
 pub mod examination;
 pub mod explanation;
 pub mod export;

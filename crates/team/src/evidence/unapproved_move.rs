@@ -9,10 +9,10 @@ use git_quorum_repository::wording::required_signers;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::unexplained::MoveContent;
-use crate::Result;
+use super::unexplained::{MoveContent, cut_directories};
 use crate::changes::reviewing::change_view::ReviewMaterial;
 use crate::session::Session;
+use crate::{Code, Error, Result};
 
 /// The word for a ref that does not exist.
 pub(super) const ABSENT: &str = "absent";
@@ -91,6 +91,28 @@ impl AcknowledgedMove {
             accepted_by: signed.reasons.keys().cloned().collect(),
             view: None,
         })
+    }
+
+    /// Fails if a limit hides files of the move, unless the ref no longer has them.
+    pub(super) fn check_readable(&self, session: &Session) -> Result<()> {
+        let objects = session.loaded.objects();
+        let moved = objects.changed_paths(self.from, self.to);
+        if !moved.is_err_and(|it| it.is_about_content()) {
+            return Ok(());
+        }
+        let present = session.ref_value(self.name.as_str())?;
+        let mut cuts = objects.readable_change(self.from, present)?.cuts;
+        cuts.retain(|it| it.remains);
+        let Some(unread) = cut_directories(&cuts) else {
+            return Ok(());
+        };
+        let message =
+            format!("You cannot read all that you would accept: {unread}. Nothing was signed.");
+        let next = format!(
+            "propose a change that removes that from {}, and acknowledge again when it has landed",
+            self.name.short()
+        );
+        Err(Error::new(Code::Incomplete, message).hint(next))
     }
 
     /// Returns the command that signs exactly this move, whatever reaches the ref meanwhile.

@@ -3,8 +3,11 @@
 use git_quorum_audit::decisions_about;
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::objects::readable_change::Cut;
 use git_quorum_repository::repo::{Ancestry, Objects, RepoError};
 use git_quorum_repository::time::rfc3339;
+use git_quorum_repository::wording::and_more;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -95,16 +98,45 @@ impl MoveContent {
     }
 
     pub(super) fn of(objects: &Objects, decided: Option<Oid>, found: Option<Oid>) -> Self {
-        let commits = new_commits(objects, decided, found);
-        let paths = objects.changed_paths(decided, found);
-        let error = commits.as_ref().err().or(paths.as_ref().err());
-        let unreadable = error.map(RepoError::to_string);
+        let mut content = Self::of_files(objects, decided, found);
+        match new_commits(objects, decided, found) {
+            Ok(commits) => content.commits = commits,
+            Err(error) => content.unreadable = Some(error.to_string()),
+        }
+        content
+    }
+
+    /// Returns the files in which two values differ, without the commits.
+    pub(super) fn of_files(objects: &Objects, from: Option<Oid>, to: Option<Oid>) -> Self {
+        let change = match objects.readable_change(from, to) {
+            Ok(change) => change,
+            Err(error) => return Self::unreadable(&error),
+        };
+        let paths = Vec::from_iter(change.files.into_iter().map(|it| it.path));
         Self {
-            commits: commits.unwrap_or_default(),
-            files: shown_paths(&paths.unwrap_or_default()),
-            unreadable,
+            files: shown_paths(&paths),
+            unreadable: cut_directories(&change.cuts),
+            ..Self::default()
         }
     }
+
+    pub(super) fn unreadable(error: &RepoError) -> Self {
+        Self {
+            unreadable: Some(error.to_string()),
+            ..Self::default()
+        }
+    }
+}
+
+/// Names the first directory whose files are not listed, and says why. `None` if there is none.
+pub(super) fn cut_directories(cuts: &[Cut]) -> Option<String> {
+    let (first, others) = cuts.split_first()?;
+    let path = match first.path.as_slice() {
+        [] => "the top directory".to_owned(),
+        path => quote::path(String::from_utf8_lossy(path).as_ref()),
+    };
+    let more = and_more(others.len());
+    Some(format!("{path}{more} could not be listed ({})", first.why))
 }
 
 fn new_commits(

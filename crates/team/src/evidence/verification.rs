@@ -16,10 +16,10 @@ use git_quorum_repository::wording::with_commas;
 
 use super::audited_decision::AuditedDecision;
 use super::derivation::{Detail, Material, derive};
-use super::examination::Examination;
+use super::examination::{AuditVerdict, Examination};
 use super::findings::kind::FindingKind;
 use super::findings::model::Basis;
-use super::incidents::Outcome;
+use super::incidents::{Nature, Outcome, WayOut};
 use super::merges::branch::{BranchView, walk_afresh};
 use super::merges::report::ForgeReport;
 use super::selection::Selection;
@@ -28,8 +28,8 @@ use super::violation::{ViolationKind, last_decided, note_on_published_copy, veri
 use super::wording::doubts;
 use super::wording::incidents::way_out;
 use crate::hints;
-use crate::session::published::Refresh;
 use crate::session::ref_choice::choose_ref;
+use crate::session::refresh::{Refresh, after_failed_fetch};
 use crate::session::{Session, pinned_ledger};
 use crate::{Answer, Bounded, Code, Context, Error, Note, Result, SHOWN};
 
@@ -56,10 +56,10 @@ pub struct Verify {
     /// The date or the entry before which exceptions do not count.
     pub from: Option<String>,
     /// How long to fetch and verify again while a branch that a forge merges does not pass. `None`
-    /// verifies once, and fetches nothing.
+    /// verifies once.
     pub wait: Option<Duration>,
-    /// What the caller has fetched.
-    pub fetched: Refresh,
+    /// Whether to judge what this clone has, without a fetch.
+    pub is_offline: bool,
     /// How much the result says about commits.
     pub detail: Detail,
 }
@@ -76,7 +76,7 @@ impl Default for Verify {
             is_strict: false,
             from: None,
             wait: None,
-            fetched: Refresh::default(),
+            is_offline: false,
             detail: Detail::Counts,
         }
     }
@@ -91,7 +91,12 @@ pub(super) struct Checked {
     pub lane_problems: Vec<LaneProblem>,
 }
 
-pub(super) fn check(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<Checked>> {
+pub(super) fn check(
+    repo: Repo,
+    context: &Context,
+    request: &Verify,
+    fetched: &Refresh,
+) -> Result<Answer<Checked>> {
     let session = Session::open_named(repo, context, request.genesis.as_deref())?;
     session.check_complete()?;
     let request = &with_head_as_commit(&session, request)?;
@@ -123,18 +128,19 @@ pub(super) fn check(repo: Repo, context: &Context, request: &Verify) -> Result<A
     let material = Material {
         verification: &found,
         values: session.protected_values()?,
-        fetched: &request.fetched,
+        fetched,
         is_at_commit: request.at.is_some(),
         is_earlier: false,
         detail: request.detail,
     };
     let examination = derive(&selection, &material, forge.forge_branches)?;
 
-    let (code, next) = outcome(&session, &examination, &found, policy, request)?;
+    let (code, next) = outcome(&session, &examination, &found, policy, request, fetched)?;
     let mut notes = session.notes_on_forge()?;
     notes.extend_from_slice(&session.notes);
     notes.extend(session.former_remotes(&kept)?);
     notes.extend(advice(&session, request, &examination, &found)?);
+    notes.extend_from_slice(&fetched.notes);
     let mut decisions = found.decisions;
     decisions.retain(|it| !tally.is_for_forge(it.proposal));
     let Bounded { shown, more } = Bounded::last(decisions, request.limit);
@@ -184,7 +190,11 @@ fn outcome(
     found: &Verification,
     policy: Strictness,
     request: &Verify,
+    fetched: &Refresh,
 ) -> Result<(Option<Code>, Option<Hint>)> {
+    if examination.is_stale() && examination.verdict() != AuditVerdict::Failed {
+        return Ok((Some(Code::ExchangeIncomplete), Some(after_failed_fetch())));
+    }
     let findings = &examination.findings;
     let branch = examination.failing_branch();
     if examination.fails() {
@@ -198,10 +208,13 @@ fn outcome(
             _ if examination.has(FindingKind::InsideChange) => Hint::words(
                 "verify and release the commit at which that decision ends, or a later one",
             ),
-            Some(branch) if found.violations.is_empty() => branch.next_after_verification(),
+            Some(branch) if found.violations.is_empty() => {
+                fetched.sync_first(&session.repo, branch.next_after_verification())?
+            }
+            _ if request.at.is_some() && examination.has(FindingKind::NotSynced) => hints::sync(),
             _ => match first_way_out(examination) {
                 Some(way_out) => Hint::words(way_out),
-                None => next_after(session, found),
+                None => next_after(session, found, fetched),
             },
         };
         return Ok((Some(code), Some(next)));
@@ -297,10 +310,17 @@ fn first_way_out(examination: &Examination) -> Option<String> {
     {
         return Some(doubts::way_out(&facts.doubt));
     }
+    let is_undecided = examination.failure_kinds() == [ViolationKind::NothingDecided];
     examination
         .incidents()
         .find_map(|(key, incident)| match incident.outcome {
             Outcome::Proven(way) => Some(way_out(key, way)),
+            Outcome::Open if is_undecided && key.next.is_none() && key.nature == Nature::Bypass => {
+                Some(format!(
+                    "ask a member whether entries are missing. If none are, {}",
+                    way_out(key, WayOut::Acknowledge)
+                ))
+            }
             _ => None,
         })
 }
@@ -322,7 +342,7 @@ fn old_branch(found: &Verification, policy: Strictness) -> Option<(RefName, Opti
 }
 
 /// What to do about the violations.
-fn next_after(session: &Session, found: &Verification) -> Hint {
+fn next_after(session: &Session, found: &Verification, fetched: &Refresh) -> Hint {
     let mut violations = found.violations.iter();
     if violations.all(|it| matches!(it, Violation::DecisionUnreadable { .. })) {
         return Hint::words(FIND_EVIDENCE);
@@ -330,7 +350,7 @@ fn next_after(session: &Session, found: &Verification) -> Hint {
     let may_be_old = found.refs.iter().any(|audit| {
         matches!(audit.place, Location::Tracking(_)) && audit.backing == Backing::NotBacked
     });
-    if may_be_old {
+    if may_be_old && !fetched.has_fetched {
         return Hint::both(
             "the decision may have come since: fetch, run `git quorum sync`, and verify again",
             "git fetch; git quorum sync; git quorum verify",
@@ -355,7 +375,7 @@ fn next_after(session: &Session, found: &Verification) -> Hint {
         name,
         place,
         backing,
-        ..
+        value,
     }) = found.violations.first()
     else {
         return hints::find_who_moved_it();
@@ -372,8 +392,10 @@ fn next_after(session: &Session, found: &Verification) -> Hint {
         (Backing::NotBacked, Some(_)) if is_here => propose_own_work(&name),
         // Members give the ref of the remote its decided value again, unless a deletion was decided.
         (Backing::NotBacked, _) if !is_here => match last_decided(session, name) {
-            Some(to) => propose_decided_value(&name, to),
-            None => hints::find_who_moved_it(),
+            Some(to) if session.doubt_on_the_way(name, *value, to).is_none() => {
+                propose_decided_value(name, to)
+            }
+            _ => hints::find_who_moved_it(),
         },
         _ => hints::find_who_moved_it(),
     }

@@ -7,8 +7,10 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
 
 use super::verification::{Checked, Verify, check};
+use crate::session::published::fetch_for_auditor;
+use crate::session::refresh::Refresh;
 use crate::session::{Session, check_whole};
-use crate::{Answer, Context, Note, Result, Retry, choose_remote};
+use crate::{Answer, Context, Result, Retry, choose_remote};
 
 /// The first pause between two fetches. Each further pause is twice as long.
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
@@ -28,6 +30,8 @@ pub(super) fn verify_waiting(
     check_whole(&repo)?;
     let clock = &context.clock;
     let began = clock.now();
+    // A plain clone has yet to get the genesis.
+    let published = fetch_for_auditor(&repo, request.genesis.as_deref())?;
     let remote = choose_remote(&repo, None)?;
     let mut session = Session::open_afresh(repo.clone(), context, request.genesis.as_deref())?;
     let mut last: Option<(Fetched, Answer<Checked>)> = None;
@@ -44,11 +48,18 @@ pub(super) fn verify_waiting(
             Ok(fetched) => {
                 let answer = match last.take() {
                     Some((known, answer)) if known == fetched => answer,
-                    _ => check(repo.clone(), context, request)?,
+                    _ => {
+                        let refresh = Refresh {
+                            notes: [&published.notes[..], &fetched.of_forge.notes].concat(),
+                            failure: fetched.of_forge.failure.clone(),
+                            has_fetched: true,
+                        };
+                        check(repo.clone(), context, request, &refresh)?
+                    }
                 };
                 if left.is_zero() || answer.view.examination.failing_branch().is_none() {
                     let problems = session.notes.into_iter().filter(|it| it.is_not_fetched());
-                    return Ok(answer.notes(problems).notes(fetched.notes));
+                    return Ok(answer.notes(problems));
                 }
                 last = Some((fetched, answer));
             }
@@ -63,8 +74,7 @@ pub(super) fn verify_waiting(
 struct Fetched {
     ledger: BTreeMap<String, Oid>,
     branches: Vec<Option<Oid>>,
-    /// Says what is stale despite the fetch.
-    notes: Vec<Note>,
+    of_forge: Refresh,
 }
 
 /// Fetches the ledger first. A branch that is older than the ledger would look rewritten.
@@ -73,7 +83,7 @@ fn fetch(session: &mut Session, remote: Option<&str>) -> Result<Fetched> {
         session.fetch(remote)?;
     }
     let ledger = session.repo.list(&[session.loaded.refs.prefix()])?;
-    let notes = session.fetch_from_forge()?;
+    let of_forge = session.fetch_from_forge()?;
     let source = session.backend()?.source_of_branches(remote);
     let mut branches = Vec::new();
     for period in session.loaded.tally.periods() {
@@ -83,6 +93,6 @@ fn fetch(session: &mut Session, remote: Option<&str>) -> Result<Fetched> {
     Ok(Fetched {
         ledger,
         branches,
-        notes,
+        of_forge,
     })
 }

@@ -13,8 +13,8 @@ use git_quorum_repository::repo::{Objects, RepoError};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::Note;
 use crate::session::Session;
-use crate::{Code, Error, Note, Result};
 
 /// What kind of violation was found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -107,30 +107,6 @@ pub(super) fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
     tally.ref_change(slot.base)?.to
 }
 
-/// Fails if the fetch of a ledger has failed, and missing entries would explain all violations. A
-/// report would then accuse somebody without evidence.
-pub fn require_evidence(failure: Option<&str>, violations: &[ViolationKind]) -> Result<()> {
-    let Some(why) = failure else {
-        return Ok(());
-    };
-    let is_explained = |it: &_| {
-        matches!(
-            it,
-            ViolationKind::NotBacked | ViolationKind::DecisionUnreadable
-        )
-    };
-    if !violations.contains(&ViolationKind::NotBacked) || !violations.iter().all(is_explained) {
-        return Ok(());
-    }
-    let message = format!(
-        "The newest commits cannot be checked, because evidence is missing. This clone's copy of \
-         the ledger does not cover them, and a newer one could not be fetched: {why}"
-    );
-    let next = "repeat the command later, or ask a member where the ledger is published\n\
-                to see what this copy shows anyway, leave out --genesis";
-    Err(Error::new(Code::IncompleteClone, message).hint(next))
-}
-
 /// Tells an auditor what a value without a decision can mean. A copy of a ledger cannot show that it
 /// is complete.
 pub(super) fn note_on_published_copy(
@@ -164,17 +140,6 @@ mod tests {
         assert!(unbacked.contains("lack the newest entries"), "{unbacked}");
         let emptied = note(&[], true).unwrap();
         assert!(emptied.contains("proves nothing"), "{emptied}");
-    }
-
-    #[test]
-    fn a_failed_fetch_explains_an_unbacked_value_and_hides_no_other_violation() {
-        let unbacked = [ViolationKind::NotBacked];
-        let error = require_evidence(Some("away"), &unbacked).unwrap_err();
-        assert_eq!(error.code, Code::IncompleteClone);
-        assert!(require_evidence(None, &unbacked).is_ok());
-        assert!(require_evidence(Some("away"), &[]).is_ok());
-        let proven = [ViolationKind::NotBacked, ViolationKind::AgreementBroken];
-        assert!(require_evidence(Some("away"), &proven).is_ok());
     }
 
     #[test]

@@ -12,9 +12,8 @@ use git_quorum_repository::store::Trust;
 
 use super::own_key::step_after_request;
 use super::project::{no_ledger, no_ledger_to_audit};
-use super::published::{Refresh, fetch_for_auditor, fetch_from_panel};
 use super::service::{AUTHORS, follow_landing};
-use super::{Session, TEAM_KEYS, pinned_ledger, usual_remote};
+use super::{Session, TEAM_KEYS, usual_remote};
 use crate::hints;
 use crate::{Code, Error, Note, Result};
 
@@ -96,14 +95,9 @@ pub trait Backend {
         error
     }
 
-    /// Fetches what an audit needs. `asked` is the ledger that the auditor names.
-    fn fetch_for_audit(&self, repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
-        fetch_for_auditor(repo, asked)
-    }
-
-    /// The same, without what `verify --wait` fetches anyway.
-    fn fetch_before_waiting(&self, repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
-        fetch_for_auditor(repo, asked)
+    /// Returns whether a service of this clone's owner keeps the ledger.
+    fn has_panel(&self) -> bool {
+        false
     }
 
     /// Returns the remote that must still be asked for forge branches, after the ledger was fetched
@@ -254,16 +248,8 @@ impl Backend for Panel {
         Error::new(Code::ServiceDown, message).hint(hints::start_service())
     }
 
-    fn fetch_for_audit(&self, repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
-        match pinned_ledger(repo)? {
-            Some(pin) => fetch_from_panel(repo, pin),
-            None => fetch_for_auditor(repo, asked),
-        }
-    }
-
-    /// The wait fetches the same, and only its last notes are true.
-    fn fetch_before_waiting(&self, _: &Repo, _: Option<&str>) -> Result<Refresh> {
-        Ok(Refresh::default())
+    fn has_panel(&self) -> bool {
+        true
     }
 
     /// The clone has both the forge's value and the panel's copy by then.
@@ -295,9 +281,4 @@ impl Backend for Panel {
     fn saved_answer(&self, path: &Path) -> Option<io::Result<String>> {
         self.remote.is_some().then(|| std::fs::read_to_string(path))
     }
-}
-
-/// Fetches the ledger that an auditor names. A clone of `start` always fetches its panel's ledger.
-pub fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
-    of(repo)?.fetch_for_audit(repo, asked)
 }

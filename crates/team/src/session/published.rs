@@ -12,6 +12,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::{ObjectKind, RefEdit, Repo};
 use git_quorum_repository::store::{Loaded, Trust, exchange, find_ledgers, is_genesis_name, load};
 
+use super::refresh::Refresh;
 use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
 use crate::hints;
 use crate::{Code, Context, Error, Note, Result};
@@ -163,39 +164,11 @@ pub fn landed_ref(ledger: EntryId) -> String {
     format!("{}landed", LedgerRefs::of(ledger).prefix())
 }
 
-/// The result of a fetch before an audit.
-#[derive(Debug, Clone, Default)]
-pub struct Refresh {
-    pub notes: Vec<Note>,
-    /// Why the clone has only an earlier copy of the ledger. `None` unless the fetch has failed, or
-    /// the remote has lost the ledger.
-    pub failure: Option<String>,
-    /// Whether the ledger was fetched.
-    pub has_fetched: bool,
-}
-
-impl Refresh {
-    /// Puts a sync before the advice on a forge branch that does not pass, unless the ledger was
-    /// just fetched. `git pull` fetches a merge without its receipt, which looks like a gap.
-    pub fn sync_first(&self, repo: &Repo, next: Option<&Hint>) -> Result<Option<Hint>> {
-        match next {
-            Some(next) if next.command.is_none() && !self.has_fetched && repo.has_remotes()? => {
-                Ok(Some(Hint::words(format!(
-                    "first run `git quorum sync`, because this clone may lack the newest entries; \
-                     after that, {}",
-                    next.text
-                ))))
-            }
-            _ => Ok(None),
-        }
-    }
-}
-
 /// Fetches the ledger that an auditor names.
 ///
-/// Uses no network on a server, or in a clone that pins another ledger. If the fetch fails and an
-/// earlier one has brought the ledger, a note says so.
-pub(super) fn fetch_for_auditor(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
+/// Uses no network on a server, or in a clone that pins another ledger. A failed fetch is an
+/// error only if no earlier one has brought the ledger.
+pub(crate) fn fetch_for_auditor(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
     let Some(asked) = asked else {
         return Ok(Refresh::default());
     };
@@ -207,74 +180,37 @@ pub(super) fn fetch_for_auditor(repo: &Repo, asked: Option<&str>) -> Result<Refr
     let Ok(ledger) = find_id(asked, "ledger", find_ledgers(repo)?.into_iter()) else {
         return fetch_named(repo, asked);
     };
-    if has_own_lanes(repo, ledger)? && configured_member(repo)?.is_none() {
+    if is_server(repo, ledger)? {
         return Ok(Refresh::default());
     }
-    let mut refresh = fetch_named(repo, asked).unwrap_or_else(|error| {
-        let why = quote::line(&error.message);
-        let note =
-            format!("The ledger could not be fetched, so its newest entries may be missing: {why}");
-        Refresh {
-            notes: vec![Note::ToDo(note)],
-            failure: Some(why),
-            has_fetched: false,
-        }
-    });
-    if refresh.failure.is_some() && pin.is_some() && !observes_forge(repo, ledger)? {
-        refresh.failure = None;
-    }
-    Ok(refresh)
+    Ok(fetch_named(repo, asked).unwrap_or_else(|error| Refresh::failed(&error)))
 }
 
-pub(super) fn fetch_from_panel(repo: &Repo, ledger: EntryId) -> Result<Refresh> {
-    // The command loads the ledger again, and reports a failure with its hint.
-    let Ok(loaded) = load(repo, ledger, Trust::Cache) else {
-        return Ok(Refresh::default());
-    };
-    let mut session = Session {
-        repo: repo.clone(),
-        loaded,
-        pinned: true,
-        notes: Vec::new(),
-    };
-    let has_fetched = session.fetch_panel_news()?;
-    Ok(Refresh {
-        notes: session.notes,
-        failure: None,
-        has_fetched,
-    })
-}
-
-/// Returns whether a clone has joined as an observer, and its ledger has a branch in pull-request
-/// mode. Callers rely on any other pinned clone giving its result offline too.
-fn observes_forge(repo: &Repo, pin: EntryId) -> Result<bool> {
-    if configured_member(repo)?.is_some() {
+/// Returns whether members push their lanes to this repository, so that its own refs count.
+pub(super) fn is_server(repo: &Repo, ledger: EntryId) -> Result<bool> {
+    if !repo.is_bare() || configured_member(repo)?.is_some() {
         return Ok(false);
     }
-    // The command loads the ledger again, and reports a failure with its hint.
-    let loaded = load(repo, pin, Trust::Nothing);
-    Ok(loaded.is_ok_and(|loaded| !loaded.tally.periods().is_empty()))
-}
-
-fn has_own_lanes(repo: &Repo, ledger: EntryId) -> Result<bool> {
     let refs = LedgerRefs::of(ledger);
     let mut names = repo.list(&[refs.prefix()])?.into_keys();
     Ok(names.any(|name| matches!(refs.read(&name), Some(LaneRef::Lane(_)))))
 }
 
+/// Returns `None` if the repository has no remote.
+pub(super) fn remote_for_audit(repo: &Repo) -> Result<Option<String>> {
+    // The usual hint offers `--remote`, which `verify` and `audit` lack.
+    choose_remote(repo, None).map_err(|error| match error.code {
+        Code::NoRemote => error.hint(Hint::after(
+            "name the remote that has the ledger",
+            "git config quorum.remote NAME",
+        )),
+        _ => error,
+    })
+}
+
 fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
-    let remote = &match choose_remote(repo, None) {
-        Ok(Some(remote)) => remote,
-        Ok(None) => return Ok(Refresh::default()),
-        // The usual hint offers `--remote`, which `verify` and `audit` lack.
-        Err(error) if error.code == Code::NoRemote => {
-            let next = Hint::after(
-                "name the remote that has the ledger",
-                "git config quorum.remote NAME",
-            );
-            return Err(error.hint(next));
-        }
-        Err(error) => return Err(error),
+    let Some(remote) = &remote_for_audit(repo)? else {
+        return Ok(Refresh::default());
     };
     let geneses = Geneses::find(repo, Some(remote))?;
     let ledger = match find_id(asked, "ledger", geneses.ids()) {

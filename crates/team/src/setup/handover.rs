@@ -1,6 +1,8 @@
-//! Hands the forge branches of a ledger over to its successor (`ledger-spec/pull-requests.md`,
-//! section 9).
+//! What a ledger hands over to its successor: its doubts (`ledger-spec/comparison.md`, section 2), and
+//! its forge branches (`ledger-spec/pull-requests.md`, section 9).
 
+use git_quorum_audit::audit_decisions;
+use git_quorum_audit::doubts::doubts;
 use git_quorum_audit::walk::{CommitResult, Walk, walk};
 use git_quorum_core::charter::{Charter, Forge};
 use git_quorum_core::consensus::Period;
@@ -9,6 +11,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::store::inherited_entries;
 use git_quorum_repository::wording::counted;
 
+use crate::evidence::earlier::values_at_handover;
 use crate::evidence::merges::branch::{walk_afresh, walk_failed};
 use crate::session::Session;
 use crate::{Code, Error, Note, Result};
@@ -40,14 +43,14 @@ pub(super) fn handover_items(session: &Session, remote: Option<&str>) -> Result<
     Ok(items)
 }
 
-/// Checks the items of forge branches against the commits. Returns what the successor inherits, and
-/// what it would leave behind.
+/// Checks the decisions and the forge branches against the commits. Returns what the successor
+/// inherits, and what it would leave behind.
 pub(super) fn check_handovers(
     session: &Session,
     remote: Option<&str>,
     succession: &Succession,
 ) -> Result<Vec<Note>> {
-    let mut notes = Vec::new();
+    let mut notes = Vec::from_iter(note_on_doubts(session, succession));
     for item in &succession.decided {
         if let Some(period) = session.loaded.tally.period(&item.name) {
             let fetched = session.fetch_forge_branch(&period.name, remote)?;
@@ -58,6 +61,28 @@ pub(super) fn check_handovers(
         }
     }
     Ok(notes)
+}
+
+/// Names the decisions that do not count as approved. They stay so in the successor.
+fn note_on_doubts(session: &Session, succession: &Succession) -> Option<Note> {
+    let tally = &session.loaded.tally;
+    let objects = session.loaded.objects();
+    let subjects = Vec::from_iter(tally.subjects().cloned());
+    let audits = audit_decisions(tally, objects, &subjects, |_, _| ());
+    let values = values_at_handover(tally, succession);
+    let mut open = doubts(tally, objects, &audits, &values);
+    open.retain(|it| it.accepted.is_none());
+    let first = open.first()?.decision.short();
+    let sentences = open.iter().map(|it| {
+        let id = it.decision.short();
+        format!("{id} on {} {}", it.name.short(), it.kind().words())
+    });
+    Some(Note::ToDo(format!(
+        "The handover excuses no decision, and these do not count as approved: {}.\n\
+         Read them before you switch, because members can accept them only in this ledger: \
+         git quorum acknowledge {first}",
+        quote::first_few(sentences, NAMED)
+    )))
 }
 
 /// `whole` is the walk with all entries that this repository has.

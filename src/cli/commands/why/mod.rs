@@ -6,11 +6,12 @@ use std::mem::ManuallyDrop;
 
 use git_quorum_audit::account::CommitStatus;
 use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_team::Note;
 use git_quorum_team::evidence::explanation::model::{Explanation, Source, Why};
 use git_quorum_team::evidence::freshness::Freshness;
 use git_quorum_team::evidence::json::why::{WhyView, why};
 use git_quorum_team::hints;
-use git_quorum_team::session::backend::fetch_published;
+use git_quorum_team::session::refresh::fetch_published;
 use git_quorum_team::{Code, Error, SHOWN, Session};
 
 use crate::cli::reply::{reply, with_hint};
@@ -74,7 +75,11 @@ pub(crate) const DATA: Data = Data::of::<WhyView>();
 
 pub(crate) fn run(args: WhyArgs) -> CommandResult {
     let repo = shell::open_repo()?;
-    let fetched = fetch_published(&repo, args.genesis.as_deref())?;
+    let mut fetched = fetch_published(&repo, &shell::context(), args.genesis.as_deref())?;
+    if let Some(why) = &fetched.failure {
+        let note = format!("The fetch has failed, so this result may be out of date: {why}");
+        fetched.notes.push(Note::ToDo(note));
+    }
     let session = match args.genesis.as_deref() {
         None => shell::open_session_to_read()?,
         genesis => ManuallyDrop::new(Session::open_named(repo, &shell::context(), genesis)?),

@@ -44,7 +44,8 @@ fn filter(list: &[Decision]) -> Markup {
     html! {
         div class="filter script" role="search" hidden {
             label for="q" { "Filter" }
-            input id="q" type="search" list="words" autocomplete="off" spellcheck="false";
+            input id="q" type="search" list="words" autocomplete="off" spellcheck="false"
+                placeholder="main, approved by NAME";
             datalist id="words" { @for word in words { option value=(quote::line(&word)) {} } }
             button id="open" type="button" { "Open all" }
             output id="count" for="q" {}
@@ -70,6 +71,9 @@ fn decision(decision: &Decision, anchors: &Anchors, with_certificate: bool) -> M
                 }
                 (said(&format!("{:#}", decision.subject)))
                 span { (said(&decision.author)) }
+                span {
+                    @if !decision.approvers.is_empty() { "approved by " (said(&decision.approvers)) }
+                }
                 span { (day(&decision.time)) }
             }
             div id={ "d" (decision.number) } {

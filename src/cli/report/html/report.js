@@ -6,20 +6,24 @@
   const count = /** @type {HTMLOutputElement} */ (byId('count'));
   const button = byId('open');
   const decisions = /** @type {HTMLDetailsElement[]} */ ([...document.querySelectorAll('#decisions ~ details')]);
-  /** @type {string[] | undefined} */
-  let texts;
+  /** @type {string[][] | undefined} */
+  let rows;
   if (!field) return;
 
-  // Shows the decisions that contain every word.
+  /** @param {HTMLDetailsElement} decision */
+  const columnsOf = decision => [...decision.firstElementChild.children].map(it => it.textContent.toLowerCase());
+
+  // Commas separate conditions. A decision meets one if a single column has all of its words.
   const filter = () => {
-    const words = field.value.toLowerCase().split(/\s+/).filter(Boolean);
-    texts ??= decisions.map(decision => decision.textContent.toLowerCase());
+    const parts = field.value.toLowerCase().split(',').filter(part => part.trim());
+    const conditions = parts.map(part => part.trim().split(/\s+/));
+    rows ??= decisions.map(columnsOf);
     let shown = 0;
     decisions.forEach((decision, place) => {
-      decision.hidden = !words.every(word => texts[place].includes(word));
+      decision.hidden = !conditions.every(words => rows[place].some(text => words.every(word => text.includes(word))));
       if (!decision.hidden) shown++;
     });
-    count.value = words.length ? `${shown} of ${decisions.length} decisions` : '';
+    count.value = conditions.length ? `${shown} of ${decisions.length} decisions` : '';
   };
 
   // Follows the address: #q=WORDS filters, and the anchor of a decision opens it.

@@ -4,15 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_repository::quote::{Untrusted, first_few};
 use git_quorum_repository::wording::{counted, with_or};
+use git_quorum_team::evidence::events::{Event, EventKind, ProvenBypass};
 use git_quorum_team::evidence::examination::Examination;
-use git_quorum_team::evidence::findings::model::{AuditFinding, Basis};
 use git_quorum_team::evidence::records::record::Tested;
-use git_quorum_team::evidence::records::{
-    ChangeRecord, ChangeState, DoubtKind, ExceptionKind, OtherPerson,
-};
+use git_quorum_team::evidence::records::{ChangeRecord, DoubtKind, ExceptionKind, OtherPerson};
 use git_quorum_team::evidence::wording::phrases;
-
-use crate::cli::texts::records::stand_ins;
 
 /// How many changes a sentence names. The table has all.
 const NAMED: usize = 10;
@@ -30,55 +26,36 @@ const MARKS: [(IsMarked, &str); 2] = [
 
 /// The changes that came in during the period.
 pub(crate) struct Census<'a> {
-    records: Vec<&'a ChangeRecord>,
-    /// Each of these is one change without a record.
-    bypasses: Vec<&'a AuditFinding>,
+    events: Vec<Event<'a>>,
     /// Whether no other unapproved commit is known.
     is_complete: bool,
-}
-
-/// On what grounds a change with a record came in. Each has exactly one.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Grounds {
-    Approvals,
-    /// An override or a maintainer took their place.
-    StandIn,
-    Doubt(DoubtKind),
-    Gap,
-}
-
-impl Grounds {
-    fn of(record: &ChangeRecord) -> Self {
-        match record.doubt {
-            Some(doubt) => Self::Doubt(doubt),
-            None if record.state == ChangeState::Gap => Self::Gap,
-            None if stand_ins(record).is_empty() => Self::Approvals,
-            None => Self::StandIn,
-        }
-    }
 }
 
 impl<'a> Census<'a> {
     pub(crate) fn of(examined: &'a Examination) -> Self {
         let mut findings = examined.findings.iter();
+        let mut events = examined.events();
+        events.retain(|it| it.kind.is_counted());
         Self {
-            records: examined.of_period(),
-            bypasses: examined.bypasses(),
+            events,
             is_complete: !findings.any(|it| it.fails() || it.kind.is_about_unapproved_commits()),
         }
     }
 
     fn total(&self) -> usize {
-        self.records.len() + self.bypasses.len()
+        self.events.len()
+    }
+
+    fn records(&self) -> impl Iterator<Item = &'a ChangeRecord> {
+        self.events.iter().filter_map(Event::record)
     }
 
     fn those(&self, is_wanted: impl Fn(&ChangeRecord) -> bool) -> Vec<&'a ChangeRecord> {
-        let records = self.records.iter().copied();
-        records.filter(|it| is_wanted(it)).collect()
+        self.records().filter(|it| is_wanted(it)).collect()
     }
 
-    fn on(&self, grounds: Grounds) -> Vec<&'a ChangeRecord> {
-        self.those(|it| Grounds::of(it) == grounds)
+    fn on(&self, kind: EventKind) -> Vec<&Event<'a>> {
+        self.events.iter().filter(|it| it.kind == kind).collect()
     }
 
     /// Returns words such as "3 of 5 changes".
@@ -92,17 +69,17 @@ impl<'a> Census<'a> {
 
     /// Says how many changes on some refs have their approvals. Has no full stop.
     pub(crate) fn approvals(&self, place: &str) -> String {
-        if self.records.is_empty() {
+        if self.records().next().is_none() {
             return format!("no approved change has landed on {place}");
         }
-        let approved = self.on(Grounds::Approvals).len();
+        let approved = self.on(EventKind::Approved).len();
         // Other unapproved commits are not counted, so these would not be all changes.
         let share = if approved == self.total() && !self.is_complete {
             counted(approved, "change")
         } else {
             self.share(approved)
         };
-        if self.records.iter().any(|it| it.approval_rule.is_some()) {
+        if self.records().any(|it| it.approval_rule.is_some()) {
             return format!("the required members approved {share} on {place}");
         }
         format!("a quorum approved {share} on {place}")
@@ -111,31 +88,37 @@ impl<'a> Census<'a> {
     /// Accounts for each change that [`Self::approvals`] does not count.
     pub(crate) fn without_approvals(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        let replaced = self.on(Grounds::StandIn);
+        let replaced = self.on(EventKind::Overridden);
         if !replaced.is_empty() {
-            let acts = replaced.iter().flat_map(|it| stand_ins(it));
+            let records = replaced.iter().filter_map(|it| it.record());
+            let acts = records.flat_map(ChangeRecord::stand_ins);
             let by = BTreeSet::from_iter(acts.map(|it| match it.kind {
                 ExceptionKind::Override => "an override",
                 _ => "a maintainer",
             }));
             lines.push(format!(
                 "For {}, {} took the place of the required approvals, which the rules allow.",
-                counted(replaced.len(), "other change"),
+                self.share(replaced.len()),
                 with_or(by)
             ));
         }
         let mut add = |count: usize, how: &str| {
             if count > 0 {
-                lines.push(format!("{} came in {how}.", counted(count, "change")));
+                let mut line = format!("{} came in {how}.", self.share(count));
+                line[..1].make_ascii_uppercase();
+                lines.push(line);
             }
         };
-        for doubt in [DoubtKind::Mismatch, DoubtKind::Unread] {
+        for (kind, doubt) in [
+            (EventKind::Mismatch, DoubtKind::Mismatch),
+            (EventKind::Unread, DoubtKind::Unread),
+        ] {
             let how = format!("by a decision that {}", doubt.words());
-            add(self.on(Grounds::Doubt(doubt)).len(), &how);
+            add(self.on(kind).len(), &how);
         }
-        add(self.on(Grounds::Gap).len(), "without a clearance");
+        add(self.on(EventKind::Gap).len(), "without a clearance");
         let how = "without approval, by a bypass, which the rules forbid";
-        add(self.bypasses.len(), how);
+        add(self.on(EventKind::Bypass).len(), how);
         lines
     }
 
@@ -150,7 +133,7 @@ impl<'a> Census<'a> {
             return Vec::new();
         }
         let lines = counts.into_iter().map(|(rule, count)| {
-            let changes = counted(count, "change");
+            let changes = self.share(count);
             let who = rule.unwrap_or("a quorum of the voters");
             format!("For {changes}, the rules required the approval of {who}.")
         });
@@ -168,7 +151,7 @@ impl<'a> Census<'a> {
         } else {
             "the quorum"
         };
-        let changes = counted(all.len(), "change");
+        let changes = self.share(all.len());
         let mut line = format!("For {changes}, {who} outvoted a rejection, which the rules allow.");
         let of_people = all.iter().map(|it| it.outvoted_people.len()).sum();
         if of_people > 0 {
@@ -182,7 +165,7 @@ impl<'a> Census<'a> {
 
     /// Counts the changes that a person other than their authors approved, and names the others.
     pub(crate) fn other_people(&self) -> Option<String> {
-        if self.records.is_empty() {
+        if self.records().next().is_none() {
             return None;
         }
         let approved = self.those(|it| !it.other_people.is_empty());
@@ -199,7 +182,7 @@ impl<'a> Census<'a> {
                 .filter(|it| it.other_people.iter().all(is_marked))
                 .count();
             if count > 0 {
-                line += &format!(" For {}, {words}.", counted(count, "change"));
+                line += &format!(" For {count} of those, {words}.");
             }
         }
         Some(line)
@@ -207,11 +190,11 @@ impl<'a> Census<'a> {
 
     /// Counts the changes that passed their tests, and names the others.
     pub(crate) fn tests(&self) -> Option<String> {
-        if self.records.is_empty() {
+        if self.records().next().is_none() {
             return None;
         }
         let mut others = self.those(|it| it.tested() != Tested::Passed);
-        let passed = self.records.len() - others.len();
+        let passed = self.records().count() - others.len();
         if passed == 0 && others.iter().all(|it| it.tested() == Tested::NotRequired) {
             return Some("The rules required no tests for any change.".to_owned());
         }
@@ -226,7 +209,8 @@ impl<'a> Census<'a> {
 
     /// Names the bypasses, and then these changes. `None` if there are neither.
     fn name_others(&self, records: impl Iterator<Item = String>) -> Option<String> {
-        let mut names = Vec::from_iter(self.bypasses.iter().filter_map(|it| name_bypass(it)));
+        let bypasses = self.events.iter().filter_map(Event::bypass);
+        let mut names = Vec::from_iter(bypasses.map(name_bypass));
         names.extend(records);
         let start = match names.len() {
             0 => return None,
@@ -251,18 +235,12 @@ fn name(record: &ChangeRecord) -> String {
 }
 
 /// Names a bypass by its last commit, as the table does.
-fn name_bypass(bypass: &AuditFinding) -> Option<String> {
-    let Basis::Incident(_, incident, content) = &bypass.basis else {
-        return None;
-    };
-    let commit = incident.commits.first()?;
-    let head = content.commits.shown.iter().find(|it| it.commit == *commit);
-    let title = head.map(|it| format!(" {}", Untrusted(&it.title).quoted()));
-    Some(format!(
-        "{}{} (a bypass)",
-        commit.short(),
-        title.unwrap_or_default()
-    ))
+fn name_bypass(bypass: ProvenBypass<'_>) -> String {
+    let commit = bypass.commit.short();
+    match bypass.head {
+        Some(head) => format!("{commit} {} (a bypass)", Untrusted(&head.title).quoted()),
+        None => format!("{commit} (a bypass)"),
+    }
 }
 
 fn why(tested: Tested) -> &'static str {

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::{counted, with_and, with_commas};
 use git_quorum_team::Bounded;
+use git_quorum_team::evidence::events::{Event, EventKind, Evidence, ProvenBypass};
 use git_quorum_team::evidence::examination::Examination;
 use git_quorum_team::evidence::findings::kind::FindingKind;
-use git_quorum_team::evidence::findings::model::{AuditFinding, Basis};
 use git_quorum_team::evidence::incidents::Outcome;
 use git_quorum_team::evidence::records::record::Tested;
 use git_quorum_team::evidence::records::{ChangeRecord, DoubtKind, ExceptionKind};
@@ -53,14 +54,12 @@ pub(crate) fn on_each_ref(
     limit: usize,
 ) -> Vec<Section> {
     let mut by_ref: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for record in &examined.changes.records {
-        by_ref.entry(&record.name).or_default().push(record);
+    for event in examined.events() {
+        by_ref.entry(event.name).or_default().push(event);
     }
     let counted_accounts = examined.accounts.iter().filter(|it| it.counts.is_some());
     let accounts = BTreeMap::from_iter(counted_accounts.map(|it| (&it.name, it)));
-    let bypasses = examined.bypasses();
-    let bypassed = bypasses.iter().flat_map(|it| &it.name);
-    for name in accounts.keys().copied().chain(bypassed) {
+    for name in accounts.keys() {
         by_ref.entry(name).or_default();
     }
     let asked = exceptions
@@ -69,7 +68,14 @@ pub(crate) fn on_each_ref(
     let answers =
         Vec::from_iter(asked.map(|it| (it.question, it.decisions.iter().collect::<HashSet<_>>())));
     let mut sections = Vec::new();
-    for (name, all) in by_ref {
+    // A table leaves out a column that is empty in every row.
+    let nobody = if has_other_people(examined) {
+        "none"
+    } else {
+        ""
+    };
+    for (name, events) in by_ref {
+        let all = Vec::from_iter(events.iter().filter_map(Event::record));
         let mut counts = Vec::new();
         for (question, ids) in &answers {
             let mut found = all.clone();
@@ -91,7 +97,7 @@ pub(crate) fn on_each_ref(
         }
         let own = all
             .iter()
-            .filter(|it| it.own_approval_counted && records::stand_ins(it).is_empty())
+            .filter(|it| it.own_approval_counted && it.stand_ins().is_empty())
             .count();
         if own > 0 {
             let changes = counted(own, "change");
@@ -104,17 +110,15 @@ pub(crate) fn on_each_ref(
                 "For {changes}, the author's own approval {effect}."
             ));
         }
-        let mut of_ref = bypasses.clone();
-        of_ref.retain(|it| it.name.as_ref() == Some(name));
-        let Bounded { shown, more } = cut(all, limit, |it| {
-            it.is_outvoted()
-                || it.doubt.is_some()
-                || it.tested() < Tested::NotRequired
-                || FindingKind::of_change(it).is_some()
-                || of_ref.iter().any(|bypass| follows(it, bypass))
+        let bypasses = events.iter().filter_map(Event::bypass);
+        let following = HashSet::from_iter(bypasses.filter_map(|it| it.finding.proposal));
+        let Bounded { shown, more } = cut(events, limit, |it| must_stay(it, &following));
+        let rows = shown.iter().map(|it| match it.evidence {
+            Evidence::Record(record) => row(it.kind, record, nobody),
+            Evidence::Bypass(bypass) => bypass_row(bypass, nobody),
         });
-        let table = Table::new(&COLUMNS, rows(examined, &shown, of_ref))
-            .without_repetition(OTHER_PERSON, APPROVED_BY);
+        let table =
+            Table::new(&COLUMNS, rows.collect()).without_repetition(OTHER_PERSON, APPROVED_BY);
         let blocks = vec![
             Block::Table(table),
             Block::left_out(more),
@@ -147,9 +151,17 @@ fn cut<T>(items: Vec<T>, limit: usize, must_stay: impl Fn(&T) -> bool) -> Bounde
     kept
 }
 
-/// Returns whether a change is the first one after a bypass.
-fn follows(record: &ChangeRecord, bypass: &AuditFinding) -> bool {
-    bypass.proposal.is_some() && [record.proposal, record.decision].contains(&bypass.proposal)
+/// Returns whether an event is irregular, or is one of the decisions `following` a bypass.
+fn must_stay(event: &Event<'_>, following: &HashSet<EntryId>) -> bool {
+    let Some(record) = event.record() else {
+        return true;
+    };
+    let mut ids = [record.proposal, record.decision].into_iter().flatten();
+    record.is_outvoted()
+        || record.doubt.is_some()
+        || record.tested() < Tested::NotRequired
+        || FindingKind::of_change(record).is_some()
+        || ids.any(|it| following.contains(&it))
 }
 
 /// Returns whether a person other than its author has approved any change.
@@ -158,35 +170,14 @@ pub(crate) fn has_other_people(examined: &Examination) -> bool {
     records.any(|it| !it.other_people.is_empty())
 }
 
-/// Puts each bypass before the change that follows it, or else last.
-fn rows(
-    examined: &Examination,
-    records: &[&ChangeRecord],
-    mut bypasses: Vec<&AuditFinding>,
-) -> Vec<Row> {
-    // A table leaves out a column that is empty in every row.
-    let nobody = if has_other_people(examined) {
-        "none"
-    } else {
-        ""
-    };
-    let mut rows = Vec::new();
-    for record in records {
-        let before = bypasses.extract_if(.., |it| follows(record, it));
-        rows.extend(before.filter_map(|it| bypass_row(it, nobody)));
-        rows.push(row(examined, record, nobody));
-    }
-    rows.extend(bypasses.into_iter().filter_map(|it| bypass_row(it, nobody)));
-    rows
-}
-
 /// Shows a bypass by its last commit. Its finding lists the others.
-fn bypass_row(bypass: &AuditFinding, nobody: &str) -> Option<Row> {
-    let Basis::Incident(_, incident, content) = &bypass.basis else {
-        return None;
-    };
-    let commit = incident.commits.first()?;
-    let head = content.commits.shown.iter().find(|it| it.commit == *commit);
+fn bypass_row(bypass: ProvenBypass<'_>, nobody: &str) -> Row {
+    let ProvenBypass {
+        finding,
+        incident,
+        commit,
+        head,
+    } = bypass;
     let mut notes = Vec::new();
     if incident.commits.len() > 1 {
         let others = counted(incident.commits.len() - 1, "earlier commit");
@@ -209,15 +200,15 @@ fn bypass_row(bypass: &AuditFinding, nobody: &str) -> Option<Row> {
         nobody.to_owned(),
         String::new(),
         String::new(),
-        label(bypass).to_owned(),
+        label(finding).to_owned(),
     ];
-    Some(Row::new(cells).with_notes(notes))
+    Row::new(cells).with_notes(notes)
 }
 
-fn row(examined: &Examination, record: &ChangeRecord, nobody: &str) -> Row {
+fn row(kind: EventKind, record: &ChangeRecord, nobody: &str) -> Row {
     let mut notes = Vec::new();
     let attention = match FindingKind::of_change(record) {
-        _ if examined.freshness.may_lack(record) => "NOT SYNCED",
+        _ if kind == EventKind::NotSynced => "NOT SYNCED",
         _ if record.doubt == Some(DoubtKind::Mismatch) => "DIFFERS FROM WHAT WAS APPROVED",
         _ if record.doubt.is_some() => "NOT COMPARED",
         Some(kind) => change_label(kind, record),
@@ -260,8 +251,8 @@ fn checks(record: &ChangeRecord) -> String {
 }
 
 /// Names an override apart, because it takes the place of approvals.
-fn approved_by(record: &ChangeRecord) -> String {
-    let mut acts = records::stand_ins(record);
+pub(super) fn approved_by(record: &ChangeRecord) -> String {
+    let mut acts = record.stand_ins();
     acts.retain(|it| it.kind == ExceptionKind::Override);
     let overriders = Vec::from_iter(acts.iter().flat_map(|it| &it.responsible));
     let mut names = records::approvers(record);

@@ -5,11 +5,13 @@ use std::iter::once;
 
 use git_quorum_audit::provenance::Provenance;
 use git_quorum_repository::wording::counted;
+use git_quorum_repository::wording::with_commas;
 use git_quorum_team::changes::reviewing::finding_state::Mark;
 use git_quorum_team::evidence::merges::report::{ClearanceView, ForgeReport};
 use git_quorum_team::evidence::records::history::Records;
 use git_quorum_team::evidence::register::model::{ListedDecision, Question, Register};
 
+use super::changes::approved_by;
 use crate::cli::report::document::{Block, Decision, Decisions, Emphasis, Event, Section};
 use crate::cli::style::Text;
 use crate::cli::texts::decision_record::{self, Times};
@@ -37,6 +39,10 @@ pub(crate) fn section(
             subject: facts.subject.clone(),
             title: facts.title.clone(),
             author: author.unwrap_or_else(|| facts.proposer.name.to_string()),
+            approvers: match records.get(&id) {
+                Some(record) => approved_by(record),
+                None => with_commas(row.approvers().map(|it| &it.name)),
+            },
             time: time.unwrap_or_default(),
             tags: Vec::from_iter(questions.map(|it| (it, emphasis(register, it)))),
             events: events(row, clearances.get(&id).copied()),

@@ -7,6 +7,7 @@ use git_quorum_core::charter::RefName;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{counted, with_and, with_commas};
 use git_quorum_team::Bounded;
+use git_quorum_team::evidence::events::EventKind;
 use git_quorum_team::evidence::examination::{AuditVerdict, Examination, Extent};
 use git_quorum_team::evidence::findings::kind::FindingKind;
 use git_quorum_team::evidence::findings::model::{AuditFinding, Basis};
@@ -38,6 +39,9 @@ pub(crate) fn of(examined: &Examination, limit: usize) -> Verdict {
     if let Some((worst, how)) = examined.failures().next() {
         details.push(format!("According to the ledger, {sentence}"));
         sentence = failure(examined, worst, how);
+    } else if examined.is_stale() {
+        details.push(format!("According to this clone, {sentence}"));
+        sentence = "the fetch has failed, so this result is STALE.".to_owned();
     }
     let verdict = examined.verdict();
     let role = match verdict {
@@ -86,8 +90,9 @@ fn refs(examined: &Examination) -> String {
         all.extend(examined.values.iter().map(|it| (&it.name, it.value)));
         all.extend(examined.branches.iter().map(|it| (&it.name, it.value)));
     }
-    let bypassed = examined.bypasses().into_iter().flat_map(|it| &it.name);
-    all.extend(bypassed.map(|name| (name, None)));
+    let events = examined.events();
+    let bypasses = events.iter().filter(|it| it.kind == EventKind::Bypass);
+    all.extend(bypasses.map(|it| (it.name, None)));
     for account in examined.accounts.iter().filter(|it| it.is_protected) {
         all.entry(&account.name)
             .and_modify(|value| *value = account.value);

@@ -9,6 +9,7 @@ use testutils::lab::{approve, override_of, withdraw};
 use testutils::rng::{Rng, cases};
 
 use super::crew::{Crew, Name};
+use super::ledger::MAIN;
 use super::office::{COMMAND, set_command};
 use super::project::Server;
 
@@ -160,6 +161,13 @@ impl Quarter {
             is_override: true,
             ..self.truth(id, vec!["erin"], "erin")
         });
+    }
+
+    fn push_past_the_gate(&mut self) -> Oid {
+        let project = &mut self.crew.project;
+        let commit = project.commit_on_main();
+        project.refs.insert(MAIN.to_owned(), commit);
+        commit
     }
 
     fn land_without_run(&mut self) {
@@ -382,5 +390,76 @@ fn all_formats_agree_on_the_authors_the_approvers_and_the_tests_of_each_change()
             !is_honest,
             "seed {seed}"
         );
+    }
+}
+
+/// Returns the kind of the event that a row of a table shows.
+fn kind_in_table(row: &Cells) -> &'static str {
+    match row["Approved by"].as_str() {
+        "nobody" => "bypass",
+        names if names.contains("override by") => "overridden",
+        _ => "approved",
+    }
+}
+
+#[test]
+fn all_formats_have_the_same_events_and_the_same_sums() {
+    let mut quarter = Quarter::play(1, 12);
+    let accepted = quarter.push_past_the_gate();
+    quarter.land_batch();
+    let open = quarter.push_past_the_gate();
+    let mut truth = BTreeMap::from([accepted, open].map(|it| (it.short(), "bypass")));
+    for change in &quarter.changes {
+        let kind = if change.is_override {
+            "overridden"
+        } else {
+            "approved"
+        };
+        truth.insert(change.commit.short(), kind);
+    }
+    let truth = Vec::from_iter(truth.into_iter().map(|(it, kind)| (it, kind.to_owned())));
+    let server = quarter.crew.project.server();
+    let short = |commit: &str| commit.parse::<Oid>().unwrap().short();
+
+    let report = server.report(&[]);
+    let mut of_json = Vec::new();
+    for event in report["events"].as_array().unwrap() {
+        let [commit, kind] = ["commit", "kind"].map(|it| event[it].as_str().unwrap());
+        of_json.push((short(commit), kind.to_owned()));
+    }
+    let mut csv = rows_of_csv(&server.audit(&["--format=csv"]));
+    assert!(csv.iter().any(|it| it["kind"] == "batch"));
+    csv.retain(|it| !["batch", "charter"].contains(&it["kind"].as_str()));
+    let of_csv = Vec::from_iter(csv.iter().map(|it| (short(&it["to"]), it["kind"].clone())));
+    for mut events in [of_json.clone(), of_csv] {
+        events.sort();
+        assert_eq!(events, truth);
+    }
+
+    let count = |kind: &str| truth.iter().filter(|(_, it)| it == kind).count();
+    let total = truth.len();
+    let sums = [
+        format!("approved {} of {total} changes on main", count("approved")),
+        format!(
+            "For {} of {total} changes, an override",
+            count("overridden")
+        ),
+        format!("2 of {total} changes came in without approval"),
+    ];
+    let text = server.audit(&["--all"]);
+    let markdown = server.audit(&["--format=md"]);
+    let html = server.audit(&["--format=html"]);
+    for (rows, page) in [
+        (rows_of_text(&text), text),
+        (rows_of_markdown(&markdown), markdown),
+        (rows_of_html(&html), html),
+    ] {
+        let dated = rows.iter().filter(|it| it["Date"].starts_with("20"));
+        let events = dated.map(|it| (it["Commit"].clone(), kind_in_table(it).to_owned()));
+        assert_eq!(Vec::from_iter(events), of_json, "{page}");
+        let words = Vec::from_iter(page.split_whitespace()).join(" ");
+        for sum in &sums {
+            assert!(words.contains(sum), "{sum}: {page}");
+        }
     }
 }

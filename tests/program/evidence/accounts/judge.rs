@@ -237,8 +237,16 @@ impl<'a> Trial<'a> {
 
     fn check_class(&mut self, audit: &Value, status: i32) {
         let is_failed = audit["verdict"] == "failed";
+        let is_unverified = audit["verdict"] == "not-verified";
         self.require(
-            status == if is_failed { 7 } else { 0 },
+            !is_unverified
+                || list(&audit["violations"])
+                    .iter()
+                    .all(|it| it["kind"] == "nothing-decided"),
+            "evidence is said to be missing for a ref that has decisions",
+        );
+        self.require(
+            status == if is_failed || is_unverified { 7 } else { 0 },
             "the exit status and the verdict disagree",
         );
         match self.history.fails() {

@@ -111,6 +111,13 @@ impl Ledger {
         )
     }
 
+    /// Stores a new commit with any parents and files.
+    pub fn commit_files(&mut self, parents: &[Oid], files: &Files) -> Oid {
+        self.tick();
+        let person = format!("Ann <ann@example.org> {}", self.time);
+        self.store(parents, files, &person, "Edit")
+    }
+
     fn store(&mut self, parents: &[Oid], files: &Files, person: &str, message: &str) -> Oid {
         let tree = self.objects.store_tree(files);
         let parents = String::from_iter(parents.iter().map(|it| format!("parent {it}\n")));

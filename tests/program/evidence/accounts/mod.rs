@@ -10,6 +10,7 @@ mod growth;
 mod history;
 mod judge;
 mod ledger;
+mod lines;
 mod office;
 mod people;
 mod periods;

@@ -93,7 +93,7 @@ impl Project {
 
 pub struct Server {
     pub world: Arc<World>,
-    directory: PathBuf,
+    pub directory: PathBuf,
 }
 
 impl Server {

@@ -3,7 +3,7 @@
 //!
 //! Knows nothing of why somebody asks.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::fs;
 use std::path::Path;
 
@@ -169,6 +169,53 @@ impl Repo {
             self.blame(commit, path, first, last)?
         };
         Ok(changed.into_iter().zip(origins).collect())
+    }
+
+    /// Returns where lines of a file in the first of some commits come from, if each commit were the
+    /// only parent of the one before it in the list. Maps each line's number to an index of the list.
+    pub fn blame_along(
+        &self,
+        commits: &[Oid],
+        path: &str,
+        first: usize,
+        last: usize,
+    ) -> Result<BTreeMap<usize, usize>, RepoError> {
+        let repo = self.with_scratch_objects()?;
+        let objects = repo.objects()?;
+        let mut indexes = HashMap::new();
+        let mut chain = Vec::new();
+        for (index, mut commit) in commits.iter().copied().enumerate() {
+            // A commit cannot be its own ancestor, so a copy with a longer message stands in for it.
+            if indexes.contains_key(&commit) {
+                let mut raw = objects.expect(commit, ObjectKind::Commit)?;
+                raw.extend(format!("\n\n{index}\n").bytes());
+                commit = objects.write_commit(&raw)?;
+            }
+            indexes.insert(commit, index);
+            chain.push(commit.to_string());
+        }
+        let (Some(newest), Some(oldest)) = (chain.first(), chain.last()) else {
+            return Ok(BTreeMap::new());
+        };
+        let mut grafts = String::from_iter(chain.windows(2).map(|it| it.join(" ") + "\n"));
+        grafts += &format!("{oldest}\n");
+        let directory = self.env.temp_dir();
+        let failed = RepoError::io(&directory);
+        let file = tempfile::NamedTempFile::new_in(&directory).map_err(failed)?;
+        fs::write(&file, grafts).map_err(failed)?;
+        let output = repo
+            .strict_blame()
+            .arg("-S")
+            .arg(file.path())
+            .args([&format!("-L{first},{last}"), newest, "--", path])
+            .run()?;
+        let mut found = BTreeMap::new();
+        for line in parse_blame(&output.stdout)? {
+            let index = indexes.get(&line.commit);
+            let index = index.ok_or_else(|| unreadable("blame", &output.stdout))?;
+            found.insert(line.number, *index);
+        }
+        Ok(found)
     }
 
     /// Returns the commits that have changed a path since it last appeared, the latest first.

@@ -15,6 +15,8 @@ use crate::repo::RepoError;
 
 /// The largest number of components of a path.
 pub(crate) const MAX_DEPTH: usize = 128;
+/// What an error calls that limit.
+pub(super) const TOO_DEEP: &str = "components in a path";
 /// The largest number of paths that a change may touch, and of pairs of directories that are
 /// compared to find these paths. It is smaller in the tests of this crate, so that they reach it.
 pub(crate) const MAX_PATHS: usize = if cfg!(test) { 4_000 } else { 4_000_000 };
@@ -360,7 +362,7 @@ impl<'a> Walk<'a> {
         self.path.push(b'/');
         self.depth += 1;
         // A directory has at least one more component below it.
-        check_limit(oid, self.depth + 1, MAX_DEPTH, "components in a path")?;
+        check_limit(oid, self.depth + 1, MAX_DEPTH, TOO_DEEP)?;
         self.trees(old, new)?;
         self.depth -= 1;
         Ok(())

@@ -30,6 +30,7 @@ mod packing;
 pub mod patch;
 mod paths;
 mod reach;
+pub mod readable_change;
 mod rev_list;
 mod single_file;
 pub mod stacks;

@@ -2,15 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_audit::doubts::doubts;
+use git_quorum_audit::{Location, audit_decision, audit_ref};
 use git_quorum_core::charter::{RefName, RefPattern};
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Ancestry;
+use git_quorum_repository::store::{Loaded, Trust, load};
 
 use super::renewable::next_move;
 use crate::bypass::Bypass;
 use crate::changes::state::status::is_pending;
 use crate::error::Result;
-use crate::session::{Session, usual_remote};
+use crate::session::{Session, succession_of, usual_remote};
 
 impl Session {
     /// Returns the refs that the charter or a proposal names, sorted and with their values.
@@ -54,13 +58,31 @@ impl Session {
             decided,
             found,
             lacks_decided,
+            doubted: decided.and_then(|it| self.doubt_on_the_way(name, found, it)),
             proposal: self.open_proposal_from(name, found),
         }))
     }
 
+    /// Returns a doubted decision of this ledger or of an earlier one, whose commit a move of the ref
+    /// would bring.
+    pub(crate) fn doubt_on_the_way(
+        &self,
+        name: &RefName,
+        from: Option<Oid>,
+        to: Oid,
+    ) -> Option<EntryId> {
+        // Nobody can propose commits that cannot be read.
+        let mut ancestry = Ancestry::new(self.loaded.objects());
+        let (commits, _) = ancestry.latest_new(to, from, usize::MAX).ok()?;
+        if commits.is_empty() {
+            return None;
+        }
+        first_doubt(&self.loaded, name, &commits, to)
+    }
+
     /// Returns whether the values of refs came together with all entries. Otherwise the decision
     /// behind a value may be missing here, or the value may be unfinished work of this clone.
-    fn knows_values_and_their_entries(&self) -> Result<bool> {
+    pub(super) fn knows_values_and_their_entries(&self) -> Result<bool> {
         if self.is_fetch_incomplete() {
             return Ok(false);
         }
@@ -81,4 +103,24 @@ impl Session {
         });
         open.map(|id| self.change_id(id))
     }
+}
+
+/// Returns an open doubt about a decision that leads to one of the commits of `value`. Goes on in the
+/// earlier ledgers that this clone has.
+fn first_doubt(loaded: &Loaded, name: &RefName, commits: &[Oid], value: Oid) -> Option<EntryId> {
+    let tally = &loaded.tally;
+    let objects = loaded.objects();
+    let decisions = commits
+        .iter()
+        .filter_map(|it| tally.decision_with(name, *it));
+    let ids = BTreeSet::from_iter(decisions.map(|it| it.id));
+    let audits = Vec::from_iter(ids.into_iter().map(|it| audit_decision(tally, objects, it)));
+    let checked = audit_ref(tally, name, Location::Here, Some(value));
+    let all = doubts(tally, objects, &audits, checked.as_slice());
+    if let Some(open) = all.iter().find(|it| it.accepted.is_none()) {
+        return Some(open.decision);
+    }
+    let succession = succession_of(loaded).ok()??;
+    let earlier = load(objects.repo(), succession.ledger, Trust::Nothing).ok()?;
+    first_doubt(&earlier, name, commits, value)
 }

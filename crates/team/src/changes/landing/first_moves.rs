@@ -1,29 +1,30 @@
 //! Tells members of a protected ref that has moved before its first decision.
 
+use std::collections::BTreeSet;
+
 use git_quorum_audit::account::notices::Seen;
 use git_quorum_audit::account::{Books, FirstMove};
-use git_quorum_core::charter::RefName;
+use git_quorum_core::charter::{RefName, RefPattern};
 use git_quorum_repository::quote::shell_word;
 
 use crate::session::Session;
 use crate::{Note, Result};
 
-/// Returns a note for each ref that this clone has seen leave its start, until the members have
-/// dealt with that. Every daily command asks this, so it reads nothing more without such a
-/// sighting.
+/// Returns a note for each ref that has left its start, until the members have dealt with that. Every
+/// daily command asks this, so of the refs of a pattern it reads only those with a sighting.
 pub(crate) fn notes_on_first_moves(session: &Session) -> Result<Vec<Note>> {
     let dag = session.loaded.tally.dag();
-    let mut names = Vec::new();
+    let mut sighted = BTreeSet::new();
     for noted in session.noted()? {
         if let Seen::Sighting(sighting) = noted.seen
             && dag.charter(sighting.after).is_some()
         {
-            names.push(sighting.name);
+            sighted.insert(sighting.name);
         }
     }
-    if names.is_empty() {
-        return Ok(Vec::new());
-    }
+    let (_, charter) = session.charter()?;
+    let mut names = sighted.clone();
+    names.extend(charter.protected().iter().filter_map(RefPattern::exact));
     let values = session.ref_values(names.iter().map(RefName::as_str))?;
     let known = names
         .iter()
@@ -40,6 +41,7 @@ pub(crate) fn notes_on_first_moves(session: &Session) -> Result<Vec<Note>> {
             && first.has_moved()
             && !first.is_undone()
             && !first.acknowledgement().counts()
+            && (sighted.contains(&first.name) || session.knows_values_and_their_entries()?)
         {
             notes.push(Note::ToDo(format!(
                 "{} was moved without a decision, before its first one. No approval accepts that, \

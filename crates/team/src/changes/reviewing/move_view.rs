@@ -2,7 +2,7 @@
 
 use git_quorum_core::charter::RefName;
 use git_quorum_repository::repo::Ancestry;
-use git_quorum_repository::repo::objects::patch::{Pathspecs, Span};
+use git_quorum_repository::repo::objects::patch::Span;
 
 use super::change_view::{Extent, PatchView, ReviewMaterial};
 use super::commit_messages::commit_messages;
@@ -37,17 +37,16 @@ fn read_move(
         return Ok(());
     };
     let objects = session.loaded.objects();
+    // The lines matter most, so no limit of another part may keep them from the reader.
+    let patch = session.repo.readable_patch(span.from, span.to)?;
+    material.patch = Some(PatchView::of(&patch, None, extent)?);
+    material.facts = Facts::of_files(session, span);
+    material.warnings = material.facts.unchecked.sentences().to_vec();
     material.commits = commit_messages(objects, span.from, to, extent.commits())?;
     let (commits, _) = Ancestry::new(objects).latest_new(to, span.from, usize::MAX)?;
     let rejections = rejections_of_move(&session.loaded, name, span, &commits)?;
     let rejected = rejected_changes(&session.loaded.tally, &rejections, None);
     material.earlier = Bounded::first(rejected, usize::MAX);
-    material.facts = Facts::of_files(session, span);
-    material.warnings = material.facts.unchecked.sentences().to_vec();
-    let patch = session
-        .repo
-        .patch(span.from, span.to, Pathspecs::default())?;
-    material.patch = Some(PatchView::of(&patch, None, extent)?);
     material.history_only = objects.history_only(&commits, span, extent.history())?;
     Ok(())
 }

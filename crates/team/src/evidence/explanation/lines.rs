@@ -5,6 +5,7 @@ use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use git_quorum_audit::RefHistory;
+use git_quorum_audit::account::Row;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
@@ -14,6 +15,9 @@ use super::model::{LineRange, Source};
 use crate::evidence::records::defects::{KnownDefect, LineNow};
 use crate::session::Session;
 use crate::{Code, Error, Result, SHOWN};
+
+/// A line with the commit that last changed it, and with the commit that wrote it.
+pub(super) type Blamed = (BlamedLine, BlamedLine);
 
 /// Lines of a file in one value of a ref.
 pub(super) struct Lines<'a> {
@@ -108,8 +112,25 @@ impl<'a> Lines<'a> {
         ))
     }
 
+    /// Returns each wanted line with the commit that last changed it, and with its origin.
+    pub(crate) fn blame(&self, history: &mut RefHistory<'_>) -> Result<Vec<Blamed>> {
+        let Some((first, last)) = self.bounds() else {
+            return Ok(Vec::new());
+        };
+        let repo = &self.session.repo;
+        let blame = || repo.last_changes(self.value, self.path, first, last);
+        let mut lines = read_ahead_during(history, blame)?;
+        lines.retain(|(line, _)| self.wanted.contains_key(&line.number));
+        Ok(lines)
+    }
+
     /// Returns the commits of the lines, and then those that changed the file without leaving one.
-    pub(crate) fn sources(&self, history: &mut RefHistory<'_>) -> Result<Vec<Source>> {
+    /// `returned` has the moves that take the place of the commits of some lines.
+    pub(crate) fn sources(
+        &self,
+        blamed: Vec<Blamed>,
+        returned: &BTreeMap<usize, Row>,
+    ) -> Result<Vec<Source>> {
         let Self {
             session,
             value,
@@ -118,11 +139,9 @@ impl<'a> Lines<'a> {
         } = *self;
         let repo = &session.repo;
         let mut found = Vec::new();
-        if let Some((first, last)) = self.bounds() {
-            let blame = || repo.last_changes(value, path, first, last);
-            for (line, origin) in read_ahead_during(history, blame)? {
-                self.add_line(&mut found, line, origin);
-            }
+        for (line, origin) in blamed {
+            let row = returned.get(&line.number);
+            self.add_line(&mut found, (line, origin), row);
         }
         let mut others = Vec::new();
         if self.is_whole_file && self.lacking.is_none() {
@@ -140,21 +159,29 @@ impl<'a> Lines<'a> {
         Ok(found)
     }
 
-    fn add_line(&self, sources: &mut Vec<Source>, line: BlamedLine, origin: BlamedLine) {
+    fn add_line(&self, sources: &mut Vec<Source>, (line, origin): Blamed, returned: Option<&Row>) {
         let Some(asked) = self.wanted.get(&line.number) else {
             return;
         };
-        let commit = Some(line.commit);
-        if sources.iter().all(|it| it.commit != commit) {
+        let key = (
+            Some(returned.map_or(line.commit, |it| it.commit)),
+            returned.is_some(),
+        );
+        if sources.iter().all(|it| (it.commit, it.is_return) != key) {
             sources.push(Source {
                 text: Some(line.text),
-                moved_from: (line.path != self.path).then_some(line.path),
-                ..Source::of(commit)
+                moved_from: (line.path != self.path && returned.is_none()).then_some(line.path),
+                row: returned.cloned(),
+                is_return: returned.is_some(),
+                ..Source::of(key.0)
             });
         }
-        for source in sources.iter_mut().filter(|it| it.commit == commit) {
+        for source in sources
+            .iter_mut()
+            .filter(|it| (it.commit, it.is_return) == key)
+        {
             source.push_line(*asked);
-            if origin.commit != line.commit {
+            if source.is_return || origin.commit != line.commit {
                 source.earlier.insert(origin.commit, origin.path.clone());
             }
         }

@@ -3,6 +3,7 @@
 mod history;
 mod lines;
 pub mod model;
+mod moves;
 mod query;
 mod trace;
 
@@ -15,6 +16,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::quote::shell_word;
+use git_quorum_repository::repo::Ancestry;
 
 use super::books::{fetched_value, open_books};
 use super::doubted::Doubted;
@@ -194,12 +196,23 @@ fn differing_local_tag(session: &Session, tag: &RefName, value: Oid) -> Result<O
 fn explain_lines(tracer: &mut Tracer<'_>, lines: &Lines<'_>) -> Result<Explanation> {
     let session = tracer.session;
     let mut history = RefHistory::new(&session.loaded.tally, session.loaded.objects(), tracer.name);
-    let mut sources = lines.sources(&mut history)?;
-    let commits = sources
+    let blamed = lines.blame(&mut history)?;
+    let commits = blamed
         .iter()
-        .flat_map(|it| it.commit.iter().chain(it.earlier.keys()));
-    let causes = tracer.causes(commits.copied().collect(), history.into_ancestry())?;
+        .flat_map(|(line, origin)| [line.commit, origin.commit]);
+    let mut causes = tracer.causes(commits.collect(), history.into_ancestry())?;
+    let changed = Vec::from_iter(blamed.iter().map(|(line, _)| line));
+    let returned = moves::returned_lines(tracer, lines.path, &changed, &causes)?;
+    let mut sources = lines.sources(blamed, &returned)?;
+    let without_lines = sources.iter().filter(|it| it.lines.is_empty());
+    let commits = without_lines.filter_map(|it| it.commit).collect();
+    causes.extend(tracer.causes(commits, Ancestry::new(session.loaded.objects()))?);
     for source in &mut sources {
+        if source.is_return {
+            let writers = source.earlier.keys().copied();
+            source.remarks.extend(writers.map(Remark::BroughtBack));
+            continue;
+        }
         source.row = source
             .commit
             .and_then(|it| Some(Row::new(it, causes.get(&it)?.clone())));

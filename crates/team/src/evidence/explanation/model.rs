@@ -84,6 +84,8 @@ pub struct Source {
     pub row: Option<Row>,
     /// Whether the ref has neither the commit nor a copy that a tool or a forge made of it.
     pub is_outside: bool,
+    /// Whether a move of the ref to this commit has brought back lines that earlier commits wrote.
+    pub is_return: bool,
     /// The lines that it changed last. Empty if it only renamed the file, or removed lines.
     pub lines: Vec<LineRange>,
     /// The first of these lines.
@@ -105,6 +107,8 @@ pub enum Remark {
         commit: Oid,
         status: CommitStatus,
     },
+    /// The ref had lost lines that this commit wrote, and the move has brought them back.
+    BroughtBack(Oid),
     /// The answer is about a tag. Its commit has this status on a branch, which may lack it.
     Tagged {
         branch: RefName,

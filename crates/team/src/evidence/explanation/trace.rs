@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use git_quorum_audit::account::starts::Values;
-use git_quorum_audit::account::{Accountant, Cause, Causes, CommitStatus, Row, Way, look_up};
+use git_quorum_audit::account::{
+    Accountant, Cause, Causes, CommitStatus, PastValues, Row, Way, look_up,
+};
 use git_quorum_audit::cherry_picks::cherry_picks;
 use git_quorum_audit::{Arrival, RefHistory, arrivals, decisions_about};
 use git_quorum_core::charter::RefName;
@@ -33,6 +35,8 @@ pub(super) struct Tracer<'a> {
     predecessors: Vec<Predecessor>,
     /// The doubts about the decisions that were found so far.
     doubted: Doubted,
+    /// The decisions that were compared with their commits.
+    compared: BTreeSet<EntryId>,
 }
 
 impl<'a> Tracer<'a> {
@@ -45,6 +49,7 @@ impl<'a> Tracer<'a> {
             forge: Vec::new(),
             predecessors: Vec::new(),
             doubted: Doubted::default(),
+            compared: BTreeSet::new(),
         })
     }
 
@@ -72,15 +77,15 @@ impl<'a> Tracer<'a> {
     }
 
     /// Compares the decisions of some causes with their commits, and corrects the causes.
-    fn compare<'c>(&mut self, causes: impl IntoIterator<Item = &'c mut Cause>) {
-        let mut compared = BTreeSet::new();
+    pub(crate) fn compare<'c>(&mut self, causes: impl IntoIterator<Item = &'c mut Cause>) {
         for cause in causes {
             if cause.way == Way::Decision
                 && let Some(id) = cause.decision
-                && compared.insert(id)
+                && self.compared.insert(id)
             {
                 for earlier in &self.predecessors {
-                    self.doubted.examine(&earlier.session, id, None);
+                    let value = earlier.value(cause.origin(self.name));
+                    self.doubted.examine(&earlier.session, id, value);
                 }
                 self.doubted.examine(self.session, id, Some(self.value));
             }
@@ -119,7 +124,7 @@ impl<'a> Tracer<'a> {
         let books = open_books(session, &[], values.clone())?;
         let mut found = Accountant::new(&books, ancestry).causes(self.name, others.clone());
         if !found.values().all(Cause::is_own_change) && session.succession()?.is_some() {
-            self.predecessors = Predecessor::all(session)?;
+            self.read_predecessors()?;
             let books = open_books(session, &self.predecessors, values)?;
             found = Accountant::new(&books, Ancestry::new(books.objects)).causes(self.name, others);
         }
@@ -154,6 +159,20 @@ impl<'a> Tracer<'a> {
         }
         for row in sources.iter_mut().filter_map(|it| it.row.as_mut()) {
             facts.attach(self.name, row)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the last `limit` values of the ref, in all ledgers.
+    pub(crate) fn past_values(&mut self, limit: usize) -> Result<PastValues> {
+        self.read_predecessors()?;
+        let books = open_books(self.session, &self.predecessors, self.values()?)?;
+        Ok(PastValues::all(&books, self.name, self.value, limit)?)
+    }
+
+    fn read_predecessors(&mut self) -> Result<()> {
+        if self.predecessors.is_empty() {
+            self.predecessors = Predecessor::all(self.session)?;
         }
         Ok(())
     }
@@ -236,7 +255,7 @@ impl<'a> Tracer<'a> {
         if let Some(id) = progress.and_then(|it| it.last_landed) {
             return Ok(Some(approved_in(id)));
         }
-        self.predecessors = Predecessor::all(session)?;
+        self.read_predecessors()?;
         let books = open_books(session, &self.predecessors, session.protected_values()?)?;
         // An earlier ledger or an earlier protection may have decided it.
         if let Some(id) = books.decision_for(self.name, self.value) {

@@ -24,7 +24,7 @@ use super::register::model::{CharterPeriod, Question, Register};
 use super::register::{Audited, report_of};
 use crate::answer::Answer;
 use crate::error::{Error, Result};
-use crate::session::published::Refresh;
+use crate::session::refresh::Refresh;
 use crate::session::{Session, check_whole, succession_of};
 use crate::{Context, Note};
 use new_directory::{FileDigest, NewDirectory};
@@ -36,8 +36,8 @@ const VERIFY: &str = include_str!("verify.sh");
 pub struct Export<'a> {
     /// The directory. It must not exist yet, or be empty.
     pub directory: &'a Path,
-    /// What the caller has fetched.
-    pub fetched: &'a Refresh,
+    /// Whether to export what this clone has, without a fetch.
+    pub is_offline: bool,
     /// Makes the files for people from the report on all decisions, and from the charters.
     pub documents: fn(&Audited, &[CharterRecord]) -> Result<Vec<Document>>,
 }
@@ -106,14 +106,15 @@ struct Manifest<'a> {
     findings: Vec<FindingView>,
 }
 
-/// Writes everything that this clone knows of its ledger to a new directory. Checks every signature
-/// anew. The same clone gives the same bytes.
+/// Fetches, and writes everything that this clone knows of its ledger to a new directory. Checks
+/// every signature anew. The same clone gives the same bytes.
 ///
 /// A certificate has a signature for each key. No key occurs twice in a charter, because
 /// [`Charter`] cannot hold such a list.
 pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Answer<Exported>> {
     check_whole(&repo)?;
     let mut folder = NewDirectory::begin(request.directory)?;
+    let fetched = Refresh::before_evidence(&repo, context, request.is_offline)?;
     let session = Session::open_afresh(repo, context, None)?;
     let audited = report_of(&session)?;
     let register = &audited.register;
@@ -183,15 +184,18 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
         exported.ledger
     ));
     let mut notes = session.notes;
-    if !request.fetched.has_fetched
+    if !fetched.has_fetched
         && let Some(age) = examination.freshness.age()
     {
         notes.push(Note::ToDo(format!(
             "{age} The export lacks whatever the remote has received since the last sync. To \
-             include that, run `git quorum sync`, and export to a new directory."
+             include that, export to a new directory without --offline."
         )));
     }
-    Ok(Answer::yes(exported).next(next).notes(notes))
+    Ok(Answer::yes(exported)
+        .next(next)
+        .notes(notes)
+        .notes(fetched.notes))
 }
 
 /// Returns the refs of the bundle: those that carry the ledger, and the protected refs as the

@@ -3,11 +3,9 @@
 use git_quorum_audit::doubts::{Doubt, DoubtKind};
 use git_quorum_audit::{Verification, Violation};
 use git_quorum_core::id::EntryId;
-use git_quorum_repository::repo::RepoError;
 
 use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis, DecisionHead, DoubtFacts};
-use crate::changes::reviewing::merged::shown_paths;
 use crate::evidence::doubted::Expected;
 use crate::evidence::selection::Selection;
 use crate::evidence::unexplained::MoveContent;
@@ -73,24 +71,10 @@ pub(crate) fn doubted_decision(violation: &Violation) -> Option<EntryId> {
 
 /// Lists the files in which a decision differs from what the rules determine.
 pub(crate) fn differing_files(session: &Session, decision: EntryId) -> MoveContent {
-    match differing_paths(session, decision) {
-        Ok(paths) => MoveContent {
-            files: shown_paths(&paths),
-            ..MoveContent::default()
-        },
-        Err(error) => MoveContent {
-            unreadable: Some(error.to_string()),
-            ..MoveContent::default()
-        },
+    let change = session.loaded.tally.ref_change(decision);
+    let to = change.and_then(|it| it.to);
+    match Expected::of(session, decision) {
+        Ok(expected) => MoveContent::of_files(&expected.objects, expected.commit, to),
+        Err(error) => MoveContent::unreadable(&error),
     }
-}
-
-fn differing_paths(session: &Session, decision: EntryId) -> Result<Vec<Vec<u8>>, RepoError> {
-    let expected = Expected::of(session, decision)?;
-    let to = session
-        .loaded
-        .tally
-        .ref_change(decision)
-        .and_then(|it| it.to);
-    expected.objects.changed_paths(expected.commit, to)
 }

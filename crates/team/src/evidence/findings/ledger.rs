@@ -9,7 +9,7 @@ use crate::evidence::examination::Examination;
 use crate::evidence::merges::commits::AcknowledgementView;
 use crate::evidence::selection::Selection;
 use crate::session::Session;
-use crate::session::published::Refresh;
+use crate::session::refresh::Refresh;
 use crate::{Bounded, Note, Result};
 
 pub(crate) fn of_fault(fault: &Fault) -> AuditFinding {

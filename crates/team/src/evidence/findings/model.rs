@@ -196,6 +196,10 @@ impl AuditFinding {
         self.failure.is_some()
     }
 
+    pub fn is_failed_fetch(&self) -> bool {
+        matches!(self.basis, Basis::FailedFetch(_))
+    }
+
     pub fn fails_strictly(&self) -> bool {
         self.severity != Severity::Note
     }

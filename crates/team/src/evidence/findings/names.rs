@@ -12,7 +12,7 @@ use super::kind::FindingKind;
 use super::model::{AuditFinding, Basis};
 use crate::Result;
 use crate::evidence::selection::Selection;
-use crate::session::published::Refresh;
+use crate::session::refresh::Refresh;
 use crate::session::{Session, usual_remote};
 
 pub(in crate::evidence) fn of_names(

@@ -12,6 +12,7 @@ use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_repository::analysis::flow::FlowStep;
 use git_quorum_repository::analysis::reviewers::Reviewer;
 
+use crate::evidence::events::{Event, EventKind, Evidence};
 use crate::evidence::fault_view::FaultView;
 use crate::evidence::json::violations::{ViolationView, violations};
 use crate::evidence::merges::report::ForgeReport;
@@ -23,7 +24,7 @@ use crate::evidence::register::model::{
 use crate::evidence::register::questions::approvers_of;
 use crate::evidence::register::table::MergeTable;
 use crate::evidence::unexplained::UnexplainedMove;
-use git_quorum_core::id::EntryId;
+use git_quorum_core::id::{EntryId, Oid};
 
 use crate::evidence::wording::limits::not_shown;
 
@@ -69,6 +70,8 @@ pub struct Report {
     /// The decisions of the period, in the order in which they were made. The parts of a batch
     /// follow it. Their `decision` names the batch.
     pub decisions: Vec<DecisionRow>,
+    /// The changes of the protected refs, with the bypasses among them. Every format has these rows.
+    pub events: Vec<EventView>,
     /// What the report cannot show.
     pub not_shown: Vec<&'static str>,
     #[serde(flatten)]
@@ -94,6 +97,35 @@ pub struct Report {
     repository: Option<String>,
     /// The version of git-quorum that made the report.
     program_version: &'static str,
+}
+
+/// One change of a protected ref. `records` or `findings` has its details.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct EventView {
+    /// On what grounds it came in.
+    pub kind: EventKind,
+    /// The ref.
+    #[serde(rename = "ref")]
+    pub name: RefName,
+    /// Its last commit. `None` for a deletion.
+    pub commit: Option<Oid>,
+    /// Its proposal. `None` if it has none.
+    pub proposal: Option<EntryId>,
+}
+
+impl EventView {
+    fn of(event: &Event<'_>) -> Self {
+        let (commit, proposal) = match event.evidence {
+            Evidence::Record(record) => (record.commit, record.proposal),
+            Evidence::Bypass(bypass) => (Some(bypass.commit), None),
+        };
+        Self {
+            kind: event.kind,
+            name: event.name.clone(),
+            commit,
+            proposal,
+        }
+    }
 }
 
 /// The decisions and refs that this clone knows.
@@ -173,6 +205,7 @@ impl From<Audited> for Report {
             charters: register.charters,
             flow: register.flow,
             sample: register.sample,
+            events: examination.events().iter().map(EventView::of).collect(),
             not_shown,
             forge: audited.forge,
             table: audited.table,

@@ -9,6 +9,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::approvers::ApprovalBasis;
 use super::approvers::{Approvers, OtherPerson, Rejection};
 use super::checks::{AuthorsPass, CheckOutcome, CheckRecord};
 use super::defects::{KnownDefect, by_line};
@@ -315,6 +316,32 @@ impl ChangeRecord {
                 .earlier_verdicts
                 .iter()
                 .any(|it| it.fate == Fate::Outvoted)
+    }
+
+    /// Returns the acts of owners and maintainers without which it would have lacked approvals.
+    pub fn stand_ins(&self) -> Vec<&ChangeException> {
+        let (Some(quorum), None) = (self.quorum, self.gap()) else {
+            return Vec::new();
+        };
+        let approvers = &self.approvers;
+        let models = approvers.models.iter().filter(|it| !it.is_late);
+        let people = approvers
+            .people
+            .iter()
+            .filter(|it| it.basis == ApprovalBasis::Signed && !it.is_late);
+        let is_short = models.count() + people.count() + approvers.retracted.len() < quorum.needed;
+        let mut acts = Vec::from_iter(&self.exceptions);
+        acts.retain(|it| match it.kind {
+            ExceptionKind::Override => true,
+            ExceptionKind::Accepted | ExceptionKind::Dismissed => is_short,
+            _ => false,
+        });
+        // As many members as a quorum can do without may be lying.
+        let claimants = BTreeSet::from_iter(acts.iter().flat_map(|it| &it.claimed_by));
+        if claimants.len() + quorum.needed <= quorum.voters {
+            acts.retain(|it| it.claimed_by.is_empty());
+        }
+        acts
     }
 
     /// Returns the worst result among its checks.

@@ -35,10 +35,10 @@ use crate::changes::landing::renewable::next_move;
 use crate::changes::state::proposal::ProposalState;
 use crate::error::Result;
 use crate::hints;
-use crate::session::published::Refresh;
 use crate::session::ref_choice::choose_audited_ref;
+use crate::session::refresh::{Refresh, after_failed_fetch};
 use crate::session::{Session, pinned_ledger};
-use crate::{Context, Note};
+use crate::{Code, Context, Note};
 
 pub(crate) use charters::charter_periods;
 
@@ -70,8 +70,8 @@ pub struct Audit {
     pub reviewers: bool,
     /// Whether to list every commit.
     pub commits: bool,
-    /// What the caller has fetched.
-    pub fetched: Refresh,
+    /// Whether to report on what this clone has, without a fetch.
+    pub is_offline: bool,
 }
 
 /// An examination, with the tables that only the audit has.
@@ -85,10 +85,12 @@ pub struct Audited {
     pub authority: Authority,
 }
 
-/// Makes the report. Checks every signature again and trusts no cache. A violation is a part of the
-/// report, not a negative result.
+/// Fetches, and makes the report. Checks every signature again and trusts no cache. A violation is a
+/// part of the report. The result is negative only if the fetch has failed.
 pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Audited>> {
-    let latest = Session::open_named(repo, context, request.genesis.as_deref())?;
+    let asked = request.genesis.as_deref();
+    let fetched = Refresh::before_audit(&repo, context, asked, request.is_offline)?;
+    let latest = Session::open_named(repo, context, asked)?;
     let earlier = match &request.earlier {
         Some(typed) => Some(Predecessor::find(&latest, typed)?),
         None => None,
@@ -105,7 +107,7 @@ pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Au
         request.from.as_deref(),
         request.to.as_deref(),
     )?;
-    let mut view = report_on(&latest, earlier.as_ref(), &selection, request)?;
+    let mut view = report_on(&latest, earlier.as_ref(), &selection, request, &fetched)?;
     if request.reviewers {
         add_reviewers(&selection, &mut view.register);
     }
@@ -125,12 +127,23 @@ pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Au
         ));
         verify = hints::verify_genesis(latest.ledger());
     }
-    let next = view.forge.next_step();
-    let next = next.or((!violations.is_empty()).then_some(verify));
-    Ok(Answer::yes(view)
-        .next(next)
+    let findings = &view.examination.findings;
+    let may_be_old = findings
+        .iter()
+        .any(|it| it.fails() && it.kind == FindingKind::NotSynced);
+    let next = match view.forge.next_step() {
+        Some(next) => Some(fetched.sync_first(&latest.repo, next)?),
+        None if may_be_old => Some(hints::sync()),
+        None => (!violations.is_empty()).then_some(verify),
+    };
+    let answer = match fetched.failure {
+        Some(_) => Answer::no(Code::ExchangeIncomplete, view).next(after_failed_fetch()),
+        None => Answer::yes(view).next(next),
+    };
+    Ok(answer
         .notes(latest.notes.clone())
-        .notes(notes))
+        .notes(notes)
+        .notes(fetched.notes))
 }
 
 fn add_reviewers(selection: &Selection<'_>, register: &mut Register) {
@@ -143,7 +156,13 @@ fn add_reviewers(selection: &Selection<'_>, register: &mut Register) {
 /// Makes the report on all refs, for the whole time of a ledger.
 pub(crate) fn report_of(session: &Session) -> Result<Audited> {
     let selection = Selection::new(session, BTreeSet::new(), None, None)?;
-    report_on(session, None, &selection, &Audit::default())
+    report_on(
+        session,
+        None,
+        &selection,
+        &Audit::default(),
+        &Refresh::default(),
+    )
 }
 
 /// Makes the report of the `latest` ledger, or of an `earlier` one up to its handover. Only the
@@ -153,6 +172,7 @@ fn report_on(
     earlier: Option<&Predecessor>,
     selection: &Selection<'_>,
     request: &Audit,
+    fetched: &Refresh,
 ) -> Result<Audited> {
     let session = selection.session;
     session.check_complete()?;
@@ -174,8 +194,8 @@ fn report_on(
     )?;
     // No fetch can add to what an earlier ledger had at its handover.
     let fetched = Refresh {
-        has_fetched: request.fetched.has_fetched || earlier.is_some(),
-        ..request.fetched.clone()
+        has_fetched: fetched.has_fetched || earlier.is_some(),
+        ..fetched.clone()
     };
     let material = Material {
         verification: &verified,

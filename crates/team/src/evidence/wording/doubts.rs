@@ -39,17 +39,22 @@ pub(super) fn details(facts: &DoubtFacts) -> Vec<String> {
 /// Names the files in which a mismatch differs from what the rules determine.
 pub fn differing(content: &MoveContent) -> String {
     let files = &content.files;
-    match &content.unreadable {
-        Some(why) => format!("its files cannot be listed: {}", quote::line(why)),
-        None if files.shown.is_empty() => {
-            "its result has the approved files, but its commits or its digests are wrong".to_owned()
-        }
-        None => format!(
+    let mut parts = Vec::new();
+    if !files.shown.is_empty() {
+        parts.push(format!(
             "files that nobody approved in this form: {}{}",
             quote::paths(files.shown.iter().take(phrases::NAMED)),
             and_more(files.shown.len().saturating_sub(phrases::NAMED) + files.more)
-        ),
+        ));
     }
+    if let Some(why) = &content.unreadable {
+        parts.push(format!("not all files can be listed: {}", quote::line(why)));
+    }
+    if parts.is_empty() {
+        return "its result has the approved files, but its commits or its digests are wrong"
+            .to_owned();
+    }
+    parts.join("; ")
 }
 
 /// Says who has accepted a decision, or else how the members settle the doubt.

@@ -66,6 +66,12 @@ fn problem(problem: &EarlierProblem) -> String {
             "The rules do not let its successor take its place.".to_owned()
         }
         EarlierProblem::Violation(it) => violation(it),
+        EarlierProblem::Unread(doubt) => format!(
+            "Decision {} on {} {}, so its commits do not count as approved.",
+            doubt.decision.short(),
+            doubt.name.short(),
+            doubt.kind().words()
+        ),
         EarlierProblem::FirstVersionsMissing(count) => {
             let decisions = counted(*count, "decision");
             format!("The commits that reviewers read for {decisions} are not here.")

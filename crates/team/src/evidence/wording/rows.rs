@@ -46,6 +46,10 @@ fn remark(remark: &Remark) -> String {
             commit.short(),
             status.code()
         ),
+        Remark::BroughtBack(commit) => format!(
+            "the move to this commit has BROUGHT BACK what commit {} wrote, and the ref had lost",
+            commit.short()
+        ),
         Remark::AddsToHistoryOnly(files) => format!(
             "it adds lines to {files} that the result of its change lacks, and no approval is for \
              these"

@@ -69,6 +69,21 @@ impl Repo {
         Ok(patch)
     }
 
+    /// Returns the patch between two commits or tags. If they exceed a limit or are malformed, it has
+    /// the files of [`Objects::readable_change`], and no renames.
+    pub fn readable_patch(&self, old: Option<Oid>, new: Option<Oid>) -> Result<Patch, RepoError> {
+        match self.patch(old, new, Pathspecs::default()) {
+            Err(error) if error.is_about_content() => {}
+            whole => return whole,
+        }
+        let mut patch = Patch::empty(self)?;
+        for file in patch.objects.readable_change(old, new)?.files {
+            patch.paths.insert(file.path.clone());
+            patch.files.push(file.into());
+        }
+        Ok(patch)
+    }
+
     fn list_changes(
         &self,
         trees: [Oid; 2],
