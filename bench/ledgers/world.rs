@@ -360,10 +360,10 @@ impl World {
         let pair =
             ssh_key::private::Ed25519Keypair::from_seed(signing_key(&self.author).as_bytes());
         let key = ssh_key::PrivateKey::from(pair);
-        key.write_openssh_file(&self.key(), ssh_key::LineEnding::LF)
+        key.write_openssh_file(self.key(), ssh_key::LineEnding::LF)
             .unwrap();
         key.public_key()
-            .write_openssh_file(&self.path("key.pub"))
+            .write_openssh_file(self.path("key.pub"))
             .unwrap();
         let (ledger, key) = (self.ledger.to_string(), self.key().display().to_string());
         let signers = self.path("signers").display().to_string();

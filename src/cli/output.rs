@@ -158,11 +158,11 @@ pub struct Failure {
     pub(super) obstacle: Option<FileObstacle>,
     /// Whether Git got HTTP 403 from a remote or a proxy.
     pub(super) is_http_forbidden: bool,
-    // `hint` and `data` are boxed to keep results small.
+    // Several fields are boxed to keep results small.
     hint: Box<Hint>,
     data: Option<Box<Value>>,
     /// What was found, for people. It is printed to standard output.
-    text: Text,
+    text: Box<Text>,
     /// A finished file that is printed instead of the text.
     document: Option<Box<str>>,
     notes: Vec<String>,
@@ -183,7 +183,7 @@ impl Failure {
             is_http_forbidden: false,
             hint: Box::new(error_hints::usual(code)),
             data: None,
-            text: Text::default(),
+            text: Box::default(),
             document: None,
             notes: Vec::new(),
             receipt: None,
@@ -263,7 +263,10 @@ impl Failure {
 
     /// The same failure with what was found, for people.
     pub fn with_text(self, text: Text) -> Self {
-        Self { text, ..self }
+        Self {
+            text: Box::new(text),
+            ..self
+        }
     }
 
     /// See [`Reply::with_document`].

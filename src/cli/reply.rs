@@ -10,9 +10,6 @@ use super::error_hints;
 use super::style::Text;
 use super::{CommandResult, Failure, Reply, notes};
 
-/// Why a report is negative after a failed fetch.
-pub(crate) const STALE: &str = "The fetch has failed, so this result may be out of date.";
-
 /// Prints a response of the client. `text` is the view for people. `refusal` says why the result is
 /// negative, in a sentence or in a line for each reason. Both quote what others wrote.
 pub(crate) fn reply<V: Serialize, T: Into<Text>>(

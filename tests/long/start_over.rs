@@ -81,7 +81,7 @@ fn start_over(joined: &[&str], gate: bool) {
         "git quorum install --server && git quorum doctor",
     );
     join(directory, &MEMBERS[1..]);
-    succeed(directory, "bob", "git quorum sync && git quorum verify");
+    succeed(directory, "bob", "git quorum verify");
 }
 
 #[test]

@@ -70,7 +70,7 @@ class Project:
             while json.loads(next(self.data.glob("panels/*/health.json")).read_text())["jobs"]:
                 time.sleep(0.2)
             yield
-            self.must("git quorum sync && git quorum verify", self.clone)
+            self.must("git quorum verify", self.clone)
         finally:
             self.run("git quorum stop", self.clone)
 

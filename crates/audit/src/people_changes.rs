@@ -10,7 +10,6 @@ use git_quorum_core::ledger::{Entry, Statement, Verdict};
 
 use super::grounds::DecidingVotes;
 use super::judgements::judging;
-use super::weakening::hires_overriders;
 
 /// What a charter changes about one member.
 #[derive(Debug, Clone)]
@@ -156,6 +155,30 @@ fn rules_of_people<'a>(before: &'a Charter, after: &'a Charter) -> Vec<HeldRule<
     }
     rules.retain(|rule| rule.before.iter().all(|it| lists_person(before, it)));
     rules
+}
+
+/// Returns whether further people hold `override` by an unchanged rule that only people held.
+pub(super) fn hires_overriders(before: &Charter, after: &Charter) -> bool {
+    let are_people = [before, after].into_iter().all(|charter| {
+        let mut members = charter.members().iter();
+        members.all(|it| is_person(it) || !charter.may_override(&it.name))
+    });
+    are_people
+        && before.policy().overriders == after.policy().overriders
+        && !new_overriders(before, after).all(|it| is_new_key_of_owner(before, after, it))
+}
+
+pub(super) fn new_overriders<'a>(
+    before: &'a Charter,
+    after: &'a Charter,
+) -> impl Iterator<Item = &'a MemberName> {
+    let names = after.members().iter().map(|member| &member.name);
+    names.filter(|name| after.may_override(name) && !before.may_override(name))
+}
+
+pub(super) fn is_new_key_of_owner(before: &Charter, after: &Charter, name: &MemberName) -> bool {
+    let mut members = before.members().iter();
+    members.any(|it| before.may_override(&it.name) && after.renamed(before, &it.name) == Some(name))
 }
 
 fn overriders(charter: &Charter) -> BTreeSet<&MemberName> {

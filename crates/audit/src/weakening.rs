@@ -10,7 +10,10 @@ use git_quorum_core::consensus::{ConditionKind, Tally};
 use git_quorum_core::id::EntryId;
 
 use super::approval_changes::{ApprovalChange, approval_changes};
-use super::people_changes::{PeopleChange, base_and_proposed, is_person, people_changes};
+use super::people_changes::{
+    PeopleChange, base_and_proposed, hires_overriders, is_new_key_of_owner, is_person,
+    new_overriders, people_changes,
+};
 use super::second_person::{MissingConsent, second_people};
 
 /// A requirement or check that asks for less than under the charter before.
@@ -118,29 +121,10 @@ fn only_hires_overriders(before: &Charter, after: &Charter) -> bool {
     hires_overriders(before, after) && !ends_objections(before, after)
 }
 
-/// Returns whether further people hold `override` by an unchanged rule that only people held.
-pub(super) fn hires_overriders(before: &Charter, after: &Charter) -> bool {
-    let are_people = [before, after].into_iter().all(|charter| {
-        let mut members = charter.members().iter();
-        members.all(|it| is_person(it) || !charter.may_override(&it.name))
-    });
-    are_people
-        && before.policy().overriders == after.policy().overriders
-        && !new_overriders(before, after).all(|it| is_new_key_of_owner(before, after, it))
-}
-
 /// A holder's new key makes no new holder.
 fn has_weaker_policy(before: &Charter, after: &Charter) -> bool {
     ends_objections(before, after)
         || !new_overriders(before, after).all(|it| is_new_key_of_owner(before, after, it))
-}
-
-fn new_overriders<'a>(
-    before: &'a Charter,
-    after: &'a Charter,
-) -> impl Iterator<Item = &'a MemberName> {
-    let names = after.members().iter().map(|member| &member.name);
-    names.filter(|name| after.may_override(name) && !before.may_override(name))
 }
 
 fn ends_objections(before: &Charter, after: &Charter) -> bool {
@@ -438,9 +422,4 @@ fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<RuleChange> {
         changes.push(RuleChange::Policy);
     }
     changes
-}
-
-fn is_new_key_of_owner(before: &Charter, after: &Charter, name: &MemberName) -> bool {
-    let mut members = before.members().iter();
-    members.any(|it| before.may_override(&it.name) && after.renamed(before, &it.name) == Some(name))
 }

@@ -202,7 +202,7 @@ impl From<RepoError> for Error {
     fn from(error: RepoError) -> Self {
         let code = code_of(&error);
         if let RepoError::Git(GitError::StrayFile { file }) = &error {
-            let next = hints::remove_stray_file(&file);
+            let next = hints::remove_stray_file(file);
             return Error::of(code, error).hint(next);
         }
         // Prefer the error's own hint, except where the usual advice for the code is better.
@@ -265,7 +265,7 @@ impl From<RefError> for Error {
 impl From<TransportError> for Error {
     fn from(error: TransportError) -> Self {
         let next = match &error {
-            TransportError::Misled { remote, found, .. } => Some(delete_on_remote(&remote, &found)),
+            TransportError::Misled { remote, found, .. } => Some(delete_on_remote(remote, found)),
             TransportError::OtherFormat { ours, .. } => Some(Hint::after(
                 "a ledger has one object format; to work with this remote",
                 format!("GIT_DEFAULT_HASH={} git clone URL", ours.other().name()),

@@ -6,12 +6,13 @@ use git_quorum_team::evidence::export::{CharterRecord, Document};
 use git_quorum_team::evidence::json::audit::Report;
 use git_quorum_team::evidence::json::decision_row::DecisionRow;
 use git_quorum_team::evidence::register::{Audit, Audited, audit};
+use git_quorum_team::evidence::wording::findings::summary;
 use git_quorum_team::evidence::wording::labels::verdict_label;
 use git_quorum_team::{Error, Note, SHOWN};
 use serde::Serialize;
 
 use crate::cli::clean::clean_json;
-use crate::cli::reply::{STALE, reply};
+use crate::cli::reply::reply;
 use crate::cli::report::document;
 use crate::cli::report::{csv, html, markdown, parts, terminal};
 use crate::cli::style::Text;
@@ -148,6 +149,7 @@ pub(crate) fn run(args: AuditArgs) -> CommandResult {
         _ => Text::default(),
     };
     let verdict = view.examination.verdict();
+    let why_stale = view.examination.failed_fetch().map(summary);
     let has_no_row = document
         .as_ref()
         .is_some_and(|it| it.lines().nth(1).is_none());
@@ -164,7 +166,10 @@ pub(crate) fn run(args: AuditArgs) -> CommandResult {
     if args.format == Format::Json {
         document = Some(json_text(&answer.view)?);
     }
-    match (reply(answer, |_| text, |_| STALE.to_owned()), document) {
+    match (
+        reply(answer, |_| text, |_| why_stale.unwrap_or_default()),
+        document,
+    ) {
         (Ok(reply), Some(document)) => Ok(reply.with_document(document)),
         (Err(failure), Some(document)) => Err(failure.with_document(document)),
         (result, None) => result,

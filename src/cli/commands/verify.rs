@@ -12,9 +12,10 @@ use git_quorum_team::evidence::findings::kind::FindingKind;
 use git_quorum_team::evidence::json::verify::Verified;
 use git_quorum_team::evidence::verification::Verify;
 use git_quorum_team::evidence::verify::verify;
+use git_quorum_team::evidence::wording::findings::summary;
 use git_quorum_team::evidence::wording::handovers::earlier_ledger;
 
-use crate::cli::reply::{STALE, reply};
+use crate::cli::reply::reply;
 use crate::cli::report::document::{Block, Section, Severity};
 use crate::cli::report::parts::{attention, changes, details, verdict};
 use crate::cli::report::terminal;
@@ -130,8 +131,10 @@ pub(crate) fn run(args: VerifyArgs) -> CommandResult {
 fn refusal(verified: &Verified) -> String {
     let found = &verified.examination;
     let violations = &verified.violations;
-    if found.is_stale() && found.verdict() != AuditVerdict::Failed {
-        return STALE.to_owned();
+    if let Some(stale) = found.failed_fetch()
+        && found.verdict() != AuditVerdict::Failed
+    {
+        return summary(stale);
     }
     if violations.shown.is_empty() && found.is_pinned {
         let count = found

@@ -98,28 +98,27 @@ impl Browser {
 }
 
 fn html_report(seat: &Seat) -> String {
-    let run = seat.run(&["audit", "--format", "html"]);
+    let run = seat.run(&["audit", "--format", "html", "--all"]);
     assert_eq!(run.code, 0, "{}", run.err);
     run.out
 }
 
-/// Returns the report on three changes with hostile texts, and the id of the last change.
-fn hostile_report() -> (String, String) {
+/// Returns the report on three changes with hostile texts.
+fn hostile_report() -> String {
     let team = Team::new(&["alice", "bob"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
     alice.git(&["config", "user.name", HOSTILE]);
     alice.git(&["checkout", "-q", "--detach", "origin/main"]);
-    let mut change = String::new();
     for number in 1..=3 {
         alice.commit(&format!("{number}<img src=x>"), HOSTILE);
         let title = format!("Change {number} {HOSTILE}");
-        change = id(&alice.ok(&["propose", "-m", &title, "--description", HOSTILE]));
+        let change = id(&alice.ok(&["propose", "-m", &title, "--description", HOSTILE]));
         bob.ok(&["comment", &change, "-m", HOSTILE]);
         bob.ok(&["approve", &change, "-m", HOSTILE, "--evidence", HOSTILE]);
         team.settle(&change);
         alice.ok(&["land", &change]);
     }
-    (html_report(alice), change)
+    html_report(alice)
 }
 
 fn long_report(decisions: usize) -> String {
@@ -129,8 +128,8 @@ fn long_report(decisions: usize) -> String {
 
 #[test]
 fn the_report_filters_decisions_and_shows_text_by_members_as_text() {
-    let (page, change) = hostile_report();
-    let dom = Browser::new().dom(&format!("page.html#q=CHANGE+{change}"), &page);
+    let page = hostile_report();
+    let dom = Browser::new().dom("page.html#q=CHANGE+3,approved+by+bob", &page);
     assert!(dom.contains(">1 of 3 decisions</output>"));
     assert_eq!(dom.matches("<details hidden").count(), 2);
     assert!(dom.contains("<title>Audit report"));
@@ -146,7 +145,7 @@ fn the_report_requests_nothing() {
     let careless = format!("<p>{HOSTILE}</p>");
     assert_eq!(browser.requests(&careless), BTreeSet::from([image]));
     // Even if some text became markup, the policy of the page would forbid the request.
-    let (page, _) = hostile_report();
+    let page = hostile_report();
     let broken = page.replace("<main>", &format!("<main>{HOSTILE}"));
     for page in [page, broken] {
         assert_eq!(browser.requests(&page), BTreeSet::new());

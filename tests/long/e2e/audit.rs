@@ -344,7 +344,7 @@ fn every_view_names_who_rejected_and_why_and_never_as_an_approver() {
 
     let verdict = alice.run(&["verify"]).out;
     assert!(
-        verdict.starts_with("Verified:") && verdict.contains("For 1 change, the quorum outvoted"),
+        verdict.starts_with("Verified:") && verdict.contains("the quorum outvoted a rejection"),
         "{verdict}"
     );
     let reports = ["text", "md", "html"].map(|format| document(alice, format));

@@ -97,7 +97,7 @@ fn a_remote_with_a_new_address_is_not_compared_with_the_old_server() {
     bob.sync();
 
     bob.git(&["remote", "set-url", "origin", old.to_str().unwrap()]);
-    let before = bob.noted(&["verify"]);
+    let before = bob.noted(&["verify", "--offline"]);
     assert!(
         before.1.contains("origin is no longer a remote at"),
         "{}",
@@ -164,7 +164,12 @@ fn a_command_that_publishes_fails_if_no_remote_is_chosen() {
         assert!(hint.contains("git config quorum.remote one"), "{asked}");
     }
     bob.ok(&["review", &proposal, "--approve", "--local"]);
-    for reads in [&["status"][..], &["verify"], &["log"], &["show", &proposal]] {
+    for reads in [
+        &["status"][..],
+        &["verify", "--offline"],
+        &["log"],
+        &["show", &proposal],
+    ] {
         bob.ok(reads);
     }
     bob.git(&["config", "quorum.remote", "one"]);

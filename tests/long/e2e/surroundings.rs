@@ -149,7 +149,7 @@ fn an_unreachable_remote_is_reported_and_gets_the_entries_later() {
     assert!(gone["hint"].as_str().unwrap().contains("--local"));
     bob.no(4, "UNREACHABLE", &["sync"]);
     bob.ok(&["status"]);
-    bob.verify();
+    bob.ok(&["verify", "--offline"]);
     bob.ok(&["review", &proposal, "--approve", "--local"]);
     bob.git(&["remote", "set-url", "origin", team.server.to_str().unwrap()]);
     bob.sync();
@@ -285,7 +285,7 @@ fn verify_names_a_ref_that_no_decision_backs() {
     team.world
         .git(&team.server, &["update-ref", "refs/heads/main", &past]);
     alice.git(&["fetch", "-q"]);
-    let pulled = alice.no(7, "VERIFICATION_FAILED", &["verify"]);
+    let pulled = alice.no(7, "VERIFICATION_FAILED", &["verify", "--offline"]);
     assert!(
         pulled["message"].as_str().unwrap().contains(&past),
         "{pulled}"

@@ -160,10 +160,10 @@ fn a_stale_clone_says_how_old_it_is_where_that_matters_and_a_sync_helps() {
     team.work();
     let unknown = team.approved("third");
     team.work();
-    assert!(!team.ben.works("git quorum verify").contains(AGE));
+    assert!(!team.ben.works("git quorum verify --offline").contains(AGE));
     assert!(
         team.ben
-            .works("git quorum audit --to 2200-01-01")
+            .works("git quorum audit --offline --to 2200-01-01")
             .contains(AGE)
     );
 
@@ -172,15 +172,16 @@ fn a_stale_clone_says_how_old_it_is_where_that_matters_and_a_sync_helps() {
         "why third:1".to_owned(),
         format!("why {known}"),
         format!("why {unknown}"),
-        "verify".to_owned(),
-        "audit".to_owned(),
-        "export ../stale".to_owned(),
+        "verify --offline".to_owned(),
+        "audit --offline".to_owned(),
+        "export ../stale --offline".to_owned(),
     ];
     for line in &lines {
         let run = team.ben.sh(&format!("git quorum {line}"));
         let text = run.out + &run.err;
         assert!(text.contains(AGE), "{line}: {text}");
-        assert!(text.contains("git quorum sync"), "{line}: {text}");
+        let advice = ["git quorum sync", "without --offline"];
+        assert!(advice.iter().any(|it| text.contains(it)), "{line}: {text}");
         assert!(!text.contains("VIOLATION"), "{line}: {text}");
     }
     team.ben.sync();

@@ -140,7 +140,16 @@ fn recover(seat: &Seat, member: &str) -> String {
     let key = seat.world.key(member).display().to_string();
     let own = format!("--member={member}={key}.pub");
     let reason = "--succeeds=The box was compromised.";
-    let created = seat.ok(&["init", reason, "--as", member, "--key", &key, &own]);
+    let created = seat.ok(&[
+        "init",
+        reason,
+        "--protect=main",
+        "--as",
+        member,
+        "--key",
+        &key,
+        &own,
+    ]);
     let ledger = created["ledger"].as_str().unwrap();
     let switched = seat.run(&["switch-ledger", ledger, "--accept"]);
     assert_eq!(switched.code, 0, "{switched:?}");

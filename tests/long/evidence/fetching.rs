@@ -3,6 +3,10 @@
 use testutils::fixtures::bypass::{slip, team};
 use testutils::world::Team;
 
+fn take_server_away(team: &Team) {
+    std::fs::rename(&team.server, team.world.path("gone.git")).unwrap();
+}
+
 #[test]
 fn a_bypass_on_the_server_fails_without_a_sync() {
     let (team, _) = team();
@@ -17,19 +21,21 @@ fn a_bypass_on_the_server_fails_without_a_sync() {
 fn after_a_failed_fetch_each_report_is_whole_and_stale_and_no_evidence_is_written() {
     let (team, _) = team();
     let alice = &team.seats[0];
-    alice.git(&["remote", "set-url", "origin", "../gone.git"]);
-    for options in [
-        &["verify"][..],
-        &["audit"],
-        &["audit", "--format=csv"],
-        &["audit", "--format=html"],
-        &["audit", "--format=json"],
+    take_server_away(&team);
+    for command in [
+        "verify",
+        "audit",
+        "audit --format=csv",
+        "audit --format=html",
+        "audit --format=json",
     ] {
-        let run = alice.run(options);
+        let run = alice.sh(&format!("git quorum {command} >../report"));
         assert_eq!(run.code, 1, "{run:?}");
-        assert!(run.out.contains("STALE"), "{run:?}");
-        assert!(run.out.contains("Not verified"), "{run:?}");
-        assert_eq!(alice.run(&[options, &["--offline"]].concat()).code, 0);
+        let report = std::fs::read_to_string(alice.dir.join("../report")).unwrap();
+        assert!(report.contains("STALE"), "{report}");
+        let verdicts = ["Not verified", "not-verified"];
+        assert!(verdicts.iter().any(|it| report.contains(it)), "{report}");
+        alice.works(&format!("git quorum {command} --offline >../report"));
     }
     alice.no(1, "EXCHANGE_INCOMPLETE", &["export", "../evidence"]);
     alice.ok(&["export", "../evidence", "--offline"]);
@@ -41,7 +47,7 @@ fn a_failed_fetch_hides_no_violation() {
     let alice = &team.seats[0];
     slip(alice);
     alice.sync();
-    alice.git(&["remote", "set-url", "origin", "../gone.git"]);
+    take_server_away(&team);
     alice.no(7, "VERIFICATION_FAILED", &["verify"]);
 }
 

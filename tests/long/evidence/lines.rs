@@ -104,7 +104,7 @@ fn a_row_of_the_csv_has_its_time_its_description_and_its_own_findings() {
     ] {
         let csv = alice.sh(command).out;
         let head = csv.lines().next().unwrap();
-        assert!(head.ends_with(
+        assert!(head.contains(
             r#""findings","approved_at","description","row_findings","earlier_rejections","required_approvers","other_people""#
         ));
         let row = |title: &str| csv.lines().rfind(|it| it.contains(title)).unwrap();

@@ -22,7 +22,6 @@ fn thirteen_ordinary_changes_take_three_lines_of_verify_and_thirty_seven_of_audi
                 .starts_with("Verified: a quorum approved all 13 changes on main"),
             "{run:?}"
         );
-        assert!(run.out.contains("since the last sync"), "{run:?}");
         assert!(
             run.out.lines().count() + run.err.lines().count() <= most,
             "{}",
@@ -35,12 +34,12 @@ fn thirteen_ordinary_changes_take_three_lines_of_verify_and_thirty_seven_of_audi
 /// `--genesis` fetches the approval.
 fn assert_is_only_old(auditor: &Seat, ledger: &str) {
     for (args, code) in [
-        (&["verify"][..], 7),
-        (&["verify", "main", "--at", "HEAD"], 7),
+        (&["verify", "--offline"][..], 7),
+        (&["verify", "--offline", "main", "--at", "HEAD"], 7),
         (&["why", "new:1"], 6),
-        (&["audit"], 0),
-        (&["audit", "--format=md"], 0),
-        (&["audit", "--format=html"], 0),
+        (&["audit", "--offline"], 0),
+        (&["audit", "--offline", "--format=md"], 0),
+        (&["audit", "--offline", "--format=html"], 0),
     ] {
         let run = auditor.run(args);
         assert_eq!(run.code, code, "{run:?}");
@@ -88,9 +87,6 @@ fn a_pull_without_a_sync_accuses_nobody_and_hides_no_bypass() {
             assert!(page.contains(words), "{page}");
         }
     }
-    // A pinned clone gives its result offline too.
-    auditor.git(&["remote", "set-url", "origin", "../nowhere.git"]);
-    auditor.ok(&["audit", "--genesis", &ledger]);
 }
 
 #[test]
@@ -110,7 +106,7 @@ fn a_pulled_merge_without_its_receipt_accuses_nobody_and_hides_no_gap() {
     scene.merge("newest");
     scene.publish();
     auditor.git(&["pull", "-q"]);
-    let text = auditor.run(&["verify"]).out;
+    let text = auditor.run(&["verify", "--offline"]).out;
     assert!(
         text.starts_with("FAILED:") && text.contains("OPEN GAP (1)"),
         "{text}"
@@ -184,17 +180,17 @@ fn a_push_before_the_first_approved_change_is_named_by_its_date() {
     );
     alice.git(&["push", "-q", "origin", "HEAD:main"]);
     alice.sync();
-    let check = |verdict: &str| {
-        for command in ["verify", "audit"] {
+    let check = |verdict: &str, of_verify: i32| {
+        for (command, code) in [("verify", of_verify), ("audit", 0)] {
             let run = alice.run(&[command]);
-            assert!(run.code == 0 && run.out.starts_with(verdict), "{run:?}");
+            assert!(run.code == code && run.out.starts_with(verdict), "{run:?}");
             assert!(
                 run.out.contains("NO APPROVAL ON RECORD") && run.out.contains("Slipped in"),
                 "{run:?}"
             );
         }
     };
-    check("Nothing verified:");
+    check("Not verified:", 7);
     team.decide("first");
-    check("Verified, with exceptions:");
+    check("Verified, with exceptions:", 0);
 }

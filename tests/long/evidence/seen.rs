@@ -166,10 +166,8 @@ fn a_ledger_that_the_server_has_dropped_is_a_finding() {
     ) + "\n";
     team.world
         .git_with(&team.server, &["update-ref", "--stdin"], all.as_bytes());
-    assert_eq!(
-        kinds(&auditor.ok(&["audit", "--genesis", &ledger])),
-        ["ledger-damaged", "not-synced"]
-    );
+    let stale = auditor.no(1, "EXCHANGE_INCOMPLETE", &["audit", "--genesis", &ledger]);
+    assert_eq!(kinds(&stale["data"]), ["ledger-damaged", "not-synced"]);
 }
 
 /// Creates a ledger whose only member is Alice, and returns its id.

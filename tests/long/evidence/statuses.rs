@@ -333,5 +333,5 @@ fn the_csv_names_no_merger_for_a_change_that_never_came_in() {
     alice.sync();
     let csv = alice.sh("git quorum audit --format csv").out;
     let is_merged = Vec::from_iter(csv.lines().skip(1).map(|it| it.contains("the quorum")));
-    assert_eq!(is_merged, [true, false], "{csv}");
+    assert_eq!(is_merged, [true, false, false], "{csv}");
 }

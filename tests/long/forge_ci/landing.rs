@@ -37,7 +37,7 @@ fn a_change_a_batch_and_a_stack_land_and_leave_no_branch() {
 
     team.await_cleanup(&watcher);
     assert_eq!(team.runs(), (1 + batches.len() + tasks.len()) as u64);
-    let verify = "git quorum sync && git quorum verify --strict --backed origin/main";
+    let verify = "git quorum verify --strict --backed origin/main";
     team.ann.works(verify);
     let why = team.ann.works(&format!("git quorum why {first}"));
     assert!(why.contains("runs that passed: ci.yml"), "{why}");

@@ -19,8 +19,12 @@ const INSIDE: &str = "GIT_QUORUM_TEST_IN_NAMESPACES";
 
 /// Empties `/srv`, brings the loopback interface up (`SIOCSIFFLAGS`), and runs its arguments. The
 /// shell stays, because the first process must reap the ended services.
+///
+/// `/var/tmp` is private too, unless the tests are there. Other tests cannot see this `/srv`, and would
+/// remove the checks directory of a panel that they take for deleted.
 const PREPARE: &str = r#"
 mount -t tmpfs tmpfs /srv
+case $1 in /var/tmp/*) ;; *) mount -t tmpfs tmpfs /var/tmp ;; esac
 /usr/bin/python3 -c 'import fcntl, socket, struct
 fcntl.ioctl(socket.socket(), 0x8914, struct.pack("16sH22x", b"lo", 1))'
 "$@"

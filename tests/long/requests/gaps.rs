@@ -113,11 +113,8 @@ fn the_owners_clone_fetches_before_it_verifies_and_names_what_is_stale() {
 
     app.ok(&["stop"]);
     for args in [&["verify"][..], &["audit"], &["export", "../evidence"]] {
-        let (_, notes) = app.noted(args);
-        assert!(
-            notes.contains("out of date") && notes.contains(&merge[..7]),
-            "{notes}"
-        );
+        let message = app.no(1, "EXCHANGE_INCOMPLETE", args)["message"].to_string();
+        assert!(message.contains("does not answer"), "{message}");
     }
     project.unprotect("main");
     project.commit(&hosted.ann, "main", "pushed", "gap\n");

@@ -71,7 +71,7 @@ fn a_repository_of_somebody_else_can_be_read_if_the_user_calls_it_safe() {
         ("GIT_CONFIG_KEY_0", "safe.directory"),
         ("GIT_CONFIG_VALUE_0", "*"),
     ];
-    let run = git(seat, &seat.dir, &["quorum", "verify"], &safe);
+    let run = git(seat, &seat.dir, &["quorum", "verify", "--offline"], &safe);
     assert_eq!(run.code, 0, "{run:?}");
     // The hooks of the clone ignore these variables, and do not need them.
     seat.ok(&["install"]);

@@ -94,7 +94,13 @@ pub(super) fn derive(
     doubted.mark_records(&mut changes.waiting);
     let mut freshness = Freshness::default();
     if !material.fetched.has_fetched {
-        freshness = Freshness::of(session, &verification.refs, &branches, &changes.records)?;
+        freshness = Freshness::of(
+            session,
+            material.fetched,
+            &verification.refs,
+            &branches,
+            &changes.records,
+        )?;
         freshness.ends_early = selection.period.ends_after(freshness.newest);
     }
     let mut found = Examination {

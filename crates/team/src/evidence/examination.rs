@@ -139,9 +139,9 @@ impl Examination {
         None
     }
 
-    /// Returns whether the fetch has failed, so that the result is about an earlier state.
-    pub fn is_stale(&self) -> bool {
-        self.findings.iter().any(AuditFinding::is_failed_fetch)
+    /// Returns `None` unless the fetch has failed, so that the result is about an earlier state.
+    pub fn failed_fetch(&self) -> Option<&AuditFinding> {
+        self.findings.iter().find(|it| it.is_failed_fetch())
     }
 
     pub fn has(&self, kind: FindingKind) -> bool {

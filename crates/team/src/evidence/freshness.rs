@@ -16,6 +16,7 @@ use super::merges::cause::GapCause;
 use super::records::record::ChangeRecord;
 use crate::Result;
 use crate::session::Session;
+use crate::session::refresh::Refresh;
 
 /// What may be newer than this copy of the ledger. The default is a copy that was just fetched.
 #[derive(Debug, Clone, Default)]
@@ -35,6 +36,7 @@ impl Freshness {
     /// Compares a ledger that was not fetched with the values that were checked.
     pub fn of(
         session: &Session,
+        fetched: &Refresh,
         values: &[RefAudit],
         branches: &[BranchView],
         records: &[ChangeRecord],
@@ -45,9 +47,10 @@ impl Freshness {
         }
         for audit in values {
             // A sync brings a value together with the entries, so that value is not newer.
-            if matches!(audit.place, Location::Tracking(_) | Location::Named(_))
-                && let Some(value) = audit.value
-                && !was_synced(session, &audit.name, value)?
+            let is_apart = matches!(audit.place, Location::Tracking(_) | Location::Named(_));
+            if let Some(value) = audit.value
+                && (fetched.is_ledger_lost
+                    || (is_apart && !was_synced(session, &audit.name, value)?))
             {
                 found.values.insert((audit.name.clone(), value));
             }

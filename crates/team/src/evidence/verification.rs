@@ -192,7 +192,7 @@ fn outcome(
     request: &Verify,
     fetched: &Refresh,
 ) -> Result<(Option<Code>, Option<Hint>)> {
-    if examination.is_stale() && examination.verdict() != AuditVerdict::Failed {
+    if examination.failed_fetch().is_some() && examination.verdict() != AuditVerdict::Failed {
         return Ok((Some(Code::ExchangeIncomplete), Some(after_failed_fetch())));
     }
     let findings = &examination.findings;
@@ -389,7 +389,7 @@ fn next_after(session: &Session, found: &Verification, fetched: &Refresh) -> Hin
         (Backing::NothingDecided, _) => hints::sync(),
         (Backing::NothingLanded, _) => hints::land(None),
         // No gate guards a branch of a clone, so the commits on it are work of this clone.
-        (Backing::NotBacked, Some(_)) if is_here => propose_own_work(&name),
+        (Backing::NotBacked, Some(_)) if is_here => propose_own_work(name),
         // Members give the ref of the remote its decided value again, unless a deletion was decided.
         (Backing::NotBacked, _) if !is_here => match last_decided(session, name) {
             Some(to) if session.doubt_on_the_way(name, *value, to).is_none() => {
@@ -407,7 +407,7 @@ fn follow(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Hint>
     Ok(match value {
         Some(to) if !is_checked_out => match session.repo.checked_out()?.remove(name.as_str()) {
             Some(worktree) => hints::fast_forward_in(&worktree, Some(to)),
-            None => move_branch(&name, to),
+            None => move_branch(name, to),
         },
         to => hints::fast_forward(to),
     })

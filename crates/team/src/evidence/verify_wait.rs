@@ -7,8 +7,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
 
 use super::verification::{Checked, Verify, check};
-use crate::session::published::fetch_for_auditor;
-use crate::session::refresh::Refresh;
+use crate::session::refresh::{Refresh, fetch_for_auditor};
 use crate::session::{Session, check_whole};
 use crate::{Answer, Context, Result, Retry, choose_remote};
 
@@ -51,8 +50,8 @@ pub(super) fn verify_waiting(
                     _ => {
                         let refresh = Refresh {
                             notes: [&published.notes[..], &fetched.of_forge.notes].concat(),
-                            failure: fetched.of_forge.failure.clone(),
                             has_fetched: true,
+                            ..fetched.of_forge.clone()
                         };
                         check(repo.clone(), context, request, &refresh)?
                     }

@@ -6,14 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_core::ledger::{GenesisPayload, LaneRef, LedgerRefs, parse};
-use git_quorum_repository::hint::Hint;
+use git_quorum_core::ledger::{GenesisPayload, LedgerRefs, parse};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{ObjectKind, RefEdit, Repo};
-use git_quorum_repository::store::{Loaded, Trust, exchange, find_ledgers, is_genesis_name, load};
+use git_quorum_repository::store::{Loaded, Trust, exchange, is_genesis_name, load};
 
-use super::refresh::Refresh;
-use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
+use super::{Session, check_whole, find_id};
 use crate::hints;
 use crate::{Code, Context, Error, Note, Result};
 
@@ -28,7 +26,7 @@ pub const LEDGERS_NAMED: usize = 5;
 pub struct Genesis {
     pub commit: Oid,
     pub payload: GenesisPayload,
-    is_on_remote: bool,
+    pub(super) is_on_remote: bool,
 }
 
 /// The geneses that a repository and its remote show, by ledger id.
@@ -162,78 +160,6 @@ fn leads_to_genesis(ref_name: &str) -> bool {
 /// may accept the lanes and refuse the branch, and a successor must start at that commit.
 pub fn landed_ref(ledger: EntryId) -> String {
     format!("{}landed", LedgerRefs::of(ledger).prefix())
-}
-
-/// Fetches the ledger that an auditor names.
-///
-/// Uses no network on a server, or in a clone that pins another ledger. A failed fetch is an
-/// error only if no earlier one has brought the ledger.
-pub(crate) fn fetch_for_auditor(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
-    let Some(asked) = asked else {
-        return Ok(Refresh::default());
-    };
-    let pin = pinned_ledger(repo)?;
-    if pin.is_some() && find_id(asked, "ledger", pin.into_iter()).is_err() {
-        return Ok(Refresh::default());
-    }
-    check_whole(repo)?;
-    let Ok(ledger) = find_id(asked, "ledger", find_ledgers(repo)?.into_iter()) else {
-        return fetch_named(repo, asked);
-    };
-    if is_server(repo, ledger)? {
-        return Ok(Refresh::default());
-    }
-    Ok(fetch_named(repo, asked).unwrap_or_else(|error| Refresh::failed(&error)))
-}
-
-/// Returns whether members push their lanes to this repository, so that its own refs count.
-pub(super) fn is_server(repo: &Repo, ledger: EntryId) -> Result<bool> {
-    if !repo.is_bare() || configured_member(repo)?.is_some() {
-        return Ok(false);
-    }
-    let refs = LedgerRefs::of(ledger);
-    let mut names = repo.list(&[refs.prefix()])?.into_keys();
-    Ok(names.any(|name| matches!(refs.read(&name), Some(LaneRef::Lane(_)))))
-}
-
-/// Returns `None` if the repository has no remote.
-pub(super) fn remote_for_audit(repo: &Repo) -> Result<Option<String>> {
-    // The usual hint offers `--remote`, which `verify` and `audit` lack.
-    choose_remote(repo, None).map_err(|error| match error.code {
-        Code::NoRemote => error.hint(Hint::after(
-            "name the remote that has the ledger",
-            "git config quorum.remote NAME",
-        )),
-        _ => error,
-    })
-}
-
-fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
-    let Some(remote) = &remote_for_audit(repo)? else {
-        return Ok(Refresh::default());
-    };
-    let geneses = Geneses::find(repo, Some(remote))?;
-    let ledger = match find_id(asked, "ledger", geneses.ids()) {
-        Err(error) if error.code == Code::NotFound => {
-            return Err(not_published(remote, asked, &geneses));
-        }
-        found => found?,
-    };
-    let mut notes = geneses.fetch(repo, remote, ledger)?.notes;
-    let is_lost = geneses.0.get(&ledger).is_some_and(|it| !it.is_on_remote);
-    let successors = geneses.successors(ledger);
-    if !successors.is_empty() {
-        notes.push(Note::ToDo(format!(
-            "Another ledger claims to continue this one: {}. Any one writer can create such a \
-             ledger, so give its id to --genesis only if the present owners and voters confirm it.",
-            quote::first_few(successors.iter().map(EntryId::to_string), LEDGERS_NAMED)
-        )));
-    }
-    Ok(Refresh {
-        notes,
-        failure: is_lost.then(|| format!("{} no longer has it.", quote::line(remote))),
-        has_fetched: true,
-    })
 }
 
 pub fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Error {

@@ -3,13 +3,15 @@
 //! Without a fetch, a bypass on the remote would go unnoticed. `git pull` is not enough: it fetches a
 //! landing without its evidence, which would look like a violation.
 
-use git_quorum_core::id::Oid;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::{LaneRef, LedgerRefs};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
+use git_quorum_repository::store::find_ledgers;
 
-use super::published::{fetch_for_auditor, is_server, remote_for_audit};
-use super::{Session, check_whole, pinned_ledger};
+use super::published::{Geneses, LEDGERS_NAMED, not_published};
+use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
 use crate::{Code, Context, Error, Note, Result};
 
 /// The result of a fetch before an audit.
@@ -21,6 +23,8 @@ pub struct Refresh {
     pub failure: Option<String>,
     /// Whether the ledger was fetched.
     pub has_fetched: bool,
+    /// Whether the remote has lost the ledger, so that its branches came without their entries.
+    pub is_ledger_lost: bool,
 }
 
 impl Refresh {
@@ -58,7 +62,7 @@ impl Refresh {
         }
     }
 
-    pub(super) fn failed(error: &Error) -> Self {
+    fn failed(error: &Error) -> Self {
         Self {
             failure: Some(quote::line(&error.message)),
             ..Self::default()
@@ -115,6 +119,79 @@ fn fetch_own_ledger(repo: &Repo, context: &Context) -> Result<Refresh> {
     }
     fetched.notes.splice(..0, session.notes);
     Ok(fetched)
+}
+
+/// Fetches the ledger that an auditor names.
+///
+/// Uses no network on a server, or in a clone that pins another ledger. A failed fetch is an
+/// error only if no earlier one has brought the ledger.
+pub(crate) fn fetch_for_auditor(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
+    let Some(asked) = asked else {
+        return Ok(Refresh::default());
+    };
+    let pin = pinned_ledger(repo)?;
+    if pin.is_some() && find_id(asked, "ledger", pin.into_iter()).is_err() {
+        return Ok(Refresh::default());
+    }
+    check_whole(repo)?;
+    let Ok(ledger) = find_id(asked, "ledger", find_ledgers(repo)?.into_iter()) else {
+        return fetch_named(repo, asked);
+    };
+    if is_server(repo, ledger)? {
+        return Ok(Refresh::default());
+    }
+    Ok(fetch_named(repo, asked).unwrap_or_else(|error| Refresh::failed(&error)))
+}
+
+/// Returns whether members push their lanes to this repository, so that its own refs count.
+fn is_server(repo: &Repo, ledger: EntryId) -> Result<bool> {
+    if !repo.is_bare() || configured_member(repo)?.is_some() {
+        return Ok(false);
+    }
+    let refs = LedgerRefs::of(ledger);
+    let mut names = repo.list(&[refs.prefix()])?.into_keys();
+    Ok(names.any(|name| matches!(refs.read(&name), Some(LaneRef::Lane(_)))))
+}
+
+/// Returns `None` if the repository has no remote.
+fn remote_for_audit(repo: &Repo) -> Result<Option<String>> {
+    // The usual hint offers `--remote`, which `verify` and `audit` lack.
+    choose_remote(repo, None).map_err(|error| match error.code {
+        Code::NoRemote => error.hint(Hint::after(
+            "name the remote that has the ledger",
+            "git config quorum.remote NAME",
+        )),
+        _ => error,
+    })
+}
+
+fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
+    let Some(remote) = &remote_for_audit(repo)? else {
+        return Ok(Refresh::default());
+    };
+    let geneses = Geneses::find(repo, Some(remote))?;
+    let ledger = match find_id(asked, "ledger", geneses.ids()) {
+        Err(error) if error.code == Code::NotFound => {
+            return Err(not_published(remote, asked, &geneses));
+        }
+        found => found?,
+    };
+    let mut notes = geneses.fetch(repo, remote, ledger)?.notes;
+    let is_lost = geneses.0.get(&ledger).is_some_and(|it| !it.is_on_remote);
+    let successors = geneses.successors(ledger);
+    if !successors.is_empty() {
+        notes.push(Note::ToDo(format!(
+            "Another ledger claims to continue this one: {}. Any one writer can create such a \
+             ledger, so give its id to --genesis only if the present owners and voters confirm it.",
+            quote::first_few(successors.iter().map(EntryId::to_string), LEDGERS_NAMED)
+        )));
+    }
+    Ok(Refresh {
+        notes,
+        failure: is_lost.then(|| format!("{} no longer has it.", quote::line(remote))),
+        has_fetched: !is_lost,
+        is_ledger_lost: is_lost,
+    })
 }
 
 impl Session {

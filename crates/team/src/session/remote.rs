@@ -257,7 +257,7 @@ pub(crate) fn pushed_elsewhere(remote: &str, detour: &Detour) -> Error {
         "Git pushes to {pushed_to} for {remote}, but fetches from {fetched_from}, which does not \
          show what was pushed."
     );
-    Error::new(Code::PushedElsewhere, message).hint(push_where_fetched(&remote))
+    Error::new(Code::PushedElsewhere, message).hint(push_where_fetched(remote))
 }
 
 /// The remote refuses the commit of a proposal.

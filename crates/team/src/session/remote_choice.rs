@@ -24,7 +24,7 @@ pub fn choose_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>>
         return Ok(Some(name));
     }
     let choose = match names.first() {
-        Some(first) => choose_default(&first),
+        Some(first) => choose_default(first),
         None => Hint::words("git remote add, or git config quorum.remote NAME"),
     };
     let message = match setting {

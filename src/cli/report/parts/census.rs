@@ -46,6 +46,10 @@ impl<'a> Census<'a> {
         self.events.len()
     }
 
+    fn has_records(&self) -> bool {
+        self.records().next().is_some()
+    }
+
     fn records(&self) -> impl Iterator<Item = &'a ChangeRecord> {
         self.events.iter().filter_map(Event::record)
     }
@@ -69,7 +73,7 @@ impl<'a> Census<'a> {
 
     /// Says how many changes on some refs have their approvals. Has no full stop.
     pub(crate) fn approvals(&self, place: &str) -> String {
-        if self.records().next().is_none() {
+        if !self.has_records() {
             return format!("no approved change has landed on {place}");
         }
         let approved = self.on(EventKind::Approved).len();
@@ -165,7 +169,7 @@ impl<'a> Census<'a> {
 
     /// Counts the changes that a person other than their authors approved, and names the others.
     pub(crate) fn other_people(&self) -> Option<String> {
-        if self.records().next().is_none() {
+        if !self.has_records() {
             return None;
         }
         let approved = self.those(|it| !it.other_people.is_empty());
@@ -190,7 +194,7 @@ impl<'a> Census<'a> {
 
     /// Counts the changes that passed their tests, and names the others.
     pub(crate) fn tests(&self) -> Option<String> {
-        if self.records().next().is_none() {
+        if !self.has_records() {
             return None;
         }
         let mut others = self.those(|it| it.tested() != Tested::Passed);

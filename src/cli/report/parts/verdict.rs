@@ -39,7 +39,7 @@ pub(crate) fn of(examined: &Examination, limit: usize) -> Verdict {
     if let Some((worst, how)) = examined.failures().next() {
         details.push(format!("According to the ledger, {sentence}"));
         sentence = failure(examined, worst, how);
-    } else if examined.is_stale() {
+    } else if examined.failed_fetch().is_some() {
         details.push(format!("According to this clone, {sentence}"));
         sentence = "the fetch has failed, so this result is STALE.".to_owned();
     }

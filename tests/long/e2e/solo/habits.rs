@@ -71,7 +71,7 @@ fn a_pull_from_a_forge_of_any_name_brings_what_has_landed_and_nothing_else() {
         let shown = solo.sh(&format!("git quorum {command}")).err;
         assert_has(&shown, "gitlab/main has commits that NOBODY HAS DECIDED");
     }
-    assert_has(&solo.works("git quorum verify"), "PUSHED TO THE FORGE");
+    assert_has(&solo.sh("git quorum verify").out, "PUSHED TO THE FORGE");
     // The panel's merge accepts the push, and does not erase it.
     solo.works("git quorum start");
     let is_merged = "git fetch -q quorum && git cat-file -e quorum/main:two";

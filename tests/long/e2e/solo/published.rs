@@ -26,7 +26,8 @@ fn an_older_copy_of_a_ledger_that_the_forge_has_lost_accuses_nobody() {
     }
     auditor.git(&["pull", "-q", "--ff-only"]);
     for command in ["verify", "audit"] {
-        auditor.no(7, "INCOMPLETE_CLONE", &[command, "--genesis", &ledger]);
+        let stale = auditor.no(1, "EXCHANGE_INCOMPLETE", &[command, "--genesis", &ledger]);
+        assert_eq!(stale["data"]["verdict"], "not-verified");
     }
 }
 
@@ -48,7 +49,7 @@ fn clones_with_other_remotes_or_without_the_branch_are_told_the_way_on() {
     auditor.git(&["config", "quorum.remote", "hub"]);
     auditor.ok(&verify);
     auditor.git(&["config", "--unset", "quorum.remote"]);
-    assert!(auditor.run(&verify).err.contains("could not be fetched"));
+    assert!(auditor.run(&verify).err.contains("several remotes"));
 
     solo.works("git clone -q --bare ../app.git ../fork.git");
     let fork = solo.world.path("fork.git");

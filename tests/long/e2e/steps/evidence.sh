@@ -59,8 +59,8 @@ FetchAndVerify() {
     git quorum land
     cd ../reader
     git fetch -q origin main
-    reach verify
-    changes 'git quorum verify'
+    reach verify --offline
+    changes 'git quorum verify --offline'
 }
 
 Convicted() {

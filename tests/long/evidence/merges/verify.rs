@@ -64,7 +64,7 @@ fn a_local_branch_that_is_behind_the_forge_is_not_rewritten() {
     scene.fetch(&auditor);
 
     for args in [&[][..], &["main", "--backed"], &["origin/main"]] {
-        let branch = passing(&auditor, args);
+        let branch = passing(&auditor, &[args, &["--offline"]].concat());
         assert_eq!(branch["value"], json!(scene.forge.main));
         assert_eq!(branch["place"], "refs/remotes/origin/main");
         assert_eq!(branch["local"], json!(old));
@@ -110,7 +110,7 @@ fn missing_objects_are_reported_as_missing() {
     let refspecs = ["genesis", "lane/*"].map(|it| format!("{prefix}{it}:{prefix}{it}"));
     auditor.git(&["fetch", "-q", "origin", &refspecs[0], &refspecs[1]]);
     let ledger = scene.forge.lab.ledger.to_string();
-    let branch = failing(&auditor, &["--genesis", &ledger]);
+    let branch = failing(&auditor, &["--genesis", &ledger, "--offline"]);
     assert_eq!(column(&branch["open_gaps"], "cause"), ["missing-objects"]);
 
     scene.merge("second");
@@ -138,7 +138,7 @@ fn an_observer_who_joined_before_a_receipt_is_told_to_sync_or_fetches_it() {
     scene.forge.record(receipt);
     scene.publish();
     for command in ["verify", "audit"] {
-        let stale = auditor.run(&[command]);
+        let stale = auditor.run(&[command, "--offline"]);
         let printed = format!("{}{}", stale.out, stale.err);
         assert!(printed.contains("first run `git quorum sync`"), "{printed}");
     }
@@ -169,7 +169,7 @@ fn a_check_waits_for_the_receipt_of_a_fresh_merge() {
     let auditor = scene.auditor();
     let receipt = scene.forge.squash(&request);
     scene.publish();
-    passing(&auditor, &[]);
+    passing(&auditor, &["--offline"]);
 
     let mut command = scene
         .world

@@ -78,8 +78,8 @@ fn the_summary_counts_the_changes_of_each_rule() {
     crew.land("dave", &[]);
     let text = printed(&crew.project.server(), "verify");
     for words in [
-        "For 2 changes, the rules required the approval of 1 approver.",
-        "For 1 change, the rules required the approval of a quorum of the voters.",
+        "For 2 of 3 changes, the rules required the approval of 1 approver.",
+        "For 1 of 3 changes, the rules required the approval of a quorum of the voters.",
     ] {
         assert!(text.contains(words), "{text}");
     }

@@ -43,12 +43,13 @@ impl Story {
         }
     }
 
-    fn play(seed: u64, is_honest: bool) -> Self {
+    /// Uses the first `kinds` of acts. Three are ordinary, and four are honest.
+    fn play(seed: u64, kinds: usize) -> Self {
         let mut story = Self::begin(seed);
         let length = 4 + story.rng.below(8);
         let recovery = story.rng.below(2 * length);
         for step in 0..length {
-            match story.rng.below(if is_honest { 4 } else { 8 }) {
+            match story.rng.below(kinds) {
                 0 | 1 => story.land_edit(),
                 2 => story.land_merge(),
                 3 => story.land_rewrite(),
@@ -190,8 +191,9 @@ fn why_approves_no_line_that_a_bypass_or_a_forged_decision_has_brought() {
     let first = cases("TRUTH_SEED", 0);
     let mut approved = 0;
     for seed in first..first + cases("TRUTH_HISTORIES", 24) {
-        let is_honest = seed.is_multiple_of(4);
-        let story = Story::play(seed, is_honest);
+        let kinds = [3, 4, 8, 8, 8, 8][seed as usize % 6];
+        let is_honest = kinds <= 4;
+        let story = Story::play(seed, kinds);
         let server = story.project.server();
         let about = format!("seed {seed}: {:?}", story.acts);
         for (line, answer) in answers(&server).into_iter().enumerate() {
@@ -199,7 +201,7 @@ fn why_approves_no_line_that_a_bypass_or_a_forged_decision_has_brought() {
             assert!(answer || !is_honest, "key{line}, {about}");
             approved += usize::from(answer && !is_honest);
         }
-        assert!(!is_honest || server.passes_strictly(&[]), "{about}");
+        assert!(kinds > 3 || server.passes_strictly(&[]), "{about}");
     }
     assert!(approved > 0);
 }

@@ -173,15 +173,23 @@ fn no_late_approval_and_no_key_of_the_author_is_another_person() {
     let text = server.audit(&[]);
     for words in [
         "A person other than the author approved 3 of 5 changes.",
-        "For 1 change, only the author has vouched for that person's key.",
+        "For 1 of those, only the author has vouched for that person's key.",
         "twin (only the author vouched for this key)",
     ] {
         assert!(text.contains(words), "{words}: {text}");
     }
     assert!(!text.contains("Approved by its author"), "{text}");
     let csv = server.audit(&["--format=csv"]);
-    assert_eq!(csv.matches(",\"none\"\r\n").count(), 2, "{csv}");
-    assert_eq!(csv.matches(",\"frank\"\r\n").count(), 1, "{csv}");
+    assert_eq!(
+        csv.matches(",\"none\",\"approved\"\r\n").count(),
+        2,
+        "{csv}"
+    );
+    assert_eq!(
+        csv.matches(",\"frank\",\"approved\"\r\n").count(),
+        1,
+        "{csv}"
+    );
 }
 
 #[test]
@@ -207,7 +215,7 @@ fn the_summary_counts_the_outvoted_rejections_of_people() {
     }
     let text = crew.project.server().audit(&[]);
     assert!(
-        text.contains("For 2 changes, the quorum outvoted"),
+        text.contains("For all 2 changes, the quorum outvoted"),
         "{text}"
     );
     assert!(

@@ -311,6 +311,27 @@ fn next_tells_the_other_approver_of_an_override_until_she_has_signed_again() {
     assert!(!is_told(&crew, "frank"));
 }
 
+#[test]
+fn a_new_holder_of_an_unchanged_override_is_a_change_of_people() {
+    let mut crew = Crew::office();
+    let both = ["erin", "frank"];
+    crew.amend(&both, |it| {
+        it["policy"]["override"] = json!({"kind": "human"})
+    });
+    assert_eq!(crew.project.server().kinds(&[]), ["rules-weakened"]);
+    let charter = crew.amend(&both, |it| hire(it, "gina"));
+    let kinds = crew.project.server().kinds(&[]);
+    assert_eq!(kinds, ["rules-weakened", "rules-changed"]);
+    crew.amend(&both, |it| {
+        it["policy"]["override"] = json!({"kind": "agent"})
+    });
+    let kinds = crew
+        .project
+        .server()
+        .kinds(&["--from", &charter.to_string()]);
+    assert!(kinds.contains(&"rules-weakened".to_owned()), "{kinds:?}");
+}
+
 fn attest(server: &Server, level: &str) -> String {
     let key = server.world.key("auditor").display().to_string();
     let file = format!("../level-{level}.json");

@@ -129,10 +129,10 @@ mod tests {
                 for _ in 0..6 {
                     let start = commits[dice.roll(commits.len())];
                     let before = seen.len();
-                    let mut open = vec![start];
+                    let mut open = Vec::from_iter(objects.peel(start));
                     while let Some(commit) = open.pop() {
                         if seen.insert(commit) {
-                            open.extend(objects.parents(commit).unwrap());
+                            open.extend(objects.parents(commit).unwrap_or_default());
                         }
                     }
                     let expected = seen.len() - before;

@@ -307,7 +307,7 @@ impl Change<'_> {
         ruling: Option<Ruling>,
     ) -> Need {
         let id = self.view.change_id;
-        let rule = |ruling: Ruling| Hint::command(ruling.command(id, &self.owner));
+        let rule = |ruling: Ruling| Hint::command(ruling.command(id, self.owner));
         let hints = match ruling {
             Some(ruling) => vec![rule(ruling), hints::show(id), rule(Ruling::Reject)],
             None => vec![hints::show(id)],

@@ -448,7 +448,7 @@ fn land_in_tree(repo: &Repo, update: &RefUpdate, worktree: &Path) -> Result<()> 
         (message, hints::fast_forward(*value))
     } else {
         let message = format!("{name} is checked out in {}.", worktree.display());
-        (message, hints::fast_forward_in(&worktree, *value))
+        (message, hints::fast_forward_in(worktree, *value))
     };
     message += &obstacle;
     Err(Error::new(Code::CheckedOut, message).hint(next))

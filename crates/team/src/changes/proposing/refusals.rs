@@ -73,7 +73,7 @@ impl Survey<'_> {
         let branch = self.head.name().strip_prefix(BRANCHES).unwrap_or("HEAD");
         let propose = format!("git quorum propose {}", shell_word(branch));
         let words = format!("if they are other work\nif they revise it: {propose} --replaces {id}");
-        let step = ChangeStep::after(&words, &format!("{propose} --new"));
+        let step = ChangeStep::after(&words, format!("{propose} --new"));
         Ok(Error::new(Code::NotDescendant, message).with_step(step))
     }
 
@@ -130,7 +130,7 @@ pub(super) fn has_newer_version(old: EntryId, new: EntryId) -> Error {
     let words = format!(
         "to go on with the newer version\nto go back to this one: git quorum propose --replaces {new}"
     );
-    let step = ChangeStep::after(&words, &format!("git quorum checkout {new}"));
+    let step = ChangeStep::after(&words, format!("git quorum checkout {new}"));
     Error::new(Code::NotDescendant, message).with_step(step)
 }
 

@@ -196,7 +196,7 @@ impl Session {
                     "your branch has gone on without it; to read it\n\
                      if you no longer want it: git quorum withdraw {id}"
                 );
-                Ok(ChangeStep::after(&words, &format!("git quorum show {id}")))
+                Ok(ChangeStep::after(&words, format!("git quorum show {id}")))
             }
             Location::Nowhere if acts_on_head(&step) || self.is_author_of_panel() => {
                 let Some(&commit) = self.commits_of(change.change_id)?.first() else {
@@ -223,11 +223,11 @@ impl Session {
         Ok(match self.repo.checked_out()?.get(&name) {
             Some(worktree) => ChangeStep::after(
                 "its author goes on in another worktree",
-                &format!("git -C {} quorum next", shell_path(worktree)),
+                format!("git -C {} quorum next", shell_path(worktree)),
             ),
             None => ChangeStep::after(
                 "it belongs to another worktree; to wait for it",
-                &format!("git quorum wait {}", change.short()),
+                format!("git quorum wait {}", change.short()),
             ),
         })
     }

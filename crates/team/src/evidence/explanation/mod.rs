@@ -148,7 +148,7 @@ fn or_other_branch(session: &Session, request: &Why, error: Error) -> Error {
     if error.code != Code::NotFound || !session.protects_several_branches().unwrap_or(false) {
         return error;
     }
-    error.hint(ask_on_ref(&request.asked, &"BRANCH"))
+    error.hint(ask_on_ref(&request.asked, "BRANCH"))
 }
 
 fn explain_commit(tracer: &mut Tracer<'_>, commit: Oid) -> Result<Explanation> {

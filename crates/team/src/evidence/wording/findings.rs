@@ -18,7 +18,7 @@ pub fn summary(finding: &AuditFinding) -> String {
     let name = finding.name.as_ref().map_or("", RefName::short);
     match &finding.basis {
         Basis::FailedFetch(why) => without_credentials(&format!(
-            "the fetch has failed, so this result is STALE: {why}"
+            "The fetch has failed, so this result is STALE: {why}"
         )),
         _ if finding.kind == FindingKind::NotSynced => format!(
             "run `git quorum sync` before you judge {name}, because `git pull` does not fetch the ledger"

@@ -103,7 +103,7 @@ Error::from(error).hint(next)
     session.repo.record_look(commit, &way);
     let next = way.place.map(|place| {
         let branch = place.strip_prefix("refs/heads/");
-        hints::switch_back(&branch.unwrap_or(&place), branch.is_none())
+        hints::switch_back(branch.unwrap_or(&place), branch.is_none())
     });
     Ok(Answer::yes(Switched {
         id,

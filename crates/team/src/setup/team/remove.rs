@@ -92,7 +92,7 @@ pub fn remove_from_team(
             (proposed.view, proposed.notes)
         }
     };
-    let next = finish_removal(&member, proposal.change_id);
+    let next = finish_removal(member, proposal.change_id);
     view.proposal = Some(proposal);
     Ok(Answer::no(Code::NotDecided, view).next(next).notes(notes))
 }
