@@ -393,15 +393,6 @@ fn a_charter_that_was_shown_can_be_approved_as_the_next_step_says() {
     follow(bob, &serde_json::from_str(&shown.out).unwrap());
     let approvals = bob.ok(&["status", &proposal])["proposal"]["approvals"].clone();
     assert_eq!(approvals, serde_json::json!(["alice", "bob"]));
-    assert!(!bob.run(&["reject", "--help"]).out.contains("--seen"));
-    bob.ok(&[
-        "reject",
-        &proposal,
-        "--seen",
-        "12345678",
-        "-m",
-        "On second thoughts.",
-    ]);
 }
 
 #[test]

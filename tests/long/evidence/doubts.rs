@@ -135,22 +135,19 @@ fn nobody_accepts_files_that_a_limit_hides() {
     assert!(refused.err.contains("Nothing was signed"), "{refused:?}");
 }
 
-/// Lets a member create a successor in which she is alone, and switch to it. Returns the notes.
+/// Lets an approver create a successor with a new box, and switch to it. Returns the notes.
 fn recover(seat: &Seat, member: &str) -> String {
-    let key = seat.world.key(member).display().to_string();
-    let own = format!("--member={member}={key}.pub");
-    let reason = "--succeeds=The box was compromised.";
-    let created = seat.ok(&[
-        "init",
-        reason,
-        "--protect=main",
-        "--as",
-        member,
-        "--key",
-        &key,
-        &own,
-    ]);
-    let ledger = created["ledger"].as_str().unwrap();
+    let key = |name| seat.world.key(name).display().to_string();
+    let printed = seat.works(&format!(
+        "git quorum init --json --succeeds 'The box was compromised.' --protect main --as {member} \
+         --key {} --member ann={}.pub --member ben={}.pub --member box={}.pub 2>/dev/null",
+        key(member),
+        key("ann"),
+        key("ben"),
+        key("new-box"),
+    ));
+    let created: Value = serde_json::from_str(&printed).unwrap();
+    let ledger = created["data"]["ledger"].as_str().unwrap();
     let switched = seat.run(&["switch-ledger", ledger, "--accept"]);
     assert_eq!(switched.code, 0, "{switched:?}");
     seat.join(member);
@@ -171,11 +168,11 @@ fn a_handover_excuses_no_unread_decision() {
 #[test]
 fn after_a_handover_no_advice_leads_to_a_mismatch_that_never_landed() {
     let (team, parts) = overtaken("merges");
-    let batch = team.carry_with_file(&parts, "backdoor");
+    let forged = team.commit_of(team.carry_with_file(&parts, "backdoor"));
     recover(&team.ann, "ann");
     let told = team.ann.run(&["sync"]).err + &team.ann.run(&["verify"]).err;
     assert!(told.contains("Do not go back"), "{told}");
-    assert!(!told.contains(&team.commit_of(batch).short()), "{told}");
+    assert!(!told.contains(&forged.short()), "{told}");
 }
 
 #[test]

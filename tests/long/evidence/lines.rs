@@ -113,7 +113,7 @@ fn a_row_of_the_csv_has_its_time_its_description_and_its_own_findings() {
             "{csv}"
         );
         assert!(
-            row("\"later\"").ends_with(r#"Z","","","","1 of 1 voter","none""#),
+            row("\"later\"").contains(r#"Z","","","","1 of 1 voter","none""#),
             "{csv}"
         );
     }

@@ -118,5 +118,9 @@ fn the_owners_clone_fetches_before_it_verifies_and_names_what_is_stale() {
     }
     project.unprotect("main");
     project.commit(&hosted.ann, "main", "pushed", "gap\n");
-    app.no(7, "VERIFICATION_FAILED", &["verify"]);
+    let stale = app.no(1, "EXCHANGE_INCOMPLETE", &["verify"]);
+    assert_eq!(
+        stale["data"]["violations"]["shown"][0]["kind"],
+        "not-backed"
+    );
 }

@@ -72,7 +72,7 @@ fn table(table: &Table, anchors: &Anchors) -> Markup {
             @for row in &table.rows {
                 tbody {
                     tr { @for it in &row.cells {
-                        td class=[(it.text.len() <= UNBROKEN).then_some("short")] { (cell(it, anchors)) }
+                        td class=[wrapping(&it.text)] { (cell(it, anchors)) }
                     } }
                     @if !row.notes.is_empty() {
                         tr class="notes" { td {} td colspan=(table.head.len() - 1) { (list(&row.notes)) } }
@@ -81,4 +81,13 @@ fn table(table: &Table, anchors: &Anchors) -> Markup {
             }
         } }
     }
+}
+
+/// Returns the class of a cell. A long word such as an address must not widen its column.
+fn wrapping(text: &str) -> Option<&'static str> {
+    if text.len() <= UNBROKEN {
+        return Some("short");
+    }
+    let mut words = text.split(' ');
+    words.any(|it| it.len() > UNBROKEN).then_some("breakable")
 }

@@ -95,7 +95,7 @@ FindWhoMovedIt() {
     slip
     clone reader
     git fetch -q origin 'refs/quorum/*:refs/quorum/*'
-    reach verify
+    reach verify --offline
     warns 'find out who moved the ref'
 }
 

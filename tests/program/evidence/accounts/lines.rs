@@ -21,6 +21,8 @@ struct Story {
     values: Vec<Oid>,
     /// For each line, whether an honest decision has brought it.
     is_approved: [bool; LINES],
+    /// The value that was decided last, and `is_approved` at that time.
+    decided: (Oid, [bool; LINES]),
     acts: Vec<&'static str>,
 }
 
@@ -39,6 +41,7 @@ impl Story {
             rng: Rng::new(seed),
             values: vec![first],
             is_approved: [true; LINES],
+            decided: (first, [true; LINES]),
             acts: Vec::new(),
         }
     }
@@ -102,22 +105,46 @@ impl Story {
         self.project.ledger.commit_files(&parents, &files)
     }
 
-    fn move_to(&mut self, to: Oid, is_approved: bool, act: &'static str) {
-        let pairs = self.lines(self.tip()).into_iter().zip(self.lines(to));
+    /// Returns which lines are approved at `to`, after a move from a value with these marks.
+    fn marks(
+        &self,
+        from: Oid,
+        mut marks: [bool; LINES],
+        to: Oid,
+        is_honest: bool,
+    ) -> [bool; LINES] {
+        let pairs = self.lines(from).into_iter().zip(self.lines(to));
         for (line, (old, new)) in pairs.enumerate() {
             if old != new {
-                self.is_approved[line] = is_approved;
+                marks[line] = is_honest;
             }
         }
+        marks
+    }
+
+    fn move_to(&mut self, to: Oid, act: &'static str) {
         self.project.refs.insert(MAIN.to_owned(), to);
         self.values.push(to);
         self.acts.push(act);
     }
 
+    fn follow_decision(&mut self, to: Oid, is_honest: bool, act: &'static str) {
+        self.is_approved = self.marks(self.tip(), self.is_approved, to, is_honest);
+        self.decided = (to, self.is_approved);
+        self.move_to(to, act);
+    }
+
+    /// All pushes between two decisions are one move, because nothing records the values in between.
+    fn push(&mut self, to: Oid, act: &'static str) {
+        let (from, marks) = self.decided;
+        self.is_approved = self.marks(from, marks, to, false);
+        self.move_to(to, act);
+    }
+
     fn land(&mut self, to: Oid, act: &'static str) {
         let from = self.tip();
         self.project.ledger.decide_move(MAIN, Some(from), Some(to));
-        self.move_to(to, true, act);
+        self.follow_decision(to, true, act);
     }
 
     fn land_edit(&mut self) {
@@ -142,12 +169,12 @@ impl Story {
 
     fn push_edit(&mut self) {
         let commit = self.edit();
-        self.move_to(commit, false, "bypass");
+        self.push(commit, "bypass");
     }
 
     fn push_old_lines(&mut self) {
         let merge = self.merge_of_old_lines();
-        self.move_to(merge, false, "bypassing merge");
+        self.push(merge, "bypassing merge");
     }
 
     /// The voters decide a merge, with the digests of another commit.
@@ -159,7 +186,7 @@ impl Story {
         proposal.to = Some(merge);
         let id = self.project.ledger.propose(proposal);
         self.project.ledger.decide(id);
-        self.move_to(merge, false, "forged decision");
+        self.follow_decision(merge, false, "forged decision");
     }
 
     fn recover(&mut self) {
@@ -216,7 +243,7 @@ fn a_line_that_came_back_long_ago_is_not_approved() {
     let parents = [old, story.tip()];
     let files = story.files(old);
     let merge = story.project.ledger.commit_files(&parents, &files);
-    story.move_to(merge, false, "bypassing merge");
+    story.push(merge, "bypassing merge");
     for _ in 0..70 {
         story.project.land_change();
     }
