@@ -60,7 +60,7 @@
 //! | sync until a change is decided | [`wait`] | a [`Repo`] |
 //! | sync in a loop, and receive events | [`watch`] | a [`Repo`] |
 //! | move refs to their decisions | [`land`] | a [`Participant`] |
-//! | check all signatures and decisions | [`verify`] | a [`Repo`] |
+//! | fetch, and check all signatures and decisions | [`verify`] | a [`Repo`] |
 //! | find out who approved a line, a file or a commit | [`why`] | a [`Session`] |
 //!
 //! Each action returns an [`Answer`], or an [`Error`] with a stable [`Code`]. A negative result,

@@ -78,7 +78,7 @@ fn a_command_that_asks_for_a_passphrase_leaves_the_terminal_as_it_was() {
     let plain = team.world.key("alice");
     let unlocked = PrivateKey::read_openssh_file(&plain).unwrap();
     let locked = unlocked.encrypt(&mut SysRng, "secret").unwrap();
-    locked.write_openssh_file(&key, LineEnding::LF).unwrap();
+    locked.write_openssh_file(key, LineEnding::LF).unwrap();
     let (id, said) = (team.world.path("id"), team.world.path("said"));
     for (name, _) in SIGNALS {
         let (id_file, said_file) = (id.display(), said.display());

@@ -59,12 +59,12 @@ impl SourceSummary {
         self.levels_with(format!("ORG_SOURCE_QUORUM_{q}_OF_{n}"))
     }
 
-    /// The same as [`SourceSummary::levels`], for a decision that rests on an override.
+    /// The same as `SourceSummary::levels`, for a decision that rests on an override.
     pub fn levels_by_override(&self) -> Vec<String> {
         self.levels_with("ORG_SOURCE_OVERRIDE".to_owned())
     }
 
-    /// The same as [`SourceSummary::levels`], for a decision that rests on these approvals.
+    /// The same as `SourceSummary::levels`, for a decision that rests on these approvals.
     pub fn levels_by_approvals(&self, required: ApprovalThreshold<'_>) -> Vec<String> {
         if required.is_quorum() {
             return self.levels();
@@ -78,7 +78,8 @@ impl SourceSummary {
         vec![format!("SLSA_SOURCE_LEVEL_{}", self.level), property]
     }
 
-    /// The same as [`SourceSummary::to_statement`], with these levels and properties.
+    /// Returns the in-toto statement with these levels and properties, and the data that its signature
+    /// must cover.
     pub fn statement_with(&self, levels: &[String]) -> (String, Vec<u8>) {
         let mut digest = json!({"gitCommit": self.commit});
         if self.value != self.commit

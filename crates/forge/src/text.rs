@@ -50,7 +50,7 @@ pub fn block(text: &str, max_bytes: usize) -> String {
     enclose(OPENING_FENCE, &lines, CLOSING_FENCE, max_bytes)
 }
 
-/// Returns the description of a status: one plain line of at most [`STATUS_CHARACTERS`].
+/// Returns the description of a status: one plain line of at most `STATUS_CHARACTERS`.
 ///
 /// Characters of four bytes, such as most emoji, become `�` because GitHub refuses them.
 pub fn status_description(text: &str) -> String {

@@ -137,7 +137,7 @@ pub fn digest_and_size(path: &Path) -> io::Result<(Digest, u64)> {
     Ok((Digest::new(hash.0.finalize().into()), bytes))
 }
 
-/// Reads a text file of at most `most` bytes. [`to_text`] says which forms it may have.
+/// Reads a text file of at most `most` bytes. `to_text` says which forms it may have.
 pub fn read_text(path: &Path, most: usize) -> Result<String, ReadError> {
     to_text(&path.display().to_string(), &read_bytes(path, most)?)
 }
@@ -164,7 +164,7 @@ pub(crate) fn to_text(name: &str, bytes: &[u8]) -> Result<String, ReadError> {
     Ok(text)
 }
 
-/// The same as [`to_text`], except that it replaces the bytes that are no text.
+/// The same as `to_text`, except that it replaces the bytes that are no text.
 pub fn to_text_lossy(bytes: &[u8]) -> String {
     to_text("", bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into())
 }

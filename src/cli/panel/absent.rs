@@ -106,7 +106,7 @@ fn refusal() -> Error {
 }
 
 pub(crate) mod commands {
-    pub use super::refused::{
+    pub(crate) use super::refused::{
         self as dashboard, self as machines, self as pause, self as preview, self as serve,
         self as start,
     };

@@ -182,7 +182,7 @@ fn the_audit_lists_the_population_that_the_second_verifier_finds() {
     let mut listed = Population::new();
     for row in read_table(&table) {
         let filled = |name: &str| Some(row[name].clone()).filter(|text| !text.is_empty());
-        if row["subject"].starts_with("refs/") {
+        if row["subject"].starts_with("refs/") && row["kind"] != "bypass" {
             let moves = listed.entry(row["subject"].clone()).or_default();
             moves.push(Move {
                 proposal: row["decision"].clone(),

@@ -35,7 +35,7 @@ impl PastValues {
         value: Oid,
         limit: usize,
     ) -> Result<Self, RepoError> {
-        let mut list = List::new(ancestry, limit);
+        let mut list = List::new(ancestry, name, limit);
         let last = list.add_moves(Moves::to(value, Box::new(latest_first(tally, name))))?;
         list.values.extend(last.map(by_status));
         Ok(list.finish())
@@ -48,7 +48,7 @@ impl PastValues {
         value: Oid,
         limit: usize,
     ) -> Result<Self, RepoError> {
-        let mut list = List::new(Ancestry::new(books.objects), limit);
+        let mut list = List::new(Ancestry::new(books.objects), name, limit);
         if let Some(last) = list.add_moves(Moves::to(value, books.decisions(name)))? {
             let starts = books.starts(name);
             let start = starts.first().and_then(|it| it.as_ref()?.value);
@@ -63,14 +63,16 @@ impl PastValues {
 
 struct List<'a> {
     ancestry: Ancestry<'a>,
+    is_branch: bool,
     values: Vec<PastValue>,
     limit: usize,
 }
 
 impl<'a> List<'a> {
-    fn new(ancestry: Ancestry<'a>, limit: usize) -> Self {
+    fn new(ancestry: Ancestry<'a>, name: &RefName, limit: usize) -> Self {
         Self {
             ancestry,
+            is_branch: name.as_str().starts_with("refs/heads/"),
             values: Vec::new(),
             limit,
         }
@@ -80,6 +82,14 @@ impl<'a> List<'a> {
         self.values.len() >= self.limit
     }
 
+    /// Returns `None` if a value is not here, as after a rewrite. That of a branch need not be read.
+    fn commit_of(&mut self, value: Oid) -> Result<Option<Oid>, RepoError> {
+        if self.is_branch {
+            return Ok(self.ancestry.objects().contains(value)?.then_some(value));
+        }
+        Ok(self.ancestry.peel(value).ok())
+    }
+
     /// Adds the values to which moves have led. Returns the commit at which the ref first appeared,
     /// and leaves it out. `None` if the list is full before that, or if that commit is missing.
     fn add_moves(&mut self, moves: Moves<'_>) -> Result<Option<Oid>, RepoError> {
@@ -87,23 +97,24 @@ impl<'a> List<'a> {
             if self.is_full() {
                 break;
             }
-            // A rewrite can have removed a value.
-            let Ok(commit) = self.ancestry.peel(to) else {
+            let Some(commit) = self.commit_of(to)? else {
                 continue;
             };
             let Some(from) = from else {
                 return Ok(Some(commit));
             };
-            let cause = match (kind, self.ancestry.peel(from)) {
-                (MoveKind::Decided(it), _) => Some(decided(it.proposal.id)),
-                (MoveKind::Undecided(_), Err(_)) => None,
-                (MoveKind::Undecided(between), Ok(from)) => {
-                    if !self.ancestry.contains(from, commit)? {
+            let cause = match kind {
+                MoveKind::Decided(it) => Some(decided(it.proposal.id)),
+                MoveKind::Undecided(between) => match self.commit_of(from)? {
+                    Some(from) if self.ancestry.contains(from, commit)? => {
+                        Some(set_back(between.after.map(|it| it.proposal.id)))
+                    }
+                    Some(from) => {
                         self.add_first_parents(commit, Some(from))?;
                         continue;
                     }
-                    Some(set_back(between.after.map(|it| it.proposal.id)))
-                }
+                    None => None,
+                },
             };
             self.values.push(PastValue { commit, cause });
         }

@@ -234,9 +234,9 @@ pub struct Summary {
     pub value: Option<Oid>,
     /// How many commits have each result.
     pub counts: Counts,
-    /// The last [`Summary::LISTED`] open gaps, oldest first.
+    /// The last `Summary::LISTED` open gaps, oldest first.
     pub open_gaps: Vec<Oid>,
-    /// The last [`Summary::LISTED`] merges, oldest first.
+    /// The last `Summary::LISTED` merges, oldest first.
     pub recent_merges: Vec<Merge>,
     /// `None` unless the branch is rewritten.
     pub rewrite: Option<Rewrite>,

@@ -140,7 +140,7 @@ impl Repo {
     }
 
     /// Returns each line twice: with the commit that last changed or moved it, and with its origin
-    /// as [`Repo::blame`] finds it.
+    /// as `Repo::blame` finds it.
     pub fn last_changes(
         &self,
         commit: Oid,
@@ -250,7 +250,7 @@ impl Repo {
             .or(Some(usual)))
     }
 
-    /// The same as [`Repo::blame`], but skips the commits that `blame.ignoreRevsFile` lists. Fails
+    /// The same as `Repo::blame`, but skips the commits that `blame.ignoreRevsFile` lists. Fails
     /// if Git cannot read the list.
     pub fn blame_past_ignored(
         &self,

@@ -22,7 +22,7 @@ use crate::repo::text::{clean_text, quoted_lines};
 
 /// Why a git command did not succeed.
 ///
-/// `Display` says what happened and why. [`GitError::remedy`] says what to do next.
+/// `Display` says what happened and why. `GitError::hint` says what to do next.
 #[derive(Debug, thiserror::Error)]
 pub enum GitError {
     /// The program is missing or could not be started.

@@ -78,7 +78,7 @@ impl RefEdit {
 
 /// The reason why a transaction failed. No ref of the transaction was moved.
 ///
-/// `Display` says what happened and why. [`RefError::remedy`] says what to do next.
+/// `Display` says what happened and why. [`RefError::hint`] says what to do next.
 #[derive(Debug, thiserror::Error)]
 pub enum RefError {
     /// A ref does not have the expected value.

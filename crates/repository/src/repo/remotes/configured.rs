@@ -59,7 +59,7 @@ impl Repo {
     }
 
     /// Returns the remote that the ledger is synced with: the value of `quorum.remote`, even if no
-    /// such remote exists, or else [`Repo::default_remote`].
+    /// such remote exists, or else `Repo::default_remote`.
     pub fn ledger_remote(&self) -> Result<Option<String>, RepoError> {
         match self.config(REMOTE_KEY)? {
             Some(remote) => Ok(Some(remote)),

@@ -8,7 +8,7 @@ use crate::repo::{GitError, RefError, RepoError};
 
 /// The reason why a fetch or a push failed, or failed in part.
 ///
-/// `Display` says what happened and why. [`TransportError::remedy`] says what to do next.
+/// `Display` says what happened and why. [`TransportError::hint`] says what to do next.
 #[derive(Debug, thiserror::Error)]
 pub enum TransportError {
     /// The remote cannot be reached, or the connection broke. What the remote did is unknown.

@@ -30,7 +30,7 @@ enum Probe {
 }
 
 impl Repo {
-    /// Returns the same repository, except that [`Repo::poll_remote`] asks only for some refs.
+    /// Returns the same repository, except that `Repo::poll_remote` asks only for some refs.
     #[must_use]
     pub fn polling(&self) -> Repo {
         Repo {

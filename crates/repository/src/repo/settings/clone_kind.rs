@@ -12,7 +12,7 @@ pub const PANEL_KEY: &str = "quorum.panel";
 /// The setting that names the remote to sync with.
 pub const REMOTE_KEY: &str = "quorum.remote";
 
-/// Returns the setting that puts a remote among [`CloneKind::marked_remotes`].
+/// Returns the setting that puts a remote among `CloneKind::marked_remotes`.
 pub fn service_key(remote: &str) -> String {
     format!("remote.{remote}.quorumService")
 }

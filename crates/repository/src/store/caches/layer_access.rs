@@ -50,7 +50,7 @@ fn with_access<T>(access: Access, work: impl FnOnce() -> T) -> T {
 
 /// Runs `work`, and lets the ledgers that it opens on this thread read only the blocks they need.
 ///
-/// Such a ledger unwinds with [`SnapshotDamaged`]. So open and use it inside [`despite_damage`].
+/// Such a ledger unwinds with `SnapshotDamaged`. So open and use it inside [`despite_damage`].
 pub fn reading_lazily<T>(work: impl FnOnce() -> T) -> T {
     with_access(Access::Lazy, work)
 }

@@ -37,7 +37,7 @@ pub enum QueuePlace {
 pub struct Ahead {
     /// The title of that other change.
     pub title: String,
-    /// See [`ConflictQueue::count_ahead`].
+    /// See `ConflictQueue::count_ahead`.
     pub count: usize,
 }
 

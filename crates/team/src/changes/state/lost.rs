@@ -87,7 +87,7 @@ impl LostProposal {
         }
     }
 
-    /// The same as [`Self::obstacle`], and names the other change if its view knows that.
+    /// The same as `Self::obstacle`, and names the other change if its view knows that.
     pub fn obstacle_in(&self, view: &ProposalView) -> Option<String> {
         match &view.status.lost_to {
             Some(conflict) => Some(conflict.words()),
@@ -122,7 +122,7 @@ impl LostProposal {
         }
     }
 
-    /// Says why it must be proposed again although nothing is wrong with it, as [`Self::obstacle`] does.
+    /// Says why it must be proposed again although nothing is wrong with it, as `Self::obstacle` does.
     pub fn why_overtaken(&self) -> String {
         match &self.winner {
             Some(Winner {

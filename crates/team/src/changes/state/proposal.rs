@@ -351,7 +351,8 @@ impl Session {
             .collect())
     }
 
-    /// The same as [`Session::waiting_for_authors`] for the proposals that are wanted.
+    /// Returns the wanted changes that are rejected, stale or superseded, the oldest first. Each stays
+    /// until its author replaces or withdraws it.
     pub fn lost_changes(
         &self,
         limit: usize,

@@ -211,7 +211,7 @@ fn the_audit_of_a_quarter_names_ten_irregular_events_and_who_is_responsible() {
     // Three changes are gaps, and three rest on an override, an acceptance or a dismissal.
     let verdict = auditor.run(&["verify"]).out;
     assert!(
-        verdict.contains("approved 13 of 19 changes") && verdict.contains("3 other changes"),
+        verdict.contains("approved 13 of 19 changes") && verdict.contains("For 3 of 19 changes"),
         "{verdict}"
     );
     let run = "codex ran codex 2.1 with the model gpt-5\n";

@@ -83,7 +83,7 @@ impl Patch {
     /// Returns the whole patch as `git apply` reads it.
     ///
     /// # Errors
-    /// If a file cannot be read, or exceeds [`MAX_BYTES`](crate::repo::objects::MAX_BYTES).
+    /// If a file cannot be read, or is larger than 64 MiB.
     pub fn raw(&self) -> Result<Vec<u8>, RepoError> {
         let mut raw = Vec::new();
         for file in &self.files {

@@ -11,7 +11,7 @@ use crate::error::{Error, Result};
 /// Returns the reader for the forge of a remote. It may use the network.
 pub(crate) type ConnectCi = fn(&Repo, &str) -> Result<Box<dyn CiReader>>;
 
-/// The [`ConnectCi`] of a program that has no clients for forges.
+/// The `ConnectCi` of a program that has no clients for forges.
 pub fn without_forges(_repo: &Repo, _remote: &str) -> Result<Box<dyn CiReader>> {
     let message =
         "This build of git-quorum cannot read a forge's CI, because it has no HTTP client.";
