@@ -4,9 +4,7 @@ use std::path::PathBuf;
 
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::evidence::attest::{
-    Attest, Attestation, Attested, ForReaders, Since, attest_any,
-};
+use git_quorum_team::evidence::attest::{Attest, Attestation, Attested, ForReaders, Since, attest};
 use git_quorum_team::evidence::attest_merges::AttestedMerges;
 use git_quorum_team::evidence::wording::phrases::day;
 
@@ -85,7 +83,7 @@ pub(crate) fn run(args: AttestArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let context = shell::context();
     other_ledger::refuse(&repo, &context)?;
-    let answer = attest_any(repo, &context, &request)?;
+    let answer = attest(repo, &context, &request)?;
     let text = |view: &ForReaders<Attestation>| {
         let mut text = match &view.attestation {
             Attestation::Summary(attested) => attested_text(attested),

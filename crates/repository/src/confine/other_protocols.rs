@@ -17,14 +17,16 @@ const MSG_FASTOPEN: u64 = 0x2000_0000;
 /// Makes these calls fail as on a kernel that lacks them, for this thread and all that it starts.
 /// Programs for another architecture, such as those with 32 bits, are killed.
 pub(super) fn refuse() -> Result<(), seccompiler::Error> {
-    let is = |index, value| rule(index, SeccompCmpOp::Eq, value);
-    let opens = |index| rule(index, SeccompCmpOp::MaskedEq(MSG_FASTOPEN), MSG_FASTOPEN);
-    let sockets = vec![is(0, AF_SMC)?, is(2, IPPROTO_SMC)?, is(2, IPPROTO_MPTCP)?];
+    let sockets = vec![
+        rule(0, SeccompCmpOp::Eq, AF_SMC)?,
+        rule(2, SeccompCmpOp::Eq, IPPROTO_SMC)?,
+        rule(2, SeccompCmpOp::Eq, IPPROTO_MPTCP)?,
+    ];
     let calls = [
         (libc::SYS_socket, sockets),
-        (libc::SYS_sendto, vec![opens(3)?]),
-        (libc::SYS_sendmsg, vec![opens(2)?]),
-        (libc::SYS_sendmmsg, vec![opens(3)?]),
+        (libc::SYS_sendto, vec![has_fast_open(3)?]),
+        (libc::SYS_sendmsg, vec![has_fast_open(2)?]),
+        (libc::SYS_sendmmsg, vec![has_fast_open(3)?]),
         // It creates sockets without the call `socket`.
         (libc::SYS_io_uring_setup, Vec::new()),
     ];
@@ -40,6 +42,11 @@ pub(super) fn refuse() -> Result<(), seccompiler::Error> {
         std::env::consts::ARCH.try_into()?,
     )?;
     apply_filter(&BpfProgram::try_from(filter)?)
+}
+
+/// Returns a rule about the flags of a write, which are the argument with this index.
+fn has_fast_open(index: u8) -> Result<SeccompRule, seccompiler::Error> {
+    rule(index, SeccompCmpOp::MaskedEq(MSG_FASTOPEN), MSG_FASTOPEN)
 }
 
 /// Returns a rule about the argument with this index.

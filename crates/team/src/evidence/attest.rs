@@ -38,7 +38,7 @@ use crate::hints;
 use crate::session::ref_choice::choose_ref;
 use crate::session::refresh::Refresh;
 use crate::session::{Session, usual_remote};
-use crate::{Code, Context, Note};
+use crate::{Code, Context};
 
 /// A request to attest the source level of a ref.
 #[derive(Debug, Clone)]
@@ -117,22 +117,9 @@ pub struct Since {
     pub of: usize,
 }
 
-/// Verifies the present value of a protected ref, and writes a signed summary to a new file. Refuses
-/// a branch that a forge merges ([`Code::LevelNotMet`]).
-pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<Attested>> {
-    let (session, key) = open(repo, context, request)?;
-    let name = choose_ref(&session, Some(&request.name))?;
-    if session.loaded.tally.period(&name).is_some() {
-        return Err(no_summary(&name));
-    }
-    let examination = verified(&session, &name)?;
-    let caveat = caveat(&session, &examination, &name, request.level)?.map(Note::ToDo);
-    let (view, _) = write_summary(&session, context, request, &key, &name, &examination)?;
-    Ok(Answer::yes(view).notes(session.notes).notes(caveat))
-}
-
-/// The same as [`attest`]. A branch that a forge merges gets a statement of its own type.
-pub fn attest_any(
+/// Verifies the present value of a protected ref, and writes a signed summary to a new file. A branch
+/// that a forge merges gets a statement of its own type.
+pub fn attest(
     repo: Repo,
     context: &Context,
     request: &Attest,

@@ -97,13 +97,13 @@ fn in_old_place(old: &Charter, member: &Member) -> Member {
 
 /// Returns the workflow of a charter without the steps that these rules lack.
 fn workflow_for(charter: &Charter, rules: &RulesInput) -> Workflow {
-    let conditions = || rules.checks.iter().chain(&rules.requirements);
-    let is_known = |name: &MemberName| conditions().any(|it| it.name == *name);
+    let conditions = rules.checks.iter().chain(&rules.requirements);
+    let known = Vec::from_iter(conditions.map(|it| &it.name));
     let mut workflow = charter.workflow().clone();
-    workflow.review_after.retain(is_known);
-    workflow.steps.retain(|it| is_known(&it.name));
+    workflow.review_after.retain(|it| known.contains(&it));
+    workflow.steps.retain(|it| known.contains(&&it.name));
     for step in &mut workflow.steps {
-        step.after.retain(is_known);
+        step.after.retain(|it| known.contains(&it));
     }
     workflow
 }
