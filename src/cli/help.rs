@@ -127,6 +127,10 @@ pub(crate) const SETTINGS: &[Row] = &[
         "The remote to sync with. By default origin, or the only one.",
     ),
     (
+        "quorum.skipTrial",
+        "true if no command tries the checks on the protected branch.",
+    ),
+    (
         "quorum.skipHooks",
         "true if `propose` skips your own pre-push and commit-msg hooks.",
     ),

@@ -2,6 +2,7 @@
 //! responses become text or JSON. Does not know the rules of deciding.
 
 mod approver_keys;
+mod branch_trial;
 mod clean;
 #[cfg(test)]
 mod command_lines;

@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::detection::test_variables::test_variables;
+use git_quorum_team::detection::tool_settings::ToolSettings;
 use git_quorum_team::host::Host;
 use git_quorum_team::host::network::proxy_ports;
+use git_quorum_team::runtime::jobs::JobEnvironment;
 use git_quorum_team::runtime::jobs::{Confine, Launcher, Protector, RunOptions};
 use git_quorum_team::{Error, Result};
 
@@ -40,7 +42,12 @@ impl RunArgs<'_> {
     /// Returns how code runs, with the variables for tests that `shell` has.
     pub(crate) fn launcher(self, shell: &Host, repo: &Repo) -> Result<Launcher> {
         let mut environment = test_variables(shell, repo)?;
-        let mut surroundings = host(false)?.surroundings(repo)?;
+        let user = host(false)?;
+        let job = JobEnvironment {
+            home: ToolSettings::read(&user, &[])?.home,
+            ..JobEnvironment::default()
+        };
+        let mut surroundings = user.surroundings(repo)?;
         surroundings.environment.extend_from_slice(&environment);
         surroundings.secrets.extend(self.key);
         for text in self.variables {
@@ -57,6 +64,7 @@ impl RunArgs<'_> {
                 scratch: std::env::temp_dir(),
             },
             protector: Protector::new(surroundings, self.confine),
+            environment: job,
             has_secrets: !self.variables.is_empty(),
         })
     }

@@ -63,6 +63,7 @@ pub(crate) fn context() -> Context {
         terminal = Some(Arc::new(SigningTerminal));
     }
     Context {
+        examine_ci: super::panel::EXAMINE_CI,
         clock: Arc::new(SystemClock { fixed_entry_time }),
         sign_state: environment::state_root().map_err(|error| error.to_string()),
         passphrase: Arc::new(environment::passphrases()),

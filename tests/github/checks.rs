@@ -1,7 +1,7 @@
 //! Statuses, workflow runs and logs.
 
 use git_quorum_forge::CheckState::{Cancelled, Failure, NeedsPerson, Pending, Skipped, Success};
-use git_quorum_forge::{Error, JobLog, Run, Status};
+use git_quorum_forge::{Error, Run, Status};
 use serde_json::{Value, json};
 
 use crate::mock::{Mock, Reply, commit};
@@ -170,20 +170,13 @@ fn the_log_is_the_end_of_the_first_failed_job() {
         id: 5,
         ..Run::default()
     };
-    mock.state().jobs = vec![job(1, "success"), job(2, "cancelled")];
-    assert_eq!(mock.forge.failure_log(&run, 9), Ok(None));
-
-    let failed = [job(3, "failure"), job(4, "failure")];
-    mock.state().jobs.extend(failed);
-    assert_eq!(mock.forge.failure_log(&run, 9), Ok(None), "the log is gone");
+    mock.state().jobs = vec![job(1, "success"), job(3, "failure")];
+    let failed = &mock.forge.jobs(&run).unwrap()[1];
+    assert_eq!(mock.forge.job_log(failed, 9), Ok(None), "the log is gone");
 
     let log = "compiling\n".repeat(999) + "it failed";
     mock.state().logs.insert("3".into(), log);
-    let expected = JobLog {
-        job: "job 3".into(),
-        tail: "it failed".into(),
-    };
-    assert_eq!(mock.forge.failure_log(&run, 9), Ok(Some(expected)));
+    assert_eq!(mock.forge.job_log(failed, 9).unwrap().unwrap(), "it failed");
 }
 
 #[test]

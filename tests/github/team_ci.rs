@@ -15,6 +15,7 @@ struct Story {
     tester: Seat,
     author: Seat,
     change: String,
+    /// The stand-in commit of the first attempt.
     commit: String,
     branch: String,
 }
@@ -52,10 +53,14 @@ impl Story {
         let ledger = tester.git(&["config", "quorum.ledger"]);
         author.ok(&["join", "--genesis", &ledger]);
         author.git(&["switch", "-qc", "one"]);
-        let commit = author.commit("one", "one");
+        author.commit("one", "one");
         // The only approver's own approval counts.
         let change = id(&author.ok(&["propose"]));
         let branch = format!("quorum-ci/box/{}-1", &change[..12]);
+        tester.works("git quorum team watch --once --check-timeout 1");
+        let pushed = author.git(&["ls-remote", "origin", &branch]);
+        let commit = pushed[..40].to_owned();
+        author.git(&["push", "-q", "origin", "--delete", &branch]);
         mock.take_calls();
         Self {
             mock,
@@ -85,6 +90,7 @@ impl Story {
     fn add_job(&self, id: u64, run: u64, name: &str, conclusion: &str) {
         self.mock.state().jobs.push(json!({
             "id": id, "run_id": run, "name": name, "status": "completed", "conclusion": conclusion,
+            "steps": [{ "conclusion": conclusion }],
         }));
     }
 
@@ -122,7 +128,7 @@ fn a_repeated_run_passes_through_an_outage_and_a_rate_limit_and_an_idle_tester_a
     story.mock.state().runs = vec![repeated, story.run(2, "lint.yml", "success")];
     watcher.wait_for_landing(&story.tester, "one");
     soon(|| story.scratch_branches().is_empty(), || watcher.output());
-    assert!(!watcher.output().contains("could not check"));
+    assert!(!watcher.output().contains("No result"));
     let calls = story.mock.take_calls();
     assert!(calls.contains(&(RUNS, 502)) && calls.contains(&(RUNS, 429)));
 
@@ -169,8 +175,12 @@ fn only_a_run_of_the_named_file_for_our_push_counts() {
     let hollow = story.run(21, "ci.yml", "success");
     story.mock.state().runs.push(hollow);
     story.add_job(1, 21, "linux", "skipped");
-    let shown = story.after_waiting(60);
-    assert!(shown.contains("ci.yml was skipped"), "{shown}");
+    let shown = story.after_waiting(1);
+    let second = format!("{}2", story.branch.strip_suffix('1').unwrap());
+    assert!(
+        shown.contains(&format!("not started on {second}")),
+        "{shown}"
+    );
     assert!(!has_landed(&story.tester, "one"));
 }
 
@@ -190,4 +200,35 @@ fn one_failure_ends_the_wait_and_its_log_has_no_token() {
         assert!(shown.contains(words), "{words}: {shown}");
     }
     assert!(!shown.contains(&secret), "{shown}");
+}
+
+#[test]
+fn propose_refuses_a_change_that_keeps_a_named_workflow_from_testing_it() {
+    let story = Story::new();
+    let author = &story.author;
+    let only_requests = "on: push\njobs:\n  test: {if: github.event_name == 'pull_request'}\n";
+    for (text, words) in [
+        (None, "require-check tests --ci NEW.yml"),
+        (Some("on: pull_request\n"), "does not run on a push"),
+        (Some(only_requests), "--optional-job test"),
+        (
+            Some("on: push\njobs:\n  ship: {environment: a}\n"),
+            "would deploy",
+        ),
+    ] {
+        author.git(&[
+            "config",
+            "quorum.ciUrl",
+            &story.tester.git(&["config", "quorum.ciUrl"]),
+        ]);
+        author.git(&["switch", "-qC", "other", "origin/main"]);
+        let file = ".github/workflows/ci.yml";
+        match text {
+            Some(text) => std::fs::write(author.dir.join(file), text).unwrap(),
+            None => drop(author.git(&["mv", file, ".github/workflows/test.yml"])),
+        }
+        author.git(&["commit", "-qam", "Edit the workflow"]);
+        let run = author.run(&["propose"]);
+        assert!(run.code != 0 && run.err.contains(words), "{words}: {run:?}");
+    }
 }

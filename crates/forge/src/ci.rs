@@ -4,6 +4,7 @@
 //! is a status, or the newest run of one workflow for one event. Its name is the status's context,
 //! or the workflow's file, such as `ci.yml`.
 
+mod blame;
 mod jobs;
 mod log;
 #[cfg(test)]
@@ -12,6 +13,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{CheckState, Run, Status};
+pub use blame::{Blame, JobRules, suspects};
 use jobs::is_job_of;
 pub use jobs::{event_of_job, runs_of_jobs};
 pub use log::error_excerpt;
@@ -103,8 +105,8 @@ pub enum Verdict {
 
 /// Judges the CI of one head.
 ///
-/// A cancelled check fails even if it is not expected, because GitHub cancels a job that exceeds
-/// its time limit. But a cancelled run gives way to a real one of its workflow, and a skipped run
+/// A cancelled check fails even if it is not expected, and [`Blame`] then says whose fault that is.
+/// But a cancelled run gives way to a real one of its workflow, and a skipped run
 /// to both. Runs that a review or a comment started do not count. A head on which no check has
 /// succeeded never passes.
 pub fn judge(policy: &Policy, reports: &Reports) -> Verdict {

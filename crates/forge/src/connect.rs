@@ -52,6 +52,21 @@ pub fn detect(remote_url: &str) -> Result<Address> {
     )))
 }
 
+/// Returns whether a server is Forgejo, whose runs do not say from which file and branch they come.
+/// Sends no token, so a private server counts as Gitea.
+pub fn is_forgejo(address: &Address) -> Result<bool> {
+    if address.kind != Kind::Gitea {
+        return Ok(false);
+    }
+    let response = Client::new(&address.api, None, &[], &Network::of_process())?.get("/version");
+    match response.and_then(|response| response.json::<Value>()) {
+        // Its version has the form `11.0.1+gitea-1.22.0`.
+        Ok(json) => Ok(json.to_string().contains("+gitea-")),
+        Err(Error::Forbidden { .. } | Error::Unauthorized) => Ok(false),
+        Err(error) => Err(error),
+    }
+}
+
 fn has_api(address: &Address) -> Result<bool> {
     let (path, field) = match address.kind {
         Kind::Gitea => ("/version", "version"),

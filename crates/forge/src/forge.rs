@@ -2,7 +2,7 @@
 
 use crate::error::unless_missing;
 use crate::{
-    Account, Address, Answer, Changes, Comment, Cursor, Error, Job, JobLog, Labelling, MergeEvent,
+    Account, Address, Answer, Changes, Comment, Cursor, Error, Job, Labelling, MergeEvent,
     MergeMethod, MergeOutcome, NewRequest, NewReview, Post, Push, PushRun, Repository, Request,
     Result, Review, Rules, Run, Status, Thread, UpdateOutcome,
 };
@@ -155,7 +155,7 @@ pub trait Forge: Send + Sync {
     /// On GitHub, the list leaves out the sessions of agents, and runs that only happen to start
     /// while the default branch is at `head`, such as scheduled ones.
     ///
-    /// Gitea shows runs only to the repository's owner. For other tokens the list is empty, and
+    /// Gitea 1.25 shows runs only to the repository's owner. For other tokens the list is empty, and
     /// [`Forge::statuses`] has the result of each job.
     fn runs(&self, head: &str) -> Result<Vec<Run>>;
 
@@ -171,9 +171,7 @@ pub trait Forge: Send + Sync {
     }
 
     /// Returns the jobs of the latest attempt of a run.
-    fn jobs(&self, _run: &Run) -> Result<Vec<Job>> {
-        Err(unsupported("list the jobs of a run"))
-    }
+    fn jobs(&self, run: &Run) -> Result<Vec<Job>>;
 
     /// Returns the files of the workflows that are switched off, such as `old.yml`.
     fn disabled_workflows(&self) -> Result<Vec<String>> {
@@ -187,10 +185,8 @@ pub trait Forge: Send + Sync {
         Ok(Some(Vec::new()))
     }
 
-    /// Returns at most the last `limit` bytes of the log of a run's first failed job.
-    ///
-    /// Returns `None` if no job has failed, or if the log is gone.
-    fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>>;
+    /// Returns at most the last `limit` bytes of the log of a job. `None` if it is gone.
+    fn job_log(&self, job: &Job, limit: usize) -> Result<Option<String>>;
 
     /// Returns the submitted reviews of a request, the oldest first.
     fn reviews(&self, number: u64) -> Result<Vec<Review>>;

@@ -6,7 +6,7 @@
 mod accounts;
 mod checks;
 mod feed;
-mod json;
+pub(crate) mod json;
 mod posts;
 mod requests;
 #[cfg(test)]
@@ -18,14 +18,14 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::discussion::review_is_not_editable;
+use crate::error::unless_missing;
 use crate::http::{Client, Method};
 use crate::review_body::body_with_comments;
 use crate::wire::{commit_argument, encode, encode_branch, forbidden, segment, utc};
 use crate::{
-    Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, Job, JobLog, Labelling,
-    MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, PostKind, Push,
-    PushRun, Repository, Request, Result, Review, Rules, Run, Status, Token, UpdateOutcome,
-    workflows,
+    Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, Job, Labelling, MergeEvent,
+    MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, PostKind, Push, PushRun,
+    Repository, Request, Result, Review, Rules, Run, Status, Token, UpdateOutcome, workflows,
 };
 
 pub(crate) struct Gitea {
@@ -216,11 +216,9 @@ impl Forge for Gitea {
         Ok(workflows::disabled_in(&[self.get("/actions/workflows")?]))
     }
 
-    fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
-        match self.first_failure(run, limit) {
-            Err(Error::NotFound) => Ok(None),
-            result => result,
-        }
+    fn job_log(&self, job: &Job, limit: usize) -> Result<Option<String>> {
+        let path = self.path(&format!("/actions/jobs/{}/logs", job.id));
+        unless_missing(self.client.tail(&path, limit))
     }
 
     fn reviews(&self, number: u64) -> Result<Vec<Review>> {

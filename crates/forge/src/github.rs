@@ -1,7 +1,7 @@
 //! The adapter for GitHub, including Enterprise Cloud and Enterprise Server.
 
 mod activity;
-mod api;
+pub(crate) mod api;
 mod blocked;
 mod check_runs;
 mod graphql;
@@ -24,7 +24,7 @@ use crate::http::{Client, Method, Response};
 use crate::token_source::TokenSource;
 use crate::wire::{commit_argument, segment, utc};
 use crate::{
-    Account, Address, Answer, App, Changes, Comment, Cursor, Error, Forge, Job, JobLog, Labelling,
+    Account, Address, Answer, App, Changes, Comment, Cursor, Error, Forge, Job, Labelling,
     MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, Push, PushRun,
     Repository, Request, Result, Review, Rules, Run, Status, Thread, UpdateOutcome, poll, text,
     wire, workflows,
@@ -344,17 +344,9 @@ impl Forge for GitHub {
         check_runs::list(self, commit, check_runs::Apps::Outside)
     }
 
-    fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
-        let mut jobs = self.list_jobs(run)?.into_iter();
-        let Some(job) = jobs.find(api::Job::has_failed) else {
-            return Ok(None);
-        };
-        let log = self.path(&format!("/actions/jobs/{}/logs", job.id));
-        let tail = unless_missing(self.client.tail(&log, limit))?;
-        Ok(tail.map(|tail| JobLog {
-            job: job.name,
-            tail,
-        }))
+    fn job_log(&self, job: &Job, limit: usize) -> Result<Option<String>> {
+        let path = self.path(&format!("/actions/jobs/{}/logs", job.id));
+        unless_missing(self.client.tail(&path, limit))
     }
 
     fn reviews(&self, number: u64) -> Result<Vec<Review>> {

@@ -32,7 +32,7 @@ mod workflows;
 
 pub use address::{Address, Kind};
 pub use app::App;
-pub use connect::{connect, connect_as_app, connect_through, detect};
+pub use connect::{connect, connect_as_app, connect_through, detect, is_forgejo};
 pub use data::*;
 pub use discussion::{MergeEvent, Post, PostKind, Push, ReviewState, Thread};
 pub use forge::Forge;
@@ -40,4 +40,4 @@ pub use forge::Forge;
 pub use git_quorum_forge_types::{Account, Error, GitAddress, Result, Token, UrlParts};
 pub use github::Installation;
 pub use network::Network;
-pub(crate) use push_run::{Job, PushRun};
+pub use push_run::{Job, PushRun};

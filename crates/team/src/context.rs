@@ -10,6 +10,7 @@ use git_quorum_core::ledger::Statement;
 use git_quorum_repository::repo::Watcher;
 use git_quorum_repository::signer::PassphraseSource;
 
+use crate::ci_change::ExamineCi;
 use crate::clock::{Clock, SystemClock};
 use crate::code::Code;
 use crate::error::Error;
@@ -44,6 +45,8 @@ pub struct Context {
     pub agent_socket: Option<PathBuf>,
     /// Receives the progress of long work.
     pub progress: Watcher,
+    /// How `propose` reads the workflows of a change. `None` leaves that to the tester.
+    pub examine_ci: Option<ExamineCi>,
 }
 
 impl Context {
@@ -56,6 +59,7 @@ impl Context {
             terminal: None,
             agent_socket: None,
             progress: Watcher::default(),
+            examine_ci: None,
         }
     }
 

@@ -15,10 +15,12 @@
 mod answer;
 pub mod approver;
 pub mod background;
+pub mod branch_trial;
 mod bypass;
 mod change_step;
 pub mod changes;
 pub mod charter;
+pub mod ci_change;
 mod clock;
 mod code;
 mod context;

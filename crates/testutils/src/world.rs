@@ -99,9 +99,9 @@ impl World {
         // Git would start a process after each commit and push, only to find nothing to tidy up.
         let housekeeping =
             "[gc]\nauto = 0\n[maintenance]\nauto = false\n[receive]\nautogc = false\n";
-        // Stories must take the same course on every kernel, and their tests signal through files.
-        // `fixtures::confinement::by_default` takes this back.
-        let unconfined = "[quorum]\nunconfined = true\n";
+        // Stories must take the same course on every kernel, and their tests signal through files,
+        // so a trial would disturb them. `fixtures::confinement::by_default` takes the first back.
+        let unconfined = "[quorum]\nunconfined = true\nskipTrial = true\n";
         std::fs::write(
             world.path("gitconfig"),
             [config, housekeeping, unconfined, formats.settings()].concat(),

@@ -14,6 +14,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{CheckReport, limits};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
+use git_quorum_repository::repo::Lacking;
 use git_quorum_repository::wording::with_commas;
 use git_quorum_team::changes::checks::by_hand::{is_waiver, mark_if_by_hand, replaces_command};
 use git_quorum_team::changes::checks::check::CheckRequest;
@@ -28,9 +29,10 @@ use git_quorum_team::changes::reviewing::review::note_on_renewal;
 use git_quorum_team::changes::state::status::Blocker;
 use git_quorum_team::file::digest_and_size;
 use git_quorum_team::runtime::jobs::ci::{CiRun, RunResult, ScratchBranches};
+use git_quorum_team::runtime::jobs::reruns::Candidate;
 use git_quorum_team::runtime::jobs::schedule::is_approved;
 use git_quorum_team::runtime::jobs::{
-    CheckCommand, CheckFiles, Launcher, Logs, Purpose, RunLog, SecondOpinion, disputed_version,
+    CheckCommand, CheckFiles, CheckId, CheckRun, Launcher, Logs, Purpose, Tested, disputed_version,
     is_deletion, nothing_to_test,
 };
 use git_quorum_team::session::test_settings::WatcherTests;
@@ -235,7 +237,8 @@ pub(crate) fn run(args: CheckArgs) -> CommandResult {
     )?;
     let member = writer.member().clone();
     let remote = writer.remote_in_use().filter(|_| !args.incomplete);
-    let files = CheckFiles::of(writer.session(), report.proposal, remote)?;
+    let mut files = CheckFiles::of(writer.session(), report.proposal, remote)?;
+    files.may_be_incomplete = args.incomplete;
     let ci_run = prepare_ci(&args, &writer, &report)?;
     let is_ci = ci_run.is_some();
     // The writer holds the lock of the key, which others need while the command runs.
@@ -257,7 +260,15 @@ pub(crate) fn run(args: CheckArgs) -> CommandResult {
         }
         report.evidence.splice(..0, setup);
         report.evidence.truncate(limits::EVIDENCE);
-        run_command(&args, &session, command, files, &mut report)
+        let id = CheckId::new(tally, report.proposal, &name, &member);
+        // The confinement can be the cause of a failure, and the change must not be blamed for that.
+        let tested = if args.command.is_empty() || command.is_confined() {
+            Tested::Proposal(Candidate::of(tally, &id))
+        } else {
+            Tested::Once
+        };
+        let run = CheckRun::new(&name, command, files, tested, &Logs::of(&session.repo))?;
+        run_command(&args, &session, run, &mut report)
     };
     if let Err(error) = ran {
         if args.command.is_empty() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
@@ -417,42 +428,22 @@ fn failure(answer: &ProposalAnswer, name: &MemberName) -> String {
     format!("The check failed{consequence}.")
 }
 
-/// Runs the command on the files of the proposal, and puts the result into the report.
+/// Runs the job, and puts its result into the report.
 fn run_command(
     args: &CheckArgs,
     session: &Session,
-    mut command: CheckCommand,
-    files: CheckFiles,
+    mut run: CheckRun,
     report: &mut CheckReport,
 ) -> Result<(), Error> {
     let is_of_charter = args.command.is_empty();
-    let never_stop = AtomicBool::new(false);
-    let mut prepared = files.write(&mut command)?;
-    if !args.incomplete {
-        prepared = files.complete(prepared, &mut command, &never_stop)?;
-    }
-    let lacking = match &prepared.lacking {
-        lacking if lacking.is_empty() => String::new(),
-        lacking => format!("The check ran without {lacking}."),
-    };
-    if !lacking.is_empty() {
-        note_if_possible(lacking.clone());
-        // Better now than after a long run.
-        let longest = limits::TEXT_BYTES.saturating_sub(lacking.len() + 1);
-        if report.text.len() > longest {
-            let message = format!("Beside what is missing, the text can have {longest} bytes.");
-            return Err(Error::new(Code::BadInput, message));
-        }
+    let mut lacking = None;
+    if args.incomplete {
+        lacking = announce_lacking(&run.lacking()?, report)?;
     }
     let mut log = args.log.as_deref().map(create).transpose()?;
-    let log_name = format!("{}.{}", report.proposal.short(), report.name);
-    let mut run_log = RunLog::create(&session.repo, &log_name, &command.request.environment)?;
     let mut failed = None;
     let mut quoted = QuotedOutput::default();
-    let second_opinion =
-        SecondOpinion::on(session, report.proposal, &report.name)?.with_files(files);
-    let ran = command.run(prepared, &never_stop, &mut |piece: &[u8]| {
-        run_log.write(piece);
+    let finished = run.run(&AtomicBool::new(false), &mut |piece: &[u8]| {
         if is_of_charter {
             quoted.print(piece);
         } else {
@@ -465,36 +456,42 @@ fn run_command(
             failed.get_or_insert(error);
         }
     });
-    let mut outcome = ran.map_err(|error| command.explain_no_result(error, &run_log))?;
+    drop(quoted);
+    let outcome = finished?.outcome;
     if let (Some(error), Some(path)) = (failed, &args.log) {
         return Err(Error::file(path, error));
-    }
-    drop(quoted);
-    let has_failed_once = !outcome.passed;
-    if has_failed_once {
-        outcome.log = run_log.keep();
-    }
-    // The confinement can be the cause of a failure, and the change must not be blamed for that.
-    if is_of_charter || command.is_confined() {
-        outcome = second_opinion
-            .settle(outcome, &mut command, &never_stop)
-            .map_err(|error| command.explain_no_result(error, &run_log))?;
     }
     report.passed = outcome.passed;
     report.log = Some(outcome.log);
     if report.text.is_empty() {
         report.text = outcome.text;
     }
-    if !lacking.is_empty() {
+    if let Some(lacking) = lacking {
         report.text = format!("{lacking}\n{}", report.text);
     }
     if !is_of_charter {
         mark_if_by_hand(session.charter()?.1, report, &args.command);
     }
-    if has_failed_once && let Some(path) = Logs::of(&session.repo).failure(outcome.log) {
+    if let Some(path) = Logs::of(&session.repo).failure(outcome.log) {
         note_if_possible(format!("The log of the failure is {}", quote::path(path)));
     }
     Ok(())
+}
+
+/// Says what a run will lack, and returns that sentence for the report.
+fn announce_lacking(lacking: &Lacking, report: &CheckReport) -> Result<Option<String>, Error> {
+    if lacking.is_empty() {
+        return Ok(None);
+    }
+    let sentence = format!("The check ran without {lacking}.");
+    note_if_possible(sentence.clone());
+    // Better now than after a long run.
+    let longest = limits::TEXT_BYTES.saturating_sub(sentence.len() + 1);
+    if report.text.len() > longest {
+        let message = format!("Beside what is missing, the text can have {longest} bytes.");
+        return Err(Error::new(Code::BadInput, message));
+    }
+    Ok(Some(sentence))
 }
 
 fn condition_of<'a>(answer: &'a ProposalAnswer, name: &MemberName) -> Option<&'a ConditionReport> {

@@ -14,6 +14,14 @@ pub(crate) struct CiArgs {
     /// The same for a commit status of an outside CI. Anybody who may push can post one.
     #[arg(long = "ci-status", value_name = "CONTEXT", value_parser = parse_status)]
     statuses: Vec<CiName>,
+    /// A job of those workflows that need not run, although a pull request would start it. Repeat for
+    /// each.
+    #[arg(long, value_name = "JOB", requires = "workflows", value_parser = parse_job)]
+    optional_job: Vec<String>,
+    /// A job with an `environment` that is meant to run on changes that have not landed. Repeat for
+    /// each.
+    #[arg(long, value_name = "JOB", requires = "workflows", value_parser = parse_job)]
+    deploying_job: Vec<String>,
 }
 
 impl CiArgs {
@@ -25,7 +33,10 @@ impl CiArgs {
                 names.push(name.clone());
             }
         }
-        CiNames::new(names)
+        let mut names = CiNames::new(names)?;
+        names.optional_jobs.clone_from(&self.optional_job);
+        names.deploying_jobs.clone_from(&self.deploying_job);
+        Some(names)
     }
 }
 
@@ -57,4 +68,15 @@ fn parse_status(context: &str) -> Result<CiName, &'static str> {
         return Err("name one status, and repeat --ci-status for each");
     }
     Ok(name)
+}
+
+fn parse_job(key: &str) -> Result<String, &'static str> {
+    if key.is_empty()
+        || !key
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || "-_".contains(it))
+    {
+        return Err("name one job by its key below `jobs`, and repeat the option for each");
+    }
+    Ok(key.to_owned())
 }

@@ -1,5 +1,6 @@
 //! `git quorum doctor`: tests whether the gate holds.
 
+mod checks;
 mod ci;
 mod defaults;
 mod health;
@@ -39,7 +40,7 @@ use crate::cli::{CommandResult, Failure, confining, panel, presentation, shell};
 /// shows whether the forge requires the status "git-quorum".
 #[derive(Debug, clap::Args)]
 pub(crate) struct DoctorArgs {
-    /// List every test, also those that passed.
+    /// List every test, also those that passed. A tester also tries its checks on the protected branch.
     #[arg(long)]
     all: bool,
 }
@@ -111,6 +112,9 @@ pub(crate) fn run(args: DoctorArgs) -> CommandResult {
             notes.extend(note_on_owner_keys(charter, &shell::context()));
             if panel.is_none() && setting != Setting::PanelElsewhere {
                 diagnosis.findings.extend(defaults::findings(charter));
+                if args.all {
+                    diagnosis.findings.extend(checks::findings(&session)?);
+                }
             }
             ci::examine(&session, charter, &mut diagnosis.findings)?;
         }

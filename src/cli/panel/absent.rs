@@ -13,6 +13,7 @@ use git_quorum_team::changes::attention::takeover::notice;
 use git_quorum_team::changes::forge::roster::MachineRoster;
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::state::progress::Progress;
+use git_quorum_team::ci_change::ExamineCi;
 pub(crate) use git_quorum_team::runtime::jobs::ci::without_forges as connect_ci;
 use git_quorum_team::{Answer, Code, Error, Result, Session};
 
@@ -24,6 +25,8 @@ const MISSING: &str = "This build of git-quorum has no panel, so nothing was cha
 
 const INSTALL: &str =
     "install it again without --no-default-features: cargo install --locked --path .";
+
+pub(crate) const EXAMINE_CI: Option<ExamineCi> = None;
 
 /// The JSON of a panel, which never appears here.
 pub(crate) type Health = serde_json::Value;
@@ -53,7 +56,13 @@ pub(crate) fn await_delivery(_: &Repo, _: &Progress) -> Vec<Text> {
 
 pub(crate) fn finish_moves() {}
 
-pub(crate) fn examine_workflows(_: &Repo, _: &str, _: &CiNames, _: Oid) -> Result<Vec<String>> {
+pub(crate) fn examine_workflows(
+    _: &Repo,
+    _: &str,
+    _: &CiNames,
+    _: Oid,
+    _: &str,
+) -> Result<Vec<String>> {
     let warning = "This build of git-quorum can neither examine workflows nor wait for them, so a \
                    tester needs the full build.";
     Ok(vec![warning.to_owned()])

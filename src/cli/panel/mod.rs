@@ -11,9 +11,9 @@ pub(crate) use interface::{PageReview, Panel, ProgramReview};
 mod absent;
 #[cfg(not(feature = "panel"))]
 pub(crate) use absent::{
-    Health, await_delivery, commands, connect_ci, examine_workflows, export, finish_moves,
-    has_directory, of_clone, prompt, remove, require, review, review_in_page, roster, stop_service,
-    takeover, try_ci_token,
+    EXAMINE_CI, Health, await_delivery, commands, connect_ci, examine_workflows, export,
+    finish_moves, has_directory, of_clone, prompt, remove, require, review, review_in_page, roster,
+    stop_service, takeover, try_ci_token,
 };
 
 #[cfg(feature = "panel")]
@@ -48,3 +48,7 @@ pub(crate) use self::{
 pub(crate) use git_quorum_panel::team_ci::{
     connect as connect_ci, examine_workflows, try_token as try_ci_token,
 };
+
+#[cfg(feature = "panel")]
+pub(crate) const EXAMINE_CI: Option<git_quorum_team::ci_change::ExamineCi> =
+    Some(git_quorum_panel::team_ci::refuse_new_obstacles);

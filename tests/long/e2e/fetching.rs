@@ -260,3 +260,20 @@ fn on_gitea_a_large_file_and_an_update_of_a_submodule_land_while_nobody_touches_
     let log = watcher.output();
     assert!(!log.contains("fail") && !log.contains("error"), "{log}");
 }
+
+#[test]
+fn a_submodule_that_git_skips_is_skipped_and_named_once_that_has_landed() {
+    let project = Project::local("true");
+    project.library("private");
+    project.land(&project.propose("add", "git submodule -q add ../private.git"));
+    let skip = "git config -f .gitmodules submodule.private.update none";
+    project.land(&project.propose("skip", skip));
+    project
+        .machine
+        .works("rm -rf .git/quorum/submodules ../private.git");
+    let change = project.propose("other", "echo text >other");
+    project.land(&change);
+    project.coder.sync();
+    let shown = project.coder.ok(&["show", &change, "--full"]).to_string();
+    assert!(shown.contains("ran without 1 submodule"), "{shown}");
+}

@@ -5,6 +5,7 @@ mod approval_rules;
 mod audit;
 mod authors;
 mod batches;
+mod branch_trial;
 mod branches;
 mod bypass;
 mod causes;

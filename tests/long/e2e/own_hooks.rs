@@ -235,3 +235,12 @@ fn after_ctrl_c_the_hook_gets_one_signal_and_all_the_time_that_it_needs() {
     assert_eq!(printed, "hook: Restored\n");
     assert_eq!(alice.git(&["for-each-ref", "refs/quorum/*/proposal/*"]), "");
 }
+
+#[test]
+fn propose_does_not_wait_for_a_job_that_the_hook_leaves_behind() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    hook(alice, "sleep 600 &\necho $! >../job");
+    alice.propose("one");
+    alice.works("kill $(cat ../job)");
+}

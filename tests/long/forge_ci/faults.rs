@@ -36,37 +36,57 @@ fn a_killed_tester_resumes_its_wait_and_deletes_what_it_has_left() {
 
 #[test]
 #[cfg_attr(not(has_gitea), ignore = "needs gitea")]
-fn a_cancelled_or_skipped_run_fails_and_check_pushes_again() {
+fn a_cancelled_or_skipped_run_has_no_result_and_three_attempts() {
     let team = CiTeam::new();
     let change = team.approved("one");
-    for (ending, words) in [
-        (Ending::Cancelled, "ci.yml was cancelled"),
-        (Ending::Skipped, "ci.yml was skipped"),
-    ] {
-        std::thread::scope(|scope| {
-            scope.spawn(|| team.runner.end(&team.runner.take(), ending, ""));
-            team.tester
-                .no(6, "CHECK_FAILED", &["check", &change, "tests"]);
-        });
-        let shown = team.shown(&change);
-        assert!(shown.contains(words), "{shown}");
-        assert_eq!(team.scratch_branches(), "");
+    let watcher = team.watch();
+    for ending in [Ending::Cancelled, Ending::Skipped, Ending::Cancelled] {
+        team.runner.end(&team.runner.take(), ending, "");
     }
-    assert_eq!(team.runs(), 2);
+    watcher.wait_for("the last of 3 attempts");
+    drop(watcher);
+    team.tester.works("git quorum team watch --once");
+    let shown = team.shown(&change);
+    assert!(
+        shown.contains("could not check tests: ci.yml was interrupted"),
+        "{shown}"
+    );
+    assert_eq!(team.runs(), 3);
+
+    std::thread::scope(|scope| {
+        scope.spawn(|| team.runner.end(&team.runner.take(), Ending::Success, "ok"));
+        team.tester.ok(&["check", &change, "tests"]);
+    });
+    assert_eq!(team.scratch_branches(), "");
 }
 
 #[test]
 #[cfg_attr(not(has_gitea), ignore = "needs gitea")]
-fn results_of_other_branches_and_commits_and_an_authors_statuses_pass_nothing() {
+fn a_tester_that_is_killed_between_its_two_pushes_goes_on() {
     let team = CiTeam::new();
-    // The change itself keeps the workflow from starting for the tester.
-    let narrowed = WORKFLOW.replace("'quorum-ci/**', ", "");
-    team.coder.git(&["switch", "-qc", "quiet"]);
-    let commit = team.coder.commit(".gitea/workflows/ci.yml", &narrowed);
+    team.approved("one");
+    let killed = "GIT_QUORUM_FAULT=ci-between-pushes git quorum team watch --once";
+    team.tester.works(&format!("! {killed}"));
+    assert_ne!(team.scratch_branches(), "");
+    assert_eq!(team.runs(), 0);
+    let watcher = team.watch();
+    team.run_jobs_until(&watcher, || team.has_landed("one"));
+    team.await_cleanup(&watcher);
+    assert_eq!(team.runs(), 1);
+}
+
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn results_of_other_branches_commits_and_files_and_an_authors_statuses_pass_nothing() {
+    let team = CiTeam::new();
+    team.coder.git(&["switch", "-qc", "namesake"]);
+    std::fs::create_dir(team.coder.dir.join(".gitea/workflows/docs")).unwrap();
+    let namesake = WORKFLOW.replace("  test:", "  docs:");
+    let commit = team.coder.commit(".gitea/workflows/docs/ci.yml", &namesake);
     let change = testutils::world::id(&team.coder.ok(&["propose"]));
     let branch = format!("quorum-ci/box/{}-1", &change[..12]);
     for refspec in [
-        "HEAD:refs/heads/elsewhere".to_owned(),
+        "origin/main:refs/heads/elsewhere".to_owned(),
         format!("origin/main:refs/heads/{branch}"),
     ] {
         team.coder.git(&["push", "-q", "origin", &refspec]);
@@ -78,12 +98,12 @@ fn results_of_other_branches_and_commits_and_an_authors_statuses_pass_nothing() 
     }
     team.ann.approve(&change);
 
-    let watcher = Watcher::start(&team.tester, &["--check-timeout", "4"]);
-    watcher.wait_for("ci.yml has not started");
-    assert_eq!(team.project.tip(&branch).as_ref(), Some(&commit));
-    let shown = team.shown(&change);
-    assert!(shown.contains("ci.yml has not started"), "{shown}");
-    assert_ne!(team.project.tip("main"), Some(commit));
+    let watcher = Watcher::start(&team.tester, &["--check-timeout", "10"]);
+    let tasks = [team.runner.take(), team.runner.take()];
+    let other = tasks.iter().find(|it| it.job == "docs").unwrap();
+    team.runner.end(other, Ending::Success, "ok");
+    watcher.wait_for("ci.yml has not ended");
+    assert!(!team.has_landed(".gitea/workflows/docs/ci.yml"));
 
     // It holds up no other change.
     team.approved("other");
@@ -92,7 +112,7 @@ fn results_of_other_branches_and_commits_and_an_authors_statuses_pass_nothing() 
 
 #[test]
 #[cfg_attr(not(has_gitea), ignore = "needs gitea")]
-fn a_move_of_the_branch_passes_nothing_and_the_failure_names_it() {
+fn a_move_of_the_branch_passes_nothing_and_leads_to_another_attempt() {
     let team = CiTeam::new();
     let change = team.approved("one");
     let watcher = team.watch();
@@ -101,10 +121,11 @@ fn a_move_of_the_branch_passes_nothing_and_the_failure_names_it() {
     team.coder.git(&["push", "-q", "origin", &refspec]);
     // Gitea cancels the earlier run of a branch.
     team.runner.end(&team.runner.take(), Ending::Success, "ok");
-    watcher.wait_for("tests FAILED");
-    let shown = team.shown(&change);
-    assert!(shown.contains("Somebody has moved"), "{shown}");
+    let second = team.runner.take();
+    assert_eq!(second.branch, format!("quorum-ci/box/{}-2", &change[..12]));
     assert!(!team.has_landed("one"));
+    team.runner.end(&second, Ending::Success, "ok");
+    team.await_landing("one", &watcher);
     team.await_cleanup(&watcher);
 }
 

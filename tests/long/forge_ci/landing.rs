@@ -1,6 +1,6 @@
 //! Changes land, or fail, with the results of CI alone.
 
-use git_quorum_forge::testing::Ending;
+use git_quorum_forge::testing::{Ending, Task};
 use testutils::world::id;
 
 use super::team::{CiTeam, Site, WORKFLOW};
@@ -14,7 +14,17 @@ fn a_change_a_batch_and_a_stack_land_and_leave_no_branch() {
     let tasks = team.run_jobs_until(&watcher, || team.has_landed("first"));
     assert_eq!(tasks.len(), 1);
     assert_eq!(tasks[0].branch, format!("quorum-ci/box/{}-1", &first[..12]));
-    assert_eq!(team.project.tip("main").as_ref(), Some(&tasks[0].commit));
+    let landed = team.project.tip("main").unwrap();
+    let stand_in = &tasks[0].commit;
+    assert_eq!(team.tree_of(stand_in), team.tree_of(&landed));
+    assert_eq!(
+        team.tree_of(&tasks[0].before),
+        team.tree_of(&format!("{landed}^"))
+    );
+    assert_eq!(
+        team.tester.git(&["rev-parse", &format!("{stand_in}^")]),
+        tasks[0].before
+    );
 
     drop(watcher);
     let files = ["a", "b", "c", "d", "e"];
@@ -33,7 +43,10 @@ fn a_change_a_batch_and_a_stack_land_and_leave_no_branch() {
     let tasks = team.run_jobs_until(&watcher, || team.has_landed("upper"));
     assert!(team.has_landed("lower"));
     let tested = &tasks.last().unwrap().commit;
-    assert_eq!(team.project.tip("main").as_ref(), Some(tested));
+    assert_eq!(
+        team.tree_of(&team.project.tip("main").unwrap()),
+        team.tree_of(tested)
+    );
 
     team.await_cleanup(&watcher);
     assert_eq!(team.runs(), (1 + batches.len() + tasks.len()) as u64);
@@ -122,18 +135,19 @@ fn a_named_status_counts_and_the_reports_say_who_could_have_posted_it() {
     let watcher = team.watch();
     let task = team.runner.take();
     team.runner.end(&task, Ending::Success, "ok");
-    let post = |state| {
+    let post = |task: &Task, state| {
         let owner = &team.project.owner;
         team.project
             .post_status(owner, &task.commit, "outside / build", state);
     };
-    post("failure");
+    post(&task, "failure");
     watcher.wait_for("tests FAILED");
 
-    // The old failure is still the commit's status when the second attempt begins.
     team.retry(|| {
-        team.runner.end(&team.runner.take(), Ending::Success, "ok");
-        post("success");
+        let second = team.runner.take();
+        assert_ne!(second.commit, task.commit);
+        team.runner.end(&second, Ending::Success, "ok");
+        post(&second, "success");
     });
     team.await_landing("one", &watcher);
     team.ann.sync();

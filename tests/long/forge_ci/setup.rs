@@ -33,23 +33,31 @@ fn team_new_refuses_what_would_never_get_a_result() {
 
     let condition = "  test:\n    if: github.event_name == 'pull_request'";
     site.push_workflow(&WORKFLOW.replace("  test:", condition));
-    let text = refusal(&["--ci", "ci.yml", "--protect", "refs/heads/*"]);
+    let text = refusal(&["--ci", "ci.yml"]);
+    assert!(text.contains("--ci ci.yml --optional-job test"), "{text}");
+    let named = ["--ci", "ci.yml", "--optional-job", "test"];
+    let text = refusal(&[&named[..], &["--protect", "refs/heads/*"]].concat());
     assert!(text.contains("refs/heads/* protects them"), "{text}");
     let writer = Gitea::shared("").user("ben");
     site.project.add_collaborator(&writer, "write");
     std::fs::write(&site.token_file, &writer.token).unwrap();
     let file = site.token_file.to_str().unwrap();
-    let text = refusal(&["--ci", "ci.yml", "--token-file", file]);
+    let text = refusal(&[&named[..], &["--token-file", file]].concat());
     assert!(text.contains("token of the repository's owner"), "{text}");
 
     let path = ".gitea/workflows/ci.yml";
-    let run = site
-        .tester
-        .run(&["team", "new", "alice", "bob", "--ci", path]);
+    let run = site.tester.run(&[
+        "team",
+        "new",
+        "alice",
+        "bob",
+        "--ci",
+        path,
+        "--optional-job",
+        "test",
+    ]);
     assert_eq!(run.code, 0, "{run:?}");
-    for words in ["The job test of ci.yml", "git config quorum.ciTokenFile"] {
-        assert!(run.err.contains(words), "{words}: {run:?}");
-    }
+    assert!(run.err.contains("git config quorum.ciTokenFile"), "{run:?}");
     assert!(!run.err.contains("confine"), "{run:?}");
 }
 

@@ -161,6 +161,11 @@ impl CiTeam {
         });
     }
 
+    pub fn tree_of(&self, commit: &str) -> String {
+        self.tester
+            .git(&["rev-parse", &format!("{commit}^{{tree}}")])
+    }
+
     pub fn scratch_branches(&self) -> String {
         let pattern = "refs/heads/quorum-ci/*";
         self.ann.git(&["ls-remote", "origin", pattern])

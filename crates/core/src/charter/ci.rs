@@ -7,6 +7,8 @@ use super::{Charter, CheckName, Step};
 const RUN_PREFIX: &str = "exit 125 # ci: ";
 const SEPARATOR: &str = ", ";
 const STATUS_PREFIX: &str = "status:";
+const OPTIONAL_PREFIX: &str = "optional:";
+const DEPLOYING_PREFIX: &str = "deploys:";
 
 /// The start of the names of the branches to which testers push, without `refs/heads/`.
 pub const CI_BRANCHES: &str = "quorum-ci/";
@@ -58,7 +60,13 @@ impl CiName {
 
 /// The results that a check waits for. There is at least one.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CiNames(Vec<CiName>);
+pub struct CiNames {
+    results: Vec<CiName>,
+    /// The jobs that need not start on a tester's push, although a pull request starts them.
+    pub optional_jobs: Vec<String>,
+    /// The jobs that may start there although they have an `environment`.
+    pub deploying_jobs: Vec<String>,
+}
 
 impl CiNames {
     /// Returns `None` if there is no name.
@@ -66,24 +74,54 @@ impl CiNames {
         if names.is_empty() {
             return None;
         }
-        Some(Self(names))
+        Some(Self {
+            results: names,
+            optional_jobs: Vec::new(),
+            deploying_jobs: Vec::new(),
+        })
     }
 
     /// Reads the `run` of a check. Returns `None` for a command.
     pub fn parse(run: &str) -> Option<Self> {
         let list = run.strip_prefix(RUN_PREFIX)?;
-        Self::new(list.split(SEPARATOR).map(CiName::parse).collect())
+        let mut results = Vec::new();
+        let mut optional_jobs = Vec::new();
+        let mut deploying_jobs = Vec::new();
+        for text in list.split(SEPARATOR) {
+            if let Some(job) = text.strip_prefix(OPTIONAL_PREFIX) {
+                optional_jobs.push(job.to_owned());
+            } else if let Some(job) = text.strip_prefix(DEPLOYING_PREFIX) {
+                deploying_jobs.push(job.to_owned());
+            } else {
+                results.push(CiName::parse(text));
+            }
+        }
+        Some(Self {
+            optional_jobs,
+            deploying_jobs,
+            ..Self::new(results)?
+        })
     }
 
     /// Returns the text for the `run` of a check.
     pub fn run(&self) -> String {
-        let written = Vec::from_iter(self.iter().map(CiName::written));
+        let mut written = Vec::from_iter(self.iter().map(CiName::written));
+        written.extend(
+            self.optional_jobs
+                .iter()
+                .map(|it| format!("{OPTIONAL_PREFIX}{it}")),
+        );
+        written.extend(
+            self.deploying_jobs
+                .iter()
+                .map(|it| format!("{DEPLOYING_PREFIX}{it}")),
+        );
         format!("{RUN_PREFIX}{}", written.join(SEPARATOR))
     }
 
     /// Returns the names in the charter's order.
     pub fn iter(&self) -> impl Iterator<Item = &CiName> {
-        self.0.iter()
+        self.results.iter()
     }
 
     /// Returns the files of the named workflows.
@@ -130,12 +168,16 @@ mod tests {
 
     #[test]
     fn names_survive_their_way_through_a_run() {
-        let run = "exit 125 # ci: ci.yml, status:ci/circleci: build, status:lint.yml";
+        let run = "exit 125 # ci: ci.yml, status:ci/circleci: build, status:lint.yml, optional:a, deploys:b";
         let names = CiNames::parse(run).unwrap();
         assert_eq!(Vec::from_iter(names.workflows()), ["ci.yml"]);
         let statuses = Vec::from_iter(names.statuses());
         assert_eq!(statuses, ["ci/circleci: build", "lint.yml"]);
         assert!(names.iter().all(CiName::is_well_formed));
+        assert_eq!(
+            [&names.optional_jobs[..], &names.deploying_jobs],
+            [["a"], ["b"]]
+        );
         assert_eq!(names.run(), run);
         assert_eq!(CiNames::parse("make test # ci: ci.yml"), None);
     }

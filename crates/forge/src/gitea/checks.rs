@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 
 use super::{Gitea, json};
 use crate::origin::Origin;
-use crate::{Account, CheckState, Error, JobLog, Result, Run, Status};
+use crate::{Account, CheckState, Error, Result, Run, Status};
 
 /// The most pages of runs for one head, or of jobs in one run.
 const MAX_PAGES: usize = 100;
@@ -52,8 +52,8 @@ impl Gitea {
         Ok(history)
     }
 
-    /// Gitea lists runs only for the repository's owner, and only since version 1.25. Every job
-    /// also has a commit status, so other tokens miss no result.
+    /// Gitea 1.25 lists runs only for the repository's owner, and earlier versions list none. Every
+    /// job also has a commit status, so other tokens miss no result.
     pub(super) fn list_runs(&self, head: &str) -> Result<Option<Vec<json::Run>>> {
         let path = format!("/actions/runs?head_sha={head}&limit=50");
         let runs: Vec<json::Run> = match self.counted(&path) {
@@ -69,19 +69,6 @@ impl Gitea {
 
     pub(super) fn list_jobs(&self, run: &Run) -> Result<Vec<json::Job>> {
         self.counted(&format!("/actions/runs/{}/jobs?limit=50", run.id))
-    }
-
-    pub(super) fn first_failure(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
-        let jobs = self.list_jobs(run)?;
-        let has_failed = |job: &json::Job| job.conclusion.as_deref() == Some("failure");
-        let Some(job) = jobs.into_iter().filter(has_failed).min_by_key(|job| job.id) else {
-            return Ok(None);
-        };
-        let path = self.path(&format!("/actions/jobs/{}/logs", job.id));
-        Ok(Some(JobLog {
-            job: job.name,
-            tail: self.client.tail(&path, limit)?,
-        }))
     }
 
     /// Reads a list whose pages state its length in the body.

@@ -277,12 +277,13 @@ impl Run {
 
     /// Returns `None` unless a push to a branch has started the run.
     pub(super) fn of_push(self) -> Option<crate::PushRun> {
-        let (_, branch) = self.path.as_ref()?.split_once("@refs/heads/")?;
+        let (path, branch) = self.path.as_ref()?.split_once("@refs/heads/")?;
         if self.event != "push" {
             return None;
         }
         Some(crate::PushRun {
             branch: branch.to_owned(),
+            path: path.to_owned(),
             run: self.into(),
         })
     }
@@ -304,17 +305,29 @@ impl From<Run> for data::Run {
 }
 
 #[derive(Deserialize)]
-pub(super) struct Job {
-    pub id: u64,
-    pub name: String,
-    pub conclusion: Option<String>,
+pub(crate) struct Job {
+    id: u64,
+    name: String,
+    conclusion: Option<String>,
+    #[serde(default)]
+    runner_id: u64,
+    started_at: Option<String>,
+    completed_at: Option<String>,
 }
 
 impl From<Job> for crate::Job {
     fn from(json: Job) -> Self {
+        let state = check_state(&json.conclusion.unwrap_or_default());
+        let has_started = json.runner_id != 0;
         Self {
-            state: check_state(&json.conclusion.unwrap_or_default()),
+            id: json.id,
             name: json.name,
+            state,
+            has_started,
+            // Gitea 1.25 may list no steps.
+            has_failed_step: has_started && state == CheckState::Failure,
+            started_at: json.started_at.as_deref().and_then(crate::wire::seconds),
+            completed_at: json.completed_at.as_deref().and_then(crate::wire::seconds),
         }
     }
 }

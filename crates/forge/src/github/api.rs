@@ -329,9 +329,12 @@ impl Run {
         if self.event != "push" || self.head_sha.as_deref() != Some(commit) {
             return None;
         }
+        let branch = self.head_branch.clone()?;
+        let run = crate::Run::from(self);
         Some(crate::PushRun {
-            branch: self.head_branch.clone()?,
-            run: self.into(),
+            branch,
+            path: run.workflow.clone(),
+            run,
         })
     }
 }
@@ -372,23 +375,33 @@ pub(super) struct Jobs {
 }
 
 #[derive(Deserialize)]
-pub(super) struct Job {
-    pub(super) id: u64,
-    pub(super) name: String,
+pub(crate) struct Job {
+    id: u64,
+    name: String,
     status: String,
     conclusion: Option<String>,
+    runner_id: Option<u64>,
+    #[serde(default)]
+    steps: Vec<Step>,
+    started_at: Option<String>,
+    completed_at: Option<String>,
 }
 
-impl Job {
-    pub(super) fn has_failed(&self) -> bool {
-        run_state(Some(&self.status), self.conclusion.as_deref()) == CheckState::Failure
-    }
+#[derive(Deserialize)]
+struct Step {
+    conclusion: Option<String>,
 }
 
 impl From<Job> for crate::Job {
     fn from(job: Job) -> Self {
+        let mut steps = job.steps.iter();
         Self {
+            id: job.id,
             state: run_state(Some(&job.status), job.conclusion.as_deref()),
+            has_started: !job.steps.is_empty() || job.runner_id.is_some_and(|id| id != 0),
+            has_failed_step: steps.any(|it| it.conclusion.as_deref() == Some("failure")),
+            started_at: job.started_at.as_deref().and_then(crate::wire::seconds),
+            completed_at: job.completed_at.as_deref().and_then(crate::wire::seconds),
             name: job.name,
         }
     }

@@ -21,6 +21,10 @@ pub struct Task {
     pub branch: String,
     /// The commit under test.
     pub commit: String,
+    /// The value of the branch before the push.
+    pub before: String,
+    /// The key of the job.
+    pub job: String,
 }
 
 /// How a job ends.
@@ -61,6 +65,11 @@ impl Runner {
             id: task["id"].clone(),
             branch: field("ref_name"),
             commit: field("sha"),
+            job: field("job"),
+            before: task["context"]["event"]["before"]
+                .as_str()
+                .unwrap_or_default()
+                .to_owned(),
         })
     }
 

@@ -18,7 +18,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::attach::author_key;
-use super::cause::{Cause, Failure};
 use super::charter::check_of;
 use super::document::{Document, PULL_REQUESTS};
 use super::first_value;
@@ -43,6 +42,7 @@ use crate::service::forge::requests::{CI_CHECK, STATUS};
 use crate::service::forge::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
 use crate::service::panel::{Proof, ProxyLogins, Report, Trial, TriedNow, ssh_agent};
 use crate::service::state::{MachineState, PanelHome, StateFile};
+use git_quorum_team::detection::cause::{Cause, Failure, Tester};
 
 /// How many of the last lines of a trial are shown after a pass, and searched after a failure.
 const SHOWN_LINES: usize = 12;
@@ -516,7 +516,10 @@ fn find_cause(
             project,
             clone: site.repo.work_dir(),
             host: site.host,
-            settings: (&panel.settings(), &document.text()),
+            tester: Tester::Panel {
+                file: &panel.settings(),
+                settings: &document.text(),
+            },
         };
         failure.cause()
     })?

@@ -10,6 +10,7 @@ use git_quorum_repository::reader::read_text;
 use git_quorum_team::detection::patterns::lines_of;
 use git_quorum_team::detection::tool_settings::ToolSettings;
 use git_quorum_team::error::path_setting;
+use git_quorum_team::file::with_real_directory;
 use git_quorum_team::host::Words;
 use git_quorum_team::host::network::is_proxy;
 use git_quorum_team::host::toolchains::version_choices;
@@ -21,7 +22,7 @@ use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
 use super::copies::{copy, copy_of_value};
 use super::detect::preset_and_model;
-use super::environment::{is_in_clone, managers, variables, with_real_directory};
+use super::environment::{is_in_clone, managers, variables};
 use super::forge::address::forge_address;
 use super::request::{Site, Start, require_yes, usage};
 use crate::reviewer::endpoint::Endpoint;

@@ -1,10 +1,10 @@
 //! The variables of the owner's shell that the signed settings record, and its paths.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use git_quorum_repository::confine::MANAGERS;
 use git_quorum_team::detection::test_variables::{TOOLS, tool_variables};
-use git_quorum_team::file::directory_of;
+use git_quorum_team::file::with_real_directory;
 use git_quorum_team::host::network::NETWORK;
 use git_quorum_team::host::toolchains::manager_roots;
 
@@ -32,14 +32,6 @@ pub(super) fn variables(site: &Site<'_>) -> Vec<(&'static str, String)> {
         *path = Vec::from_iter(outside).join(":");
     }
     variables
-}
-
-/// Resolves all of a path but its last part. The `python` of a venv is a link, and must stay one.
-pub(super) fn with_real_directory(path: &Path) -> PathBuf {
-    match (directory_of(path).canonicalize(), path.file_name()) {
-        (Ok(directory), Some(name)) => directory.join(name),
-        _ => path.to_owned(),
-    }
 }
 
 pub(super) fn is_in_clone(site: &Site<'_>, path: &Path) -> bool {

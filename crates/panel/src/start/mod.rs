@@ -7,7 +7,6 @@ mod amend;
 mod announce;
 mod attach;
 mod authority;
-mod cause;
 mod charter;
 mod command;
 mod comparison;

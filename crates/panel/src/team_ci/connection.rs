@@ -20,7 +20,10 @@ const URL_KEY: &str = "quorum.ciUrl";
 /// Returns the reader of a remote's CI, with the token of `quorum.ciTokenFile`.
 pub fn connect(repo: &Repo, remote: &str) -> Result<Box<dyn CiReader>> {
     let file = token_file(repo)?;
-    Ok(Box::new(ForgeCi(log_in(repo, remote, &file)?)))
+    Ok(Box::new(ForgeCi {
+        forge: log_in(repo, remote, &file)?,
+        repo: repo.clone(),
+    }))
 }
 
 pub(super) fn log_in(repo: &Repo, remote: &str, file: &Path) -> Result<Box<dyn Forge>> {

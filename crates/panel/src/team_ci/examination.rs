@@ -4,6 +4,7 @@ use std::path::Path;
 
 use git_quorum_core::charter::{CI_BRANCHES, CiNames};
 use git_quorum_core::id::Oid;
+use git_quorum_forge::is_forgejo;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::runtime::jobs::ci::CiReader as _;
@@ -11,28 +12,38 @@ use git_quorum_team::{Code, Error, Result};
 
 use super::connection::{address_of, log_in};
 use super::failed_read::failed_read;
+use super::obstacles::refusal;
 use super::results::ForgeCi;
-use crate::workflows::{Obstacle, read_workflows};
+use crate::workflows::read_workflows;
 
 /// Fails unless each named workflow of a commit runs on every push of a tester. Returns warnings.
+/// `command` is the start of the one that takes other names.
 pub fn examine_workflows(
     repo: &Repo,
     remote: &str,
     names: &CiNames,
     commit: Oid,
+    command: &str,
 ) -> Result<Vec<String>> {
-    let kind = address_of(repo, remote)?.kind;
-    let workflows = read_workflows(&repo.objects()?, kind, commit)?;
+    let address = address_of(repo, remote)?;
+    if names.workflows().next().is_some()
+        && is_forgejo(&address).map_err(|error| failed_read(address.kind, &error))?
+    {
+        let message = "The forge is Forgejo, whose runs git-quorum cannot read.";
+        let hint =
+            "name the status of each job in place of --ci, as in --ci-status 'ci / test (push)'";
+        return Err(Error::new(Code::BadConfig, message).hint(hint));
+    }
+    let workflows = read_workflows(&repo.objects()?, address.kind, commit)?;
     let mut warnings = Vec::new();
     for file in names.workflows() {
-        match workflows.on_test_branches(file) {
-            Ok(jobs) => warnings.extend(jobs.iter().map(|job| {
-                quote::line(&format!(
-                    "The job {job} of {file} has a condition on the event or the branch. If that \
-                     skips tests on a push below {CI_BRANCHES}, the check passes without them."
-                ))
-            })),
-            Err(obstacle) => return Err(refusal(file, commit, &obstacle)),
+        let jobs = workflows.on_test_branches(file, names);
+        let place = format!("In {}", commit.short());
+        for job in jobs.map_err(|it| refusal(&place, file, &it, names, command))? {
+            warnings.push(quote::line(&format!(
+                "The job {job} of {file} has a step that only a pull request runs. If that step has \
+                 tests, the check passes without them."
+            )));
         }
     }
     for context in names.statuses() {
@@ -43,34 +54,6 @@ pub fn examine_workflows(
     Ok(warnings)
 }
 
-fn refusal(file: &str, commit: Oid, obstacle: &Obstacle) -> Error {
-    let land = "and put that on the protected branch first";
-    let (what, hint) = match obstacle {
-        Obstacle::Absent { others } if others.is_empty() => (
-            "does not exist".to_owned(),
-            format!("write the workflow, {land}"),
-        ),
-        Obstacle::Absent { others } => (
-            "does not exist".to_owned(),
-            format!("name one of these: {}", others.join(", ")),
-        ),
-        Obstacle::Unreadable(why) => (
-            format!("cannot be read, because {why}"),
-            format!("correct it, {land}"),
-        ),
-        Obstacle::NotStarted => (
-            format!("does not run on a push to a branch below {CI_BRANCHES}"),
-            format!("add '{CI_BRANCHES}**' to `on.push.branches` in that file, {land}"),
-        ),
-        Obstacle::FiltersPaths => (
-            "filters pushes by their paths, so some changes would never get a result".to_owned(),
-            format!("remove `paths` and `paths-ignore` from `on.push`, {land}"),
-        ),
-    };
-    let message = format!("In {}, the workflow {file} {what}.", commit.short());
-    Error::new(Code::BadConfig, quote::line(&message)).hint(quote::line(&hint))
-}
-
 /// Fails unless the token in a file can read the named results, and their workflows are switched on.
 pub fn try_token(
     repo: &Repo,
@@ -79,12 +62,15 @@ pub fn try_token(
     commit: Oid,
     token_file: &Path,
 ) -> Result<()> {
-    let ci = ForgeCi(log_in(repo, remote, token_file)?);
+    let ci = ForgeCi {
+        forge: log_in(repo, remote, token_file)?,
+        repo: repo.clone(),
+    };
     ci.read(names, CI_BRANCHES, commit)?;
     if names.workflows().next().is_none() {
         return Ok(());
     }
-    let ForgeCi(forge) = ci;
+    let forge = ci.forge;
     let disabled = forge
         .disabled_workflows()
         .map_err(|error| failed_read(forge.address().kind, &error))?;

@@ -29,8 +29,8 @@ fn token_advice(kind: Kind) -> &'static str {
              check names one"
         }
         Kind::Gitea => {
-            "use a token of the repository's owner with the scope read:repository, on Gitea 1.25 \
-             or later"
+            "use a token with the scope read:repository, of an account that may read Actions. On \
+             Gitea 1.25, it must be a token of the repository's owner"
         }
     }
 }

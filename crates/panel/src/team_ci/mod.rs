@@ -4,7 +4,9 @@
 mod connection;
 mod examination;
 mod failed_read;
+mod obstacles;
 mod results;
 
 pub use connection::connect;
 pub use examination::{examine_workflows, try_token};
+pub use obstacles::refuse_new_obstacles;

@@ -1,18 +1,25 @@
 //! Reads and judges the results that a check names.
 
-use git_quorum_core::charter::{CI_BRANCHES, CiName, CiNames, RefName};
+use git_quorum_core::charter::{CiName, CiNames, RefName};
 use git_quorum_core::id::Oid;
-use git_quorum_forge::ci::error_excerpt;
-use git_quorum_forge::{self as api, CheckState, Forge, Run};
+use git_quorum_forge::ci::{Blame, error_excerpt};
+use git_quorum_forge::{self as api, CheckState, Forge, Job, Run};
+use git_quorum_repository::repo::Repo;
 use git_quorum_team::Result;
+use git_quorum_team::ci_change::CiChange;
 use git_quorum_team::runtime::jobs::ci::{CiFailure, CiPass, CiReader, CiReading, CiState};
 
 use super::failed_read::failed_read;
+use super::obstacles::refuse_obstacles;
+use crate::workflows::{Workflows, read_workflows};
 
 /// How much of the end of a job's log is read, in bytes. The clean-up follows the error.
 const TAIL_BYTES: usize = 1 << 20;
 
-pub(super) struct ForgeCi(pub Box<dyn Forge>);
+pub(super) struct ForgeCi {
+    pub forge: Box<dyn Forge>,
+    pub repo: Repo,
+}
 
 /// The latest result with a name.
 struct Found<'a> {
@@ -24,14 +31,16 @@ struct Found<'a> {
 }
 
 impl CiReader for ForgeCi {
+    fn examine(&self, change: &CiChange) -> Result<()> {
+        refuse_obstacles(&self.repo.objects()?, self.forge.address().kind, change)
+    }
+
     fn read(&self, names: &CiNames, branch: &str, commit: Oid) -> Result<CiReading> {
         let names = Vec::from_iter(names.iter());
-        self.checked(|| {
-            let found = self.latest(&names, commit, |pushed| pushed == branch)?;
-            Ok(CiReading {
-                has_runs: found.iter().any(|it| it.run.is_some()),
-                state: self.judge(&names, &found)?,
-            })
+        let found = self.latest(&names, commit, branch)?;
+        Ok(CiReading {
+            has_runs: found.iter().any(|it| it.run.is_some()),
+            state: self.judge(&names, &found, commit)?,
         })
     }
 
@@ -41,41 +50,51 @@ impl CiReader for ForgeCi {
         target: &RefName,
         commit: Oid,
     ) -> Result<Option<String>> {
-        let counts = |pushed: &str| pushed == target.short() || pushed.starts_with(CI_BRANCHES);
-        let found = self.checked(|| self.latest(&[name], commit, counts))?;
-        let failed = found.into_iter().find(|it| it.state == CheckState::Failure);
-        Ok(failed.map(|it| it.link.unwrap_or_else(|| commit.short())))
+        for found in self.latest(&[name], commit, target.short())? {
+            if found.state == CheckState::Failure
+                && let CiState::Failed(failure) = self.judge_failure(&found, commit)?
+            {
+                return Ok(Some(failure.link.unwrap_or_else(|| commit.short())));
+            }
+        }
+        Ok(None)
     }
 }
 
 impl ForgeCi {
-    fn checked<T>(&self, calls: impl FnOnce() -> api::Result<T>) -> Result<T> {
-        calls().map_err(|error| failed_read(self.0.address().kind, &error))
+    fn checked<T>(&self, result: api::Result<T>) -> Result<T> {
+        result.map_err(|error| failed_read(self.forge.address().kind, &error))
     }
 
-    /// Returns the results that exist. A run counts only if it is from a push to a branch that `counts`.
+    fn workflows_of(&self, commit: Oid) -> Result<Workflows> {
+        read_workflows(&self.repo.objects()?, self.forge.address().kind, commit)
+    }
+
+    /// Returns the results that exist. A run counts only if it is from a push to `branch`.
     fn latest<'a>(
         &self,
         names: &[&'a CiName],
         commit: Oid,
-        counts: impl Fn(&str) -> bool,
-    ) -> api::Result<Vec<Found<'a>>> {
-        let commit = commit.to_string();
-        let is_workflow = |name: &&CiName| matches!(name, CiName::Workflow(_));
+        branch: &str,
+    ) -> Result<Vec<Found<'a>>> {
+        let id = commit.to_string();
         // A token needs only the permissions for what the check names.
         let mut runs = Vec::new();
-        if names.iter().any(is_workflow) {
-            runs = self.0.push_runs(&commit)?.ok_or(api::Error::NotFound)?;
-            runs.retain(|it| counts(&it.branch));
+        if names.iter().any(|it| is_workflow(it)) {
+            let visible = self.forge.push_runs(&id);
+            runs = self.checked(visible.and_then(|it| it.ok_or(api::Error::NotFound)))?;
+            runs.retain(|it| it.branch == branch);
         }
         let mut statuses = Vec::new();
-        if !names.iter().all(is_workflow) {
-            statuses = self.0.statuses(&commit)?;
+        if !names.iter().all(|it| is_workflow(it)) {
+            statuses = self.checked(self.forge.statuses(&id))?;
         }
+        let workflows = self.workflows_of(commit)?;
         let mut found = Vec::new();
         for &name in names {
-            if is_workflow(&name) {
-                let own = runs.iter().filter(|it| it.run.workflow == name.as_str());
+            if is_workflow(name) {
+                let path = workflows.named(name.as_str()).map(|it| it.path);
+                let own = runs.iter().filter(|it| Some(it.path.as_str()) == path);
                 let newest = own.map(|it| &it.run).max_by_key(|it| (it.id, it.attempt));
                 found.extend(newest.map(|run| Found {
                     name,
@@ -95,41 +114,50 @@ impl ForgeCi {
         Ok(found)
     }
 
-    fn judge(&self, names: &[&CiName], found: &[Found<'_>]) -> api::Result<CiState> {
-        // A real failure explains more than the cancellations and skips that follow from it.
-        for state in [
-            CheckState::Failure,
-            CheckState::Cancelled,
-            CheckState::Skipped,
-        ] {
-            if let Some(failed) = found.iter().find(|it| it.state == state) {
-                return self.failure(failed, state).map(CiState::Failed);
+    fn judge(&self, names: &[&CiName], found: &[Found<'_>], commit: Oid) -> Result<CiState> {
+        let mut without_result = None;
+        for result in found {
+            let state = match result.state {
+                CheckState::Failure | CheckState::Cancelled => {
+                    self.judge_failure(result, commit)?
+                }
+                CheckState::Skipped => CiState::NoResult(ending(result, "was skipped")),
+                _ => continue,
+            };
+            // A real failure explains more than the cancellations and skips that follow from it.
+            if matches!(state, CiState::Failed(_)) {
+                return Ok(state);
             }
+            without_result = without_result.or(Some(state));
         }
-        let text = |name: &CiName| name.as_str().to_owned();
-        let is_missing = |name: &&CiName| found.iter().all(|it| it.name != *name);
-        let missing = Vec::from_iter(names.iter().copied().filter(is_missing).map(text));
+        if let Some(state) = without_result {
+            return Ok(state);
+        }
+        let missing = names
+            .iter()
+            .filter(|name| found.iter().all(|it| it.name != **name));
+        let missing = Vec::from_iter(missing.map(|it| it.as_str().to_owned()));
         if !missing.is_empty() {
             return Ok(CiState::Missing(missing));
         }
         let unfinished = found.iter().filter(|it| it.state != CheckState::Success);
-        let running = Vec::from_iter(unfinished.map(|it| text(it.name)));
+        let running = Vec::from_iter(unfinished.map(|it| it.name.as_str().to_owned()));
         if !running.is_empty() {
             return Ok(CiState::Running(running));
         }
-        self.judge_jobs(found)
+        self.judge_successes(found)
     }
 
     /// Looks into runs that the forge calls a success.
-    fn judge_jobs(&self, found: &[Found<'_>]) -> api::Result<CiState> {
+    fn judge_successes(&self, found: &[Found<'_>]) -> Result<CiState> {
         let mut pass = CiPass::default();
         for result in found {
             pass.links.extend(result.link.clone());
             let Some(run) = &result.run else { continue };
-            let jobs = self.0.jobs(run)?;
+            let jobs = self.checked(self.forge.jobs(run))?;
             let skipped = Vec::from_iter(jobs.iter().filter(|it| it.state == CheckState::Skipped));
             if !jobs.is_empty() && skipped.len() == jobs.len() {
-                return Ok(CiState::Failed(self.failure(result, CheckState::Skipped)?));
+                return Ok(CiState::NoResult(ending(result, "was skipped")));
             }
             for job in skipped {
                 let name = format!("{} in {}", job.name, run.workflow);
@@ -139,30 +167,56 @@ impl ForgeCi {
         Ok(CiState::Passed(pass))
     }
 
-    fn failure(&self, found: &Found<'_>, state: CheckState) -> api::Result<CiFailure> {
-        let job = match &found.run {
-            Some(run) if state == CheckState::Failure => self.failed_job(run)?,
-            _ => None,
+    /// Looks into a result that has failed or was cancelled.
+    fn judge_failure(&self, found: &Found<'_>, commit: Oid) -> Result<CiState> {
+        let Some(run) = &found.run else {
+            return Ok(match found.state {
+                CheckState::Failure => CiState::Failed(ending(found, "failed")),
+                _ => CiState::NoResult(ending(found, "was cancelled")),
+            });
         };
-        let ending = match (state, &job) {
-            (CheckState::Cancelled, _) => "was cancelled".to_owned(),
-            (CheckState::Skipped, _) => "was skipped".to_owned(),
-            (_, Some(log)) => format!("failed in the job {}", log.job),
-            (_, None) => "failed".to_owned(),
-        };
-        Ok(CiFailure {
-            name: found.name.clone(),
-            ending,
-            link: found.link.clone(),
-            log: job.map_or(String::new(), |it| error_excerpt(&it.tail, TAIL_BYTES)),
-        })
+        let workflows = self.workflows_of(commit)?;
+        let file = workflows.named(found.name.as_str());
+        let mut digest_before = None;
+        if let Some(before) = self.repo.objects()?.parents(commit)?.first() {
+            digest_before = self
+                .workflows_of(*before)?
+                .named(found.name.as_str())
+                .map(|it| it.digest);
+        }
+        let is_edited = file.as_ref().map(|it| it.digest) != digest_before;
+        let declared = file.map(|it| it.jobs.clone()).unwrap_or_default();
+        let jobs = self.checked(self.forge.jobs(run))?;
+        let blame = Blame::of(&jobs, |job| declared.rules_of(job), is_edited);
+        let mut failure = ending(found, &blame.words());
+        if !blame.is_of_author() {
+            return Ok(CiState::NoResult(failure));
+        }
+        if let Some(job) = blame.job() {
+            failure.log = self.error_in_log(job)?;
+        }
+        Ok(CiState::Failed(failure))
     }
 
-    fn failed_job(&self, run: &Run) -> api::Result<Option<api::JobLog>> {
-        match self.0.failure_log(run, TAIL_BYTES) {
-            Err(error @ api::Error::RateLimited { .. }) => Err(error),
+    fn error_in_log(&self, job: &Job) -> Result<String> {
+        match self.forge.job_log(job, TAIL_BYTES) {
+            Ok(Some(tail)) => Ok(error_excerpt(&tail, TAIL_BYTES)),
+            Err(error @ api::Error::RateLimited { .. }) => self.checked(Err(error)),
             // GitHub keeps logs on another host, which a firewall may block. The report has the link.
-            result => Ok(result.unwrap_or_default()),
+            Ok(None) | Err(_) => Ok(String::new()),
         }
+    }
+}
+
+fn is_workflow(name: &CiName) -> bool {
+    matches!(name, CiName::Workflow(_))
+}
+
+fn ending(found: &Found<'_>, words: &str) -> CiFailure {
+    CiFailure {
+        name: found.name.clone(),
+        ending: words.to_owned(),
+        link: found.link.clone(),
+        log: String::new(),
     }
 }

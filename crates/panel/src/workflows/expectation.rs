@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::files::{SOME_BRANCH, Workflow, Workflows};
+use super::jobs::Jobs;
 use super::trigger::{Event, Firing, Occasion};
 
 /// The three commits that a merge looks at, or their workflows.
@@ -41,6 +42,10 @@ pub(crate) struct Expectation {
     pub on_closing: BTreeSet<String>,
     /// The workflows whose success does not show that the head was tested, such as a labeller.
     pub chores: BTreeSet<String>,
+    /// The jobs of each workflow, by its file.
+    pub jobs: BTreeMap<String, Jobs>,
+    /// The workflows that the request adds or edits.
+    pub edited: BTreeSet<String>,
 }
 
 /// Why a name is awaited. The cure for a run that does not start depends on it.
@@ -120,6 +125,19 @@ impl Expectation {
             expectation
                 .titles
                 .insert(workflow.file.clone(), workflow.title.clone());
+            expectation
+                .jobs
+                .insert(workflow.file.clone(), workflow.jobs.clone());
+        }
+        for (path, workflow) in &versions.head.0 {
+            if versions
+                .base
+                .0
+                .get(path)
+                .is_none_or(|old| old.digest != workflow.digest)
+            {
+                expectation.edited.insert(workflow.file.clone());
+            }
         }
         for workflow in versions.target.0.values() {
             let file = &workflow.file;

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_core::id::Digest;
 use git_quorum_forge::Kind;
 use git_quorum_team::detection::ci::yaml;
 use serde_json::Value;
 
 use super::advice::is_advice;
-use super::conditions::conditional_jobs;
+use super::jobs::Jobs;
 use super::trigger::{Event, Firing, Occasion, Trigger};
 
 /// Stands for the branch of an ordinary request, which no filter names.
@@ -25,8 +26,9 @@ pub(super) struct Workflow {
     pub title: String,
     /// Whether it only posts our own review.
     pub is_advice: bool,
-    /// The jobs that depend on the event or the branch.
-    pub conditional_jobs: Vec<String>,
+    pub jobs: Jobs,
+    /// The digest of its text.
+    pub digest: Digest,
     on: Value,
     /// The error says why the file cannot be read.
     pub triggers: Result<Vec<Trigger>, String>,
@@ -54,7 +56,8 @@ impl Workflows {
             file: path.rsplit('/').next().unwrap_or(path).to_owned(),
             title: yaml::texts(&field("name").unwrap_or_default()).concat(),
             is_advice: is_advice(&jobs),
-            conditional_jobs: conditional_jobs(&jobs),
+            jobs: Jobs(jobs),
+            digest: Digest::of(text.as_bytes()),
             triggers: if is_commented_out(text) {
                 Ok(Vec::new())
             } else {

@@ -2,10 +2,11 @@
 //! ([Which CI counts](../../../../docs/panels/reference/forge-ci.md)).
 
 mod advice;
-mod conditions;
+mod condition;
 mod expectation;
 mod files;
 mod filter;
+mod jobs;
 mod test_branches;
 mod tree;
 mod trigger;
@@ -13,7 +14,7 @@ mod trigger;
 pub(crate) use expectation::{Basis, Choice, Demand, Expectation, Versions};
 pub(crate) use files::{Applies, Workflows};
 pub(crate) use test_branches::Obstacle;
-pub(crate) use tree::{read_workflows, workflow_directory};
+pub(crate) use tree::{find_directory, read_workflows, workflow_directory};
 pub(crate) use trigger::Occasion;
 
 #[cfg(test)]

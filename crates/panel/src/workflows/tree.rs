@@ -35,7 +35,16 @@ pub(crate) fn workflow_directory(
     forge: Kind,
     commit: Oid,
 ) -> Result<Option<Oid>> {
-    let paths: &[&str] = match forge {
+    Ok(find_directory(objects, forge, commit)?.map(|(_, tree)| tree))
+}
+
+/// The same with its path.
+pub(crate) fn find_directory(
+    objects: &Objects,
+    forge: Kind,
+    commit: Oid,
+) -> Result<Option<(&'static str, Oid)>> {
+    let paths: &[&'static str] = match forge {
         Kind::GitHub => &[".github/workflows"],
         Kind::Gitea => &[
             ".forgejo/workflows",
@@ -47,7 +56,7 @@ pub(crate) fn workflow_directory(
         if let Some(entry) = objects.entry_at(commit, path.as_bytes())?
             && entry.is_directory()
         {
-            return Ok(Some(entry.oid));
+            return Ok(Some((path, entry.oid)));
         }
     }
     Ok(None)

@@ -40,7 +40,8 @@ impl Repo {
     /// Returns the part of `lacking` without which a check of a change must not run.
     ///
     /// People leave out submodules and large files that their tests do not need. So a check runs
-    /// without what the first source lacks too, unless the change touches it.
+    /// without the submodules that Git skips in `from`. It also runs without what the first source
+    /// lacks too, unless the change touches that.
     pub fn needed_of(
         &self,
         lacking: &Lacking,
@@ -50,6 +51,8 @@ impl Repo {
         if lacking.is_empty() {
             return Ok(needed);
         }
+        let skipped = self.objects()?.skipped_submodules(from)?;
+        needed.submodules.retain(|path| !skipped.contains(path));
         let Some(top) = self.source_directory() else {
             return Ok(needed);
         };

@@ -16,10 +16,17 @@ pub fn describe_run(run: &str) -> String {
 
 /// Names the results of a forge's CI that a check waits for.
 pub fn describe_ci(names: &CiNames) -> String {
-    with_and(names.iter().map(|name| match name {
+    let mut text = with_and(names.iter().map(|name| match name {
         CiName::Workflow(file) => format!("the forge's workflow {file:?}"),
         _ => format!("the status {:?} (any writer can post it)", name.as_str()),
-    }))
+    }));
+    for job in &names.optional_jobs {
+        text += &format!("; the job {job:?} may be skipped");
+    }
+    for job in &names.deploying_jobs {
+        text += &format!("; the job {job:?} may deploy changes that have not landed");
+    }
+    text
 }
 
 /// Returns everything that a workflow says, one fact a line.

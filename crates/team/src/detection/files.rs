@@ -19,6 +19,17 @@ pub struct Tests {
     pub check: String,
 }
 
+impl Tests {
+    /// Returns the one line of a team's check. A panel sets that variable itself.
+    pub fn line(&self) -> String {
+        match &self.setup {
+            // A `cd` in the setup must not last.
+            Some(setup) => format!("export CI=true; ({setup}) && {}", self.check),
+            None => format!("export CI=true; {}", self.check),
+        }
+    }
+}
+
 /// The files of a commit, and the programs of the machine.
 pub struct Project<'a> {
     pub files: BTreeSet<String>,

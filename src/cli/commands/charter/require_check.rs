@@ -78,8 +78,9 @@ fn examine_workflows(
         return Ok(());
     };
     let remote = remote_for_ci(&session.repo)?;
+    let command = format!("git quorum charter require-check {name}");
     for commit in protected_commits(&session, check)? {
-        for warning in panel::examine_workflows(&session.repo, &remote, names, commit)? {
+        for warning in panel::examine_workflows(&session.repo, &remote, names, commit, &command)? {
             note_if_possible(warning);
         }
     }

@@ -37,7 +37,8 @@ pub(super) fn examine(
         };
         let commits = protected_commits(session, check)?;
         for commit in &commits {
-            match panel::examine_workflows(&session.repo, &remote, &names, *commit) {
+            let command = format!("git quorum charter require-check {name}");
+            match panel::examine_workflows(&session.repo, &remote, &names, *commit, &command) {
                 Ok(warnings) => {
                     let found = format!("{name} waits for {}", describe_ci(&names));
                     findings.push(proven(WORKFLOWS, found));

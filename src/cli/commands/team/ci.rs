@@ -7,7 +7,8 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_team::Result;
 use git_quorum_team::error::path_setting;
 use git_quorum_team::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY};
-use git_quorum_team::setup::team::{Team, starting_point};
+use git_quorum_team::session::remote_choice::remote_for_ci;
+use git_quorum_team::setup::team::{StartingPoint, Team};
 
 use crate::cli::panel;
 
@@ -25,8 +26,10 @@ impl CiSetup {
         protect: &[RefPattern],
         token_file: Option<PathBuf>,
     ) -> Result<Self> {
-        let (remote, commit) = starting_point(repo, protect)?;
-        let warnings = panel::examine_workflows(repo, &remote, names, commit)?;
+        let remote = remote_for_ci(repo)?;
+        let commit = StartingPoint::of(repo, protect)?.commit;
+        let warnings =
+            panel::examine_workflows(repo, &remote, names, commit, "repeat this command with")?;
         let token_file = match token_file {
             Some(file) => Some(file),
             None => repo.config_path(TOKEN_FILE_KEY)?,

@@ -1,5 +1,6 @@
 //! What `team new` says about the new team, and the steps that put it to work.
 
+use super::first_tests::Readiness;
 use git_quorum_core::charter::{Charter, History, MemberName, RefName, Threshold};
 use git_quorum_repository::analysis::absences::{describe_absences, describe_machines};
 use git_quorum_repository::quote;
@@ -8,7 +9,12 @@ use git_quorum_repository::wording::{counted, describe_approvals, with_and, with
 use git_quorum_team::approver::{approvers, needs_no_watcher};
 use git_quorum_team::setup::team::Team;
 
-pub(super) fn summary(team: &Team, charter: &Charter, steps: &[String]) -> String {
+pub(super) fn summary(
+    team: &Team,
+    charter: &Charter,
+    readiness: &Readiness,
+    steps: &[String],
+) -> String {
     let protected = charter.protected().iter();
     let refs = with_and(protected.map(|it| RefName::shorten(it.as_str())));
     let tests = if team.checks {
@@ -18,7 +24,10 @@ pub(super) fn summary(team: &Team, charter: &Charter, steps: &[String]) -> Strin
     };
     let needed = needed_approvals(charter);
     let mut lines = vec![
-        format!("The team is ready. A change to {refs} needs {needed}{tests}."),
+        format!(
+            "{} A change to {refs} needs {needed}{tests}.",
+            readiness.sentence()
+        ),
         describe_absences(charter),
         format!("ledger {}", team.founded.ledger),
         format!("keys in {}", quote::path(&team.keys)),

@@ -1,6 +1,7 @@
 //! `git quorum team`: makes a team, runs it, and removes its members.
 
 mod ci;
+mod first_tests;
 mod instructions;
 mod member_args;
 mod new;

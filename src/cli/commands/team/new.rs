@@ -13,12 +13,13 @@ use git_quorum_team::charter::warnings::open_points;
 use git_quorum_team::charter::workflow::parse_paths;
 use git_quorum_team::runtime::jobs::Protection;
 use git_quorum_team::session::own_key::OwnKey;
-use git_quorum_team::setup::team::{NewTeam, Team, new_team};
+use git_quorum_team::setup::team::{NewTeam, StartingPoint, Team, check_new_team, new_team};
 use git_quorum_team::{Code, Note, Result, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::ci::CiSetup;
+use super::first_tests::{self, Readiness};
 use super::instructions::{steps, summary};
 use super::member_args::Members;
 use super::protection;
@@ -102,9 +103,13 @@ pub(crate) struct NewArgs {
     /// branch is protected unless you name a branch.
     #[arg(long, value_name = "BRANCH")]
     protect: Vec<String>,
-    /// Require a check `tests` with this shell command. Members run it for each other.
+    /// Require a check `tests` with this shell command. Members run it for each other. Without this
+    /// option and --ci, a terminal offers the command that is found in the project.
     #[arg(long, value_name = "COMMAND", conflicts_with = "ci")]
     check: Option<String>,
+    /// Do not try that command on the protected branch first.
+    #[arg(long)]
+    no_trial: bool,
     /// Test approved changes without confinement, so that their code can read the keys. This sets
     /// quorum.unconfined. On a machine that cannot confine, it answers the question about that.
     #[arg(long)]
@@ -229,11 +234,17 @@ fn make_team(args: NewArgs) -> CommandResult {
         .iter()
         .any(|it| !approvers.contains(it) && !authors.contains(it));
     let is_by_quorum = !matches!(args.approvals, Some(Approvals::Count(_)));
-    let needs_consent = args.check.is_some() && has_voter_here && !is_by_quorum;
+    let patterns = args.protect.iter().map(|it| parse_pattern(it));
+    let protect = patterns.collect::<Result<Vec<_>>>()?;
+    let mut command = args.check;
+    if command.is_none() && ci_names.is_none() && first_tests::may_offer(&repo)? {
+        command = first_tests::offer(&repo, &StartingPoint::of(&repo, &protect)?)?;
+    }
+    let needs_consent = command.is_some() && has_voter_here && !is_by_quorum;
     let protection = protection::choose(&repo, args.unconfined, needs_consent)?;
     let request = NewTeam {
         names: members.here,
-        check: args.check.or(ci_names.as_ref().map(CiNames::run)),
+        check: command.clone().or(ci_names.as_ref().map(CiNames::run)),
         lines: parse_paths(&args.lines)?,
         parent: args.dir.as_deref().map(shell::absolute).transpose()?,
         clones: args.clones,
@@ -245,11 +256,7 @@ fn make_team(args: NewArgs) -> CommandResult {
         authors,
         approvals: args.approvals,
         format: args.format,
-        protect: args
-            .protect
-            .iter()
-            .map(|it| parse_pattern(it))
-            .collect::<Result<_>>()?,
+        protect,
         policy: args.policy.edits()?,
         program: Some(install::this_program()?),
         passphrases: Some(Box::new(keys.clone())),
@@ -265,6 +272,15 @@ fn make_team(args: NewArgs) -> CommandResult {
             token_file,
         )?);
     }
+    let readiness = match &command {
+        Some(_) if args.no_trial || !has_voter_here => Readiness::Untried,
+        Some(line) => {
+            // No refusal may come after minutes of tests.
+            let start = check_new_team(&repo, &context, &request)?;
+            first_tests::try_out(&repo, &start, line, &protection)?
+        }
+        None => Readiness::Ready,
+    };
     let made = new_team(&repo, &context, &request)?.notes(keys.notes());
     protection::record(&repo, &made.view, &protection)?;
     let session = Session::open(repo, &context)?;
@@ -279,6 +295,9 @@ fn make_team(args: NewArgs) -> CommandResult {
             .into_iter()
             .map(Note::ToDo),
     );
+    if let Readiness::Red(text) = &readiness {
+        answer.notes.push(Note::ToDo(text.clone()));
+    }
     if let Some(ci) = ci {
         let notes = ci.save(&session.repo, &answer.view.team)?;
         answer.notes.extend(notes.into_iter().map(Note::ToDo));
@@ -296,7 +315,11 @@ fn make_team(args: NewArgs) -> CommandResult {
             .notes
             .retain(|note| !matches!(note, Note::NeedsGate | Note::NoLines(_)));
     }
-    let reply = reply(answer, |made| summary(&made.team, charter, &steps), never)?;
+    let reply = reply(
+        answer,
+        |made| summary(&made.team, charter, &readiness, &steps),
+        never,
+    )?;
     Ok(reply.showing_next(NextLine::InText))
 }
 

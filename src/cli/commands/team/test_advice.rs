@@ -1,12 +1,10 @@
 //! What `team new` says about tests: that they let lines merge, or what a team without them lacks.
 
 use git_quorum_core::charter::Charter;
-use git_quorum_core::charter::limits::COMMAND_BYTES;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::options_of_check;
+use git_quorum_team::branch_trial::find_tests;
 use git_quorum_team::charter::merged_lines::has_default_lines;
-use git_quorum_team::detection::files::in_commit;
-use git_quorum_team::host::find_program;
 use git_quorum_team::setup::team::Team;
 use git_quorum_team::{Result, Session};
 
@@ -45,18 +43,5 @@ fn detect_tests(session: &Session, charter: &Charter) -> Result<Option<String>> 
     let Some(commit) = values.into_values().next() else {
         return Ok(None);
     };
-    let repo = &session.repo;
-    let host = host(false)?;
-    let has_program = |name: &str| find_program(name, repo.work_dir(), &host).is_ok();
-    let Some(tests) = in_commit(repo, commit, &has_program, |project| project.tests())?? else {
-        return Ok(None);
-    };
-    let command = match tests.setup {
-        Some(setup) => format!("{setup} && {}", tests.check),
-        None => tests.check,
-    };
-    if command.len() > COMMAND_BYTES {
-        return Ok(None);
-    }
-    Ok(Some(command))
+    find_tests(&session.repo, commit, &host(false)?)
 }

@@ -3,6 +3,7 @@
 
 mod background;
 mod event;
+mod first_run;
 mod joining;
 mod journal;
 mod options;
@@ -138,6 +139,9 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
     let mut exposure = None;
     if (is_team || (options.checks && options.background)) && !shell::is_json() {
         exposure = exposure_of_tests(&options, &shell, repo)?;
+    }
+    if !options.once && !options.detached && !options.no_trial {
+        first_run::try_checks(&options, &shell, repo, &subjects);
     }
     if options.background {
         return background::start(command, &options, repo, &subjects, exposure);

@@ -65,6 +65,10 @@ pub(in crate::cli::commands) struct WatchOptions {
     /// How many seconds each check may run.
     #[arg(long, value_name = "SECONDS", default_value_t = TIMEOUT)]
     check_timeout: u64,
+    /// Do not try the checks on the protected branch first. That happens if their commands or variables
+    /// are new, except with --once.
+    #[arg(long)]
+    pub no_trial: bool,
     /// Watch only for this member. Repeat for each.
     #[arg(long = "as", value_name = "NAME", help_heading = MEMBER)]
     pub members: Vec<String>,

@@ -224,9 +224,9 @@ fn finished_runs_and_the_log_of_the_failed_job_are_read_from_all_pages() {
     let states: Vec<_> = runs.iter().map(|run| (run.id, run.state)).collect();
     assert_eq!(states, [(3, CheckState::Skipped), (1, CheckState::Failure)]);
     assert_eq!(runs[0].workflow, "ci.yml");
-    assert_eq!(forge.failure_log(&runs[0], 8), Ok(None));
-    let log = forge.failure_log(&runs[1], 8).unwrap().unwrap();
-    assert_eq!([log.job, log.tail], ["test", "1 failed"]);
+    let jobs = forge.jobs(&runs[1]).unwrap();
+    assert_eq!(forge.job_log(&jobs[0], 8), Ok(None));
+    assert_eq!(forge.job_log(&jobs[1], 8).unwrap().unwrap(), "1 failed");
 }
 
 /// Returns request `number` of a long history. Only request 3 is open, and requests 2, 3 and 19,999

@@ -312,7 +312,13 @@ fn the_owner_sees_a_workflow_run_and_a_writer_sees_its_status() {
         ("ci.yml", "push")
     );
     assert_eq!((run.state, run.attempt), (CheckState::Pending, 1));
-    assert_eq!(as_owner.failure_log(&run, 100), Ok(None));
+    assert!(
+        as_owner
+            .jobs(&run)
+            .unwrap()
+            .iter()
+            .all(|it| !it.has_started)
+    );
     assert_eq!(as_owner.runs(&project.tip("main").unwrap()).unwrap(), []);
 
     assert_eq!(forge.runs(&head).unwrap(), []);

@@ -15,7 +15,6 @@ use git_quorum_team::{Clock, Error, Result};
 
 use super::main_branch::run_on;
 use super::planner::{JobId, JobResult, Load, NewJob, Priority, ReviewKind, Work};
-use super::reruns::Candidate;
 use super::runner::Shared;
 use super::survey::date;
 use super::test_run::TestRun;
@@ -194,23 +193,13 @@ impl Jobs {
                     let task = move |_: &AtomicBool| JobResult::Check(id, Ok(outcome));
                     return Ok((Box::new(task), description));
                 }
-                let names = (&id.member, &id.check);
-                let run = match around.live.get(&id.proposal) {
-                    Some(live) => {
-                        self.testers
-                            .on_head(session, names, id.proposal, live.checked)?
-                    }
-                    None => {
-                        let candidate = Candidate::of(&session.loaded.tally, &id);
-                        self.testers
-                            .on_proposal(session, names, (id.proposal, candidate))?
-                    }
-                };
-                let text = describe_run(&id.check, run.name_and_log().1);
+                let head = around.live.get(&id.proposal).map(|it| it.checked);
+                let mut run = self.testers.on_proposal(session, &id, head)?;
+                let text = describe_run(&id.check, run.check.log.path());
                 around.report(EventKind::Checking, &id.member, id.proposal, text);
                 let description = around.describe(&id.member, Some(id.proposal), Some(&run));
                 let task = move |stop: &AtomicBool| {
-                    JobResult::Check(id, run.run(stop).map(|(outcome, _)| outcome))
+                    JobResult::Check(id, run.run(stop).map(|it| it.outcome))
                 };
                 Ok((Box::new(task), description))
             }
@@ -306,13 +295,12 @@ impl Surroundings<'_> {
         proposal: Option<EntryId>,
         run: Option<&TestRun>,
     ) -> RunningJob {
-        let (check, log) = run.map(TestRun::name_and_log).unzip();
         RunningJob {
             member: member.clone(),
-            check: check.cloned(),
+            check: run.map(|it| it.check.name.clone()),
             change: proposal.map(|id| self.session.change_id(id)),
             since: u64::try_from(self.clock.now() / 1000).unwrap_or(0),
-            log: log.flatten().map(Path::to_owned),
+            log: run.and_then(|it| it.check.log.path()).map(Path::to_owned),
         }
     }
 }

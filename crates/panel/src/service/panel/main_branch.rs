@@ -36,20 +36,26 @@ pub(super) fn check_main(
 /// Runs a check that was prepared on a branch.
 pub(super) fn run_on(
     branch: &MainBranch,
-    run: TestRun,
+    mut run: TestRun,
     logs: &Logs,
     stop: &AtomicBool,
 ) -> Result<MainCheck> {
-    let (check, log) = run.name_and_log();
-    let (check, log) = (check.clone(), log.map(Path::to_owned));
-    let (outcome, longest_run) = run.run(stop)?;
+    let log = run.check.log.path().map(Path::to_owned);
+    let finished = run.run(stop)?;
+    let mut outcome = finished.outcome;
+    // The result on a proposal is signed, and only the owner reads this one.
+    if !outcome.passed
+        && let Some(end) = run.check.log.end()
+    {
+        outcome.text += &format!("\n{end}");
+    }
     Ok(MainCheck {
         log: if outcome.passed {
             log.filter(|it| it.exists())
         } else {
             logs.failure(outcome.log)
         },
-        longest_run,
-        ..branch.result(&check, outcome.passed, outcome.text)
+        longest_run: finished.longest,
+        ..branch.result(&run.check.name, outcome.passed, outcome.text)
     })
 }

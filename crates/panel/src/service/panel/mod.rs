@@ -7,12 +7,9 @@
 
 mod by_hand;
 mod cache;
-mod check_directory;
-mod company;
 mod executor;
 mod forge_duties;
 mod guards;
-mod job_environment;
 mod jobs;
 mod keys;
 mod main_branch;
@@ -28,7 +25,6 @@ mod queue;
 pub(crate) mod readiness;
 mod repetition;
 pub(crate) mod report;
-pub(crate) mod reruns;
 mod runner;
 mod serve;
 pub(crate) mod settings;
@@ -38,7 +34,6 @@ pub(crate) mod team_settings;
 mod test_run;
 mod testers;
 mod waiters;
-mod warm_run;
 mod watchdog;
 
 pub use by_hand::{ByHand, review_by_program};

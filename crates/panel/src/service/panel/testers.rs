@@ -1,33 +1,45 @@
 //! How the testers of a panel run the command of a check: setup, files, cache and confinement.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Arc, LazyLock};
 
 use git_quorum_core::charter::MemberName;
-use git_quorum_core::id::EntryId;
+use git_quorum_core::id::{Digest, Oid};
 use git_quorum_repository::repo::{Checkout, Keeping};
-use git_quorum_team::changes::checks::check::proposed_commit;
 use git_quorum_team::host::Host;
+use git_quorum_team::runtime::jobs::reruns::Candidate;
 use git_quorum_team::runtime::jobs::{
-    CheckCommand, CheckRun, Logs, RunOptions, create_log, shell_command,
+    CheckCommand, CheckFiles, CheckId, CheckRun, Checks, FixedDirectory, JobEnvironment, Location,
+    Logs, Reuse, RunOptions, Tested, shell_command,
 };
 use git_quorum_team::session::Session;
 use git_quorum_team::{Error, Result};
 
 use super::cache::{CacheCopy, Caches};
-use super::check_directory::CheckDirectory;
 use super::planner::{MainBranch, TestEnvironment, Tester};
-use super::reruns::Candidate;
 use super::settings::{Settings, TesterSettings};
 use super::survey::main_branch;
-use super::test_run::{NewDirectoryRun, TestRun};
-use super::warm_run::{Directories, Tested, WarmRun};
-use crate::reviewer::isolation::Isolation;
+use super::test_run::TestRun;
+use crate::reviewer::isolation::{Isolation, read_secrets};
 use crate::service::forge::requests::CheckedHead;
-use crate::service::state::checks_directory;
+use crate::service::state::{StateFile, checks_directory};
+
+/// The checks of all panels of this process.
+static CHECKS: LazyLock<Arc<Checks>> = LazyLock::new(Arc::default);
+
+/// The variables that are `true` with `ci = true`. Turborepo and Nx would repeat a cached pass after a
+/// change of a file that the project has not declared as an input.
+const IN_CI: [&str; 3] = ["CI", "TURBO_FORCE", "NX_SKIP_NX_CACHE"];
+
+/// What the report of a pass adds if the tester keeps everything.
+const WARM_NOTE: &str =
+    " With `warm = true`, it may have reused build output and test results of earlier runs.";
+
+/// What it adds after a run in the cache of a runner, which nobody here can prune.
+const RUNNER_NOTE: &str =
+    " The runner may have reused build output and test results of earlier runs.";
 
 /// Runs the line `$0`, and then the arguments. Each has its own shell, so a `cd` does not last.
 const AFTER_SETUP: &str = concat!(
@@ -46,9 +58,20 @@ pub(super) struct Testers {
     caches: Caches,
     /// The directory of the panel.
     panel: PathBuf,
-    /// The fixed directories that jobs have used, by the start of their paths.
-    directories: RefCell<BTreeMap<PathBuf, Directories>>,
     pub logs: Logs,
+}
+
+/// One job, before it has a command.
+struct Order<'a> {
+    tester: &'a MemberName,
+    check: &'a MemberName,
+    /// The full name of the ref.
+    target: &'a str,
+    files: CheckFiles,
+    tested: Tested,
+    /// The value of the main branch.
+    main: Option<Oid>,
+    is_approved: bool,
 }
 
 impl Testers {
@@ -68,7 +91,6 @@ impl Testers {
             isolation: isolation.clone(),
             caches: Caches::open(&settings.directory)?,
             panel: settings.directory.components().collect(),
-            directories: RefCell::default(),
             logs: Logs::at(&settings.directory).masked(settings.testers.values().any(|it| it.ci)),
         })
     }
@@ -124,82 +146,37 @@ impl Testers {
             && !self.isolation.has_runner()
     }
 
-    fn keeping(&self, name: &MemberName) -> Keeping {
-        self.settings_of(name)
-            .map_or(Keeping::Dependencies, TesterSettings::keeping)
-    }
-
-    /// Prepares a run on a proposal.
+    /// Prepares a run on a proposal. After an update from its branch, the `head` of a pull request has
+    /// other files than the proposal.
     pub(crate) fn on_proposal(
         &self,
         session: &Session,
-        (tester, check): (&MemberName, &MemberName),
-        (proposal, candidate): (EntryId, Candidate),
+        id: &CheckId,
+        head: Option<CheckedHead>,
     ) -> Result<TestRun> {
         let tally = &session.loaded.tally;
-        if let Some(change) = tally.ref_change(proposal)
-            && self.has_fixed_directories(tester)
-        {
-            let commit = proposed_commit(session, proposal)?;
-            let checkout =
-                Checkout::new(&session.repo, change.name.as_str(), (change.from, commit));
-            let tested = Tested::Proposal {
-                before: change.from,
-                candidate,
-            };
-            return self.warm_run(
-                session,
-                (tester, check),
-                (checkout, tested),
-                &proposal.short(),
-            );
+        let mut files = CheckFiles::of(session, id.proposal, None)?;
+        let mut candidate = Candidate::of(tally, id);
+        if let Some(CheckedHead { head, base }) = head {
+            candidate = Candidate::Change;
+            if files.before != Some(base) {
+                files.before = Some(base);
+                files.tested = head;
+            }
         }
-        let is_approved = tally.is_reviewed(proposal);
-        let (command, cache) = self.cached(session, (tester, check), is_approved)?;
-        Ok(TestRun::InNewDirectory(Box::new(NewDirectoryRun {
-            check: CheckRun::on_proposal(session, proposal, check, command, &self.logs)?,
-            cache,
-            keeps_cache: is_approved && !self.is_confined(tester),
-            keeping: self.keeping(tester),
-        })))
-    }
-
-    /// Prepares a run on the head of a pull request. After an update from the branch, the head has
-    /// other files than the proposal.
-    pub(crate) fn on_head(
-        &self,
-        session: &Session,
-        (tester, check): (&MemberName, &MemberName),
-        proposal: EntryId,
-        CheckedHead { head, base }: CheckedHead,
-    ) -> Result<TestRun> {
-        let tally = &session.loaded.tally;
-        let updated = tally
-            .ref_change(proposal)
-            .filter(|it| it.from != Some(base));
-        let Some(change) = updated else {
-            return self.on_proposal(session, (tester, check), (proposal, Candidate::Change));
+        let Some(change) = tally.ref_change(id.proposal) else {
+            return Err(Error::internal("A proposal with a commit has no ref."));
         };
-        if self.has_fixed_directories(tester) {
-            let before = Some(base);
-            let checkout = Checkout::new(&session.repo, change.name.as_str(), (before, head));
-            let run = (
-                checkout,
-                Tested::Proposal {
-                    before,
-                    candidate: Candidate::Change,
-                },
-            );
-            return self.warm_run(session, (tester, check), run, &proposal.short());
-        }
-        let is_approved = tally.is_reviewed(proposal);
-        let (command, cache) = self.cached(session, (tester, check), is_approved)?;
-        Ok(TestRun::InNewDirectory(Box::new(NewDirectoryRun {
-            check: CheckRun::on_commit(&session.repo, head, check, command, &self.logs)?,
-            cache,
-            keeps_cache: is_approved && !self.is_confined(tester),
-            keeping: self.keeping(tester),
-        })))
+        let order = Order {
+            tester: &id.member,
+            check: &id.check,
+            target: change.name.as_str(),
+            files,
+            tested: Tested::Proposal(candidate),
+            main: main_branch(session)?.map(|main| main.commit),
+            is_approved: tally.is_reviewed(id.proposal),
+        };
+        self.prepare(session, order)
     }
 
     /// Prepares a run on the value of the main branch. Unless it `must_run`, a fixed directory may
@@ -211,138 +188,148 @@ impl Testers {
         main: &MainBranch,
         must_run: bool,
     ) -> Result<TestRun> {
-        let commit = main.commit;
-        if self.has_fixed_directories(tester) {
-            let checkout = Checkout::new(&session.repo, main.name.as_str(), (None, commit));
-            let tested = Tested::Main { must_run };
-            return self.warm_run(
-                session,
-                (tester, check),
-                (checkout, tested),
-                &commit.short(),
-            );
-        }
-        let (command, cache) = self.cached(session, (tester, check), true)?;
-        Ok(TestRun::InNewDirectory(Box::new(NewDirectoryRun {
-            check: CheckRun::on_commit(&session.repo, commit, check, command, &self.logs)?,
-            cache,
-            keeps_cache: true,
-            keeping: self.keeping(tester),
-        })))
-    }
-
-    /// Prepares a run in a fixed directory. `id` begins the name of its log.
-    fn warm_run(
-        &self,
-        session: &Session,
-        (name, check): (&MemberName, &MemberName),
-        (checkout, tested): (Checkout, Tested),
-        id: &str,
-    ) -> Result<TestRun> {
-        let (tester, options, words) = self.invocation(session, name, check)?;
-        let mut command = CheckCommand::new(options.request(&session.repo, &words)?);
-        command.files = tester.files.clone();
-        let objects = session.loaded.objects();
-        let main = match tested {
-            Tested::Main { .. } => Some(checkout.commit),
-            Tested::Proposal { .. } => main_branch(session)?.map(|main| main.commit),
+        let order = Order {
+            tester,
+            check,
+            target: main.name.as_str(),
+            files: CheckFiles::of_landed(&session.repo, main.commit, None),
+            tested: Tested::Main { must_run },
+            main: Some(main.commit),
+            is_approved: true,
         };
-        let confinement = (self.isolation.clone(), tester.read.clone());
-        Ok(TestRun::InFixedDirectory(Box::new(WarmRun {
-            directories: self.directories(name, check)?,
-            main_tree: main.map(|commit| objects.tree_of(commit)).transpose()?,
-            log: create_log(
-                &session.repo,
-                &self.logs,
-                &format!("{id}.{check}"),
-                &command,
-            )?,
-            check: check.clone(),
-            command,
-            confinement: self.is_confined(name).then_some(confinement),
-            has_secrets: tester.has_secrets(),
-            may_be_warm: tester.warm != Some(false),
-            keeping: tester.keeping(),
-            checkout,
-            tested,
-            panel: self.panel.clone(),
-        })))
+        self.prepare(session, order)
     }
 
-    /// Returns the directories of a check. Each tester has its own, because one may have secrets.
-    fn directories(&self, name: &MemberName, check: &MemberName) -> Result<Directories> {
-        let Some((name, tester)) = self.entry_of(name) else {
-            return Err(Error::internal("A run has no tester."));
-        };
-        let temporary = self.host.variable("TMPDIR").map(Path::new);
-        let places = checks_directory::ensure(&self.panel, temporary)?.join(check.as_str());
-        let stores = self.panel.join("warm").join(check.as_str());
-        let (key, mut known) = (places.join(name.as_str()), self.directories.borrow_mut());
-        if let Some(directories) = known.get(&key) {
-            return Ok(directories.clone());
-        }
-        let mut directories = Vec::new();
-        for number in 1..=tester.parallel.map_or(1, |count| count.get()) {
-            let name = format!("{name}.{number}");
-            let directory =
-                CheckDirectory::open(places.join(&name), stores.join(&name), tester.keeping())?;
-            directories.push(Mutex::new(directory));
-        }
-        Ok(known.entry(key).or_insert(directories.into()).clone())
-    }
-
-    /// Returns the settings of a tester, its options, and the words that run its setup and a check.
-    fn invocation(
-        &self,
-        session: &Session,
-        name: &MemberName,
-        check: &MemberName,
-    ) -> Result<(&TesterSettings, RunOptions, Vec<OsString>)> {
-        let line = session.charter()?.1.command_of(check);
-        let (Some(tester), Some(line)) = (self.settings_of(name), line) else {
+    fn prepare(&self, session: &Session, order: Order<'_>) -> Result<TestRun> {
+        let line = session.charter()?.1.command_of(order.check);
+        let (Some((name, tester)), Some(line)) = (self.entry_of(order.tester), line) else {
             return Err(Error::internal("A run has no tester, or no command."));
         };
-        let options = RunOptions {
-            environment: tester.environment(&self.host)?,
-            time_limit: tester.time_limit(&self.host),
-            scratch: self.host.options.scratch.clone(),
-        };
+        let (options, words) = self.invocation(tester, line)?;
+        let mut cache = None;
+        let mut command;
+        if self.has_fixed_directories(name) {
+            command = CheckCommand::new(options.request(&session.repo, &words)?);
+            command.files = tester.files.clone();
+            self.give_directory(&mut command, session, (name, tester), &order)?;
+        } else {
+            command = options.command_with_cache(&session.repo, &words, order.is_approved)?;
+            command.files = tester.files.clone();
+            cache = self.give_cache(&mut command, (name, tester), order.check)?;
+        }
+        let commit = order.files.tested;
+        let mut check = CheckRun::new(order.check, command, order.files, order.tested, &self.logs)?;
+        check.company = CHECKS.clone();
+        let is_main = matches!(order.tested, Tested::Main { .. });
+        Ok(TestRun {
+            check,
+            cache,
+            keeps_cache: is_main || (order.is_approved && !self.is_confined(name)),
+            note_on_reuse: match tester.keeping() {
+                Keeping::Everything => WARM_NOTE,
+                Keeping::Dependencies if self.isolation.has_runner() => RUNNER_NOTE,
+                Keeping::Dependencies => "",
+            },
+            commit,
+            panel: self.panel.clone(),
+        })
+    }
+
+    /// Returns the options of a tester, and the words that run its setup and the line of a check.
+    fn invocation(
+        &self,
+        tester: &TesterSettings,
+        line: &str,
+    ) -> Result<(RunOptions, Vec<OsString>)> {
+        // A later value wins.
+        let mut environment = Vec::new();
+        if tester.ci {
+            environment.extend(IN_CI.map(|name| (name.into(), "true".into())));
+        }
+        environment.extend(self.host.variables(&tester.env));
+        environment.extend(read_secrets(&tester.secrets)?);
         let mut words = Vec::new();
         // A container has its own home and toolchains.
-        if !self.isolation.has_runner() {
-            words = tester.prefix(&options.environment);
+        if tester.ci && !self.isolation.has_runner() {
+            let job = JobEnvironment {
+                variables: tester.variables.clone(),
+                home: tester.home.clone(),
+            };
+            words = job.prefix(&environment);
         }
         if let Some(setup) = &tester.setup {
             words.extend(shell_command(AFTER_SETUP));
             words.push(setup.into());
         }
         words.extend(shell_command(line));
-        Ok((tester, options, words))
+        let options = RunOptions {
+            environment,
+            time_limit: tester.time_limit(&self.host),
+            scratch: self.host.options.scratch.clone(),
+        };
+        Ok((options, words))
     }
 
-    /// Returns the command of a run in a new directory, and its copy of the cache.
-    fn cached(
+    /// Lets a command run in a fixed directory. Each tester has its own, because one may have secrets.
+    fn give_directory(
         &self,
+        command: &mut CheckCommand,
         session: &Session,
-        (name, check): (&MemberName, &MemberName),
-        is_approved: bool,
-    ) -> Result<(CheckCommand, Option<CacheCopy>)> {
-        let (tester, options, words) = self.invocation(session, name, check)?;
-        let mut command = options.command_with_cache(&session.repo, &words, is_approved)?;
-        command.files = tester.files.clone();
+        (name, tester): (&MemberName, &TesterSettings),
+        order: &Order<'_>,
+    ) -> Result<()> {
+        let temporary = self.host.variable("TMPDIR").map(Path::new);
+        let location = Location {
+            places: checks_directory::ensure(&self.panel, temporary)?.join(order.check.as_str()),
+            stores: self.panel.join("warm").join(order.check.as_str()),
+            name: name.to_string(),
+        };
+        let commits = (order.files.before, order.files.tested);
+        let checkout = Checkout::new(&session.repo, order.target, commits);
+        let reuse = Reuse::OfLanded(order.main, tester.keeping());
+        let mut directory = FixedDirectory::take(&location, checkout, reuse)?;
+        let top = directory.files.top();
+        let request = &mut command.request;
+        let described = format!(
+            "{top:?} {:?} {:?} {:?}",
+            request.command, request.environment, command.files
+        );
+        directory.adopt(Digest::of(described.as_bytes()), tester.has_secrets())?;
+        let is_turned_off = StateFile::WARM_OFF.read::<String>(&self.panel)?.is_some();
+        directory.may_be_warm = tester.warm != Some(false) && !is_turned_off;
+        let cache = ("XDG_CACHE_HOME".into(), directory.files.cache().into());
+        request.environment.push(cache);
+        if self.is_confined(name) {
+            // One rule for the files and the cache, because no hard link leads from one rule to another.
+            let read = [tester.read.as_slice(), &[directory.files.history()]].concat();
+            let prefix = self.isolation.prefix_writing(&read, &[top])?;
+            request.command.splice(..0, prefix);
+        }
+        command.directory = Some(directory);
+        Ok(())
+    }
+
+    /// Lets a command run in new directories. Returns its copy of the cache, if it gets one.
+    fn give_cache(
+        &self,
+        command: &mut CheckCommand,
+        (name, tester): (&MemberName, &TesterSettings),
+        check: &MemberName,
+    ) -> Result<Option<CacheCopy>> {
+        // Only a copy can be pruned while other jobs run.
+        let is_pruned = tester.keeping() == Keeping::Dependencies && !self.isolation.has_runner();
         if self.is_confined(name) {
             let prefix = self.isolation.prefix(&tester.read)?;
             command.request.command.splice(..0, prefix);
+        } else if !is_pruned {
+            return Ok(None);
         }
-        let mut cache = None;
-        // Only a copy can be pruned while other jobs run.
-        let is_pruned = tester.keeping() == Keeping::Dependencies && !self.isolation.has_runner();
-        if self.is_confined(name) || is_pruned {
-            let copy = self.caches.new_copy(check)?;
-            let variable = ("XDG_CACHE_HOME".into(), copy.path().into());
-            command.request.environment.push(variable);
-            cache = Some(copy);
+        let copy = self.caches.new_copy(check)?;
+        let variable = ("XDG_CACHE_HOME".into(), copy.path().into());
+        command.request.environment.push(variable);
+        if is_pruned {
+            command.pruned_cache = Some(copy.path().to_owned());
         }
-        Ok((command, cache))
+        Ok(Some(copy))
     }
 }

@@ -94,8 +94,6 @@ files! {
     TEMPORARY "temporary" 1 Text Rebuilt;
     /// The directory in which the checks of a panel run.
     CHECKS_DIRECTORY "checks-directory" 1 Text Rebuilt;
-    /// Where a warm state comes from. It is in the directory of that state.
-    WARM "warm.json" 1 Json Rebuilt;
     /// Its presence makes all checks of a panel run cold. It says why.
     WARM_OFF "warm-off" 1 Text Rebuilt;
     DISMISSED "dismissed.json" 1 Json Rebuilt;

@@ -4,7 +4,7 @@ use std::sync::{Mutex, MutexGuard};
 
 use git_quorum_core::id::Oid;
 use git_quorum_forge::{
-    Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
+    Account, Address, Answer, Changes, CheckState, Comment, Cursor, Error, Forge, Job, Labelling,
     MergeEvent, MergeMethod, MergeOutcome, NewRequest, NewReview, Post, PostKind, Push, Repository,
     Request, RequestState, Result, Review, ReviewState, Rules, Run, Status, Thread, UpdateOutcome,
 };
@@ -232,10 +232,20 @@ impl Forge for Api<'_> {
         })
     }
 
-    fn failure_log(&self, _: &Run, _: usize) -> Result<Option<JobLog>> {
-        let job = "build".to_owned();
+    fn jobs(&self, run: &Run) -> Result<Vec<Job>> {
+        let job = Job {
+            name: "build".to_owned(),
+            state: run.state,
+            has_started: true,
+            has_failed_step: run.state == CheckState::Failure,
+            ..Job::default()
+        };
+        self.call(|_| vec![job])
+    }
+
+    fn job_log(&self, _: &Job, _: usize) -> Result<Option<String>> {
         let tail = "error: it broke\nPost job cleanup.\n".to_owned() + &"git config\n".repeat(500);
-        self.call(|_| Some(JobLog { job, tail }))
+        self.call(|_| Some(tail))
     }
 
     fn reviews(&self, _: u64) -> Result<Vec<Review>> {

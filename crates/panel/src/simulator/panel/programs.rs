@@ -17,7 +17,7 @@ use crate::reviewer::no_result::{NoResult, Reaction};
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;
 use crate::service::panel::planner::{JobResult, ReviewKind, Work};
-use crate::service::panel::reruns::{self, Base, Candidate, Ended, Next};
+use git_quorum_team::runtime::jobs::reruns::{self, Base, Candidate, Ended, Next};
 
 /// After how long a program that hangs is ended.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(900);
@@ -322,9 +322,9 @@ impl Programs {
         let candidate = Candidate::of(tally, id);
         let mut runs = Vec::new();
         loop {
-            let run = match reruns::on_proposal((tested, candidate), base, &runs) {
+            let run = match reruns::on_proposal(tested, candidate, base, &runs) {
                 Next::Run(run) => run,
-                Next::Done(result) => return result.outcome,
+                Next::Done(result) => return result,
             };
             let is_tested = run.commit == tested;
             let files = files_of(tally, if is_tested { id.proposal } else { change.base });

@@ -141,6 +141,32 @@ impl Objects {
         Ok(listed)
     }
 
+    /// Returns the paths of the submodules that `git submodule update` skips in a commit.
+    pub(in crate::repo) fn skipped_submodules(
+        &self,
+        commit: Option<Oid>,
+    ) -> Result<BTreeSet<String>, RepoError> {
+        let mut skipped = BTreeSet::new();
+        let Some(commit) = commit else {
+            return Ok(skipped);
+        };
+        let settings = self.settings_in(self.peel(commit)?, GITMODULES)?;
+        for (key, path) in &settings {
+            if let Some(section) = key.strip_suffix(".path") {
+                let key = format!("{section}.update");
+                let own = self.repo().config(&key)?;
+                if own
+                    .as_ref()
+                    .or(settings.get(&key))
+                    .is_some_and(|it| it == "none")
+                {
+                    skipped.insert(path.clone());
+                }
+            }
+        }
+        Ok(skipped)
+    }
+
     /// Returns the addresses in the `.lfsconfig` of a commit, by their keys.
     pub(in crate::repo) fn lfs_addresses(&self, commit: Oid) -> Result<Settings, RepoError> {
         let mut settings = self.settings_in(commit, LFSCONFIG)?;

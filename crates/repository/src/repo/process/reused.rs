@@ -57,7 +57,15 @@ impl Repo {
     /// directories above their own. Only a user without a home gets a directory in the git
     /// directory.
     pub fn cache_folder(&self) -> Result<PathBuf, RepoError> {
-        let own = self.worktree_git_dir();
+        self.cache_of(self.worktree_git_dir())
+    }
+
+    /// The same for all working trees of this clone together.
+    pub fn common_cache(&self) -> Result<PathBuf, RepoError> {
+        self.cache_of(self.git_dir())
+    }
+
+    fn cache_of(&self, own: &Path) -> Result<PathBuf, RepoError> {
         let mut name = Digest::of(own.as_os_str().as_encoded_bytes()).to_string();
         name.truncate(16);
         let folder = match self.cache_root() {

@@ -4,7 +4,8 @@
 //! judge by her environment, and may have to restore her files after Ctrl-C.
 
 use std::ffi::OsStr;
-use std::io::{self, IsTerminal as _, Read as _, Write as _};
+use std::io::{self, IsTerminal as _, Write as _};
+use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Instant;
@@ -16,6 +17,9 @@ use super::git::{GitCommand, Output, feed};
 use crate::interrupt;
 use crate::repo::text::{bounded_lines, clean_text, os_string, quoted_lines};
 use crate::repo::{GitError, Repo, RepoError};
+
+/// How much of the output of a hook is read, in bytes.
+const PRINTED_BYTES: u64 = 64 << 20;
 
 /// What the hooks of an event get.
 pub(in crate::repo) struct HookCall<'a> {
@@ -177,24 +181,26 @@ impl Repo {
 /// Runs a command on the terminal if there is one, because a hook may ask a question.
 fn run_to_end(mut command: Command, input: Option<&str>) -> io::Result<HookRun> {
     command.stdin(input.map_or_else(Stdio::null, |_| Stdio::piped()));
-    let mut pipe = None;
+    let mut file = None;
     if io::stderr().is_terminal() {
         // Our standard output may be JSON.
         command.stdout(io::stderr()).stderr(Stdio::inherit());
     } else {
-        let (reader, writer) = io::pipe()?;
-        command.stdout(writer.try_clone()?).stderr(writer);
-        pipe = Some(reader);
+        // A pipe would stay open as long as a job that the hook has left in the background.
+        let output = file.insert(tempfile::tempfile()?);
+        command
+            .stdout(output.try_clone()?)
+            .stderr(output.try_clone()?);
     }
     let mut child = command.spawn()?;
-    // The command holds the other end of the pipe.
-    drop(command);
     feed(&mut child, input.map(Vec::from));
-    let mut printed = Vec::new();
-    if let Some(mut pipe) = pipe {
-        pipe.read_to_end(&mut printed)?;
-    }
     let status = child.wait()?;
+    let mut printed = Vec::new();
+    if let Some(file) = file {
+        // Such a job shares the position in the file, so we read without it.
+        printed.resize(file.metadata()?.len().min(PRINTED_BYTES) as usize, 0);
+        file.read_exact_at(&mut printed, 0)?;
+    }
     Ok(HookRun { status, printed })
 }
 

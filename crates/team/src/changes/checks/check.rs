@@ -222,10 +222,6 @@ pub fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
 /// Refuses to check files of which some are not here.
 ///
 /// Why: a test that finds no input often passes, and the members would take that for a result.
-pub(crate) fn check_whole(session: &Session, proposal: EntryId, prepared: &Prepared) -> Result<()> {
-    refuse_lacking(session, proposal, &prepared.lacking)
-}
-
 pub(crate) fn refuse_lacking(
     session: &Session,
     proposal: EntryId,
@@ -238,7 +234,7 @@ pub(crate) fn refuse_lacking(
 }
 
 /// The same for the change from one commit to another.
-pub fn refuse_lacking_in(
+pub(crate) fn refuse_lacking_in(
     repo: &Repo,
     (from, commit): (Option<Oid>, Oid),
     lacking: &Lacking,
@@ -264,13 +260,17 @@ pub fn refuse_lacking_in(
         .details(details))
 }
 
-/// Returns what the report of a panel says about missing files. Empty if none is missing.
-pub fn note_on_lacking(lacking: &Lacking, commit: Oid) -> String {
+/// Returns what a report says about missing files. Empty if none is missing.
+pub(crate) fn note_on_lacking(repo: &Repo, lacking: &Lacking, commit: Oid) -> String {
     if lacking.is_empty() {
         return String::new();
     }
-    let steps = fetch_steps(lacking, commit);
-    format!(" It ran without {lacking}. To bring them, run this in the owner's clone: {steps}")
+    let mut note = format!(" It ran without {lacking}.");
+    if repo.source_directory().is_some() {
+        let steps = fetch_steps(lacking, commit);
+        note += &format!(" To bring them, run this in the owner's clone: {steps}");
+    }
+    note
 }
 
 /// Returns the commands that bring the missing files into a clone.

@@ -75,7 +75,7 @@ pub(crate) fn output_of(error: &Error) -> Option<&str> {
 }
 
 /// A possible cause of a failure that a change is not to blame for.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Clone, Copy, thiserror::Error)]
 pub(crate) enum FailedInConfinement {
     #[error(
         "The confinement may also be the cause, because it hides files outside the repository and \

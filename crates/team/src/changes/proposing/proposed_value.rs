@@ -38,6 +38,7 @@ use crate::changes::reviewing::review_request::ReviewRequest;
 use crate::changes::state::former_members::{give_up_once, giving_up};
 use crate::changes::state::status::ProposalState;
 use crate::changes::state::unreviewed::check_may_add_proposal;
+use crate::ci_change::ExamineCi;
 use crate::error::{Error, Result};
 use crate::excerpt::clipped;
 use crate::hints;
@@ -66,6 +67,7 @@ pub(super) struct Order<'a> {
     pub rests_on: Option<Unsigned>,
     /// Whether nothing will be signed, so that no hook is to run.
     pub is_dry_run: bool,
+    pub examine_ci: Option<ExamineCi>,
 }
 
 /// What an order comes to.
@@ -220,7 +222,7 @@ impl Order<'_> {
             check_starts_at_landed(session, &ready.wanted)?;
         }
         check_file_sizes(session, ready.wanted.from, ready.wanted.to)?;
-        refuse_skipped_ci(session, &ready.wanted)?;
+        refuse_skipped_ci(session, &ready.wanted, self.examine_ci)?;
         Ok(Prepared::Ready(Box::new(ready)))
     }
 

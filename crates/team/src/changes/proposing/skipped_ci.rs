@@ -1,12 +1,12 @@
-//! Refuses a change whose messages would keep the forge from testing it.
+//! Refuses a change whose messages or workflows would keep the forge from testing it.
 
-use git_quorum_core::charter::CheckName;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Objects;
 use git_quorum_repository::repo::objects::history::CommitText;
 
 use super::draft::Wanted;
 use super::squash_text::SKIP_CI;
+use crate::ci_change::{CiChange, ExamineCi};
 use crate::session::Session;
 use crate::{Code, Error, Result};
 
@@ -14,10 +14,21 @@ use crate::{Code, Error, Result};
 const SKIP_TRAILERS: [&str; 2] = ["skip-checks:true", "skip-checks: true"];
 
 /// Fails if a check of the change waits for the forge's CI, which would not start.
-pub(super) fn refuse_skipped_ci(session: &Session, change: &Wanted) -> Result<()> {
-    let (Some(check), Some(to)) = (ci_check_of(session, change)?, change.to) else {
+pub(super) fn refuse_skipped_ci(
+    session: &Session,
+    change: &Wanted,
+    examine: Option<ExamineCi>,
+) -> Result<()> {
+    let checks = ci_checks_of(session, change)?;
+    let Some(first) = checks.first() else {
         return Ok(());
     };
+    if let Some(examine) = examine {
+        for check in &checks {
+            examine(&session.repo, check)?;
+        }
+    }
+    let check = &first.check;
     let refusal = |place: &str, marker: &str| {
         let message = format!(
             "{place} has {marker:?}, so the forge would not run the check {check}. Nothing was \
@@ -26,7 +37,7 @@ pub(super) fn refuse_skipped_ci(session: &Session, change: &Wanted) -> Result<()
         Error::new(Code::BadInput, message)
     };
     let objects = session.loaded.objects();
-    for commit in own_commits(objects, change.from, to)? {
+    for commit in own_commits(objects, change.from, first.to)? {
         if let Some(marker) = marker_in(&CommitText::read(objects, commit)?.message) {
             let place = format!("The message of {}", commit.short());
             let hint = "remove those words, with `git commit --amend` or `git rebase -i`";
@@ -40,21 +51,27 @@ pub(super) fn refuse_skipped_ci(session: &Session, change: &Wanted) -> Result<()
     }
 }
 
-/// Returns a check of the change that the forge's CI performs.
-fn ci_check_of<'a>(session: &'a Session, change: &Wanted) -> Result<Option<&'a CheckName>> {
+/// Returns the checks of the change that the forge's CI performs.
+fn ci_checks_of(session: &Session, change: &Wanted) -> Result<Vec<CiChange>> {
     let (_, charter) = session.charter()?;
+    let objects = session.loaded.objects();
+    let mut found = Vec::new();
     for check in &charter.rules().checks {
-        if charter.ci_of(&check.name).is_none() || !check.is_for(&change.name) {
-            continue;
-        }
-        let objects = session.loaded.objects();
-        if check.paths.is_empty()
-            || (objects.changed_paths(change.from, change.to)?.iter()).any(|it| check.covers(it))
+        if let (Some(names), Some(to)) = (charter.ci_of(&check.name), change.to)
+            && check.is_for(&change.name)
+            && (check.paths.is_empty()
+                || (objects.changed_paths(change.from, change.to)?.iter())
+                    .any(|it| check.covers(it)))
         {
-            return Ok(Some(&check.name));
+            found.push(CiChange {
+                check: check.name.clone(),
+                names,
+                from: change.from.map(|it| objects.peel(it)).transpose()?,
+                to: objects.peel(to)?,
+            });
         }
     }
-    Ok(None)
+    Ok(found)
 }
 
 /// Returns the new commits without those of merged histories, which the author cannot reword.

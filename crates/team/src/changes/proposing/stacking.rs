@@ -234,6 +234,7 @@ fn sign(writer: &mut Writer, record: &mut Stacked) -> Result<Option<EntryId>> {
         seconds: writer.entry_time(),
         rests_on: None,
         is_dry_run: false,
+        examine_ci: None,
     };
     match order.prepare(writer)? {
         Prepared::Ready(ready) => {

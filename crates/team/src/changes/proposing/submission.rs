@@ -31,6 +31,7 @@ use crate::changes::hazards::guards::refuse_hazard;
 use crate::changes::reviewing::overruling::check_may_override;
 use crate::changes::state::origins::Origins;
 use crate::changes::state::unreviewed::check_may_add_proposal;
+use crate::ci_change::ExamineCi;
 use crate::design::is_design_decision;
 use crate::hints;
 use crate::session::ref_choice::choose_ref;
@@ -72,6 +73,7 @@ struct Resolved {
     merges_if_moved: bool,
     rests_on: Option<Unsigned>,
     seconds: u64,
+    examine_ci: Option<ExamineCi>,
     run: Run,
 }
 
@@ -255,6 +257,7 @@ impl Resolved {
             merges_if_moved,
             rests_on,
             seconds: context.clock.entry_time(),
+            examine_ci: context.examine_ci,
             run,
         })
     }
@@ -271,6 +274,7 @@ impl Resolved {
             seconds: self.seconds,
             rests_on: self.rests_on,
             is_dry_run: self.run == Run::Dry,
+            examine_ci: self.examine_ci,
         }
     }
 

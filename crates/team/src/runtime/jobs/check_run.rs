@@ -1,229 +1,249 @@
-//! One run of a charter's command on a proposal, from its files to its report.
+//! One job of a check, for a watcher, for `check` and for a panel. It makes the runs that `reruns`
+//! asks for.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use git_quorum_core::charter::MemberName;
-use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_core::ledger::CheckReport;
-use git_quorum_repository::quote;
-use git_quorum_repository::repo::{Prepared, Repo};
-use git_quorum_repository::store::{Soundness, check_binding};
+use git_quorum_core::id::{Digest, Oid};
+use git_quorum_repository::repo::{Lacking, Warmth};
 
 use super::command::CheckCommand;
+use super::company::Checks;
 use super::files::CheckFiles;
 use super::log::{Logs, RunLog};
-use super::second_opinion::SecondOpinion;
-use crate::changes::checks::check::{CheckOutcome, check_whole, note_on_lacking};
-use crate::changes::checks::disputes::disputes;
-use crate::error::Result;
+use super::reruns::{self, Base, Candidate, Ended, Next, Run};
+use crate::changes::checks::check::CheckOutcome;
+use crate::changes::checks::no_result::FailedInConfinement;
+use crate::error::{Error, Result};
 use crate::masking::SecretValues;
-use crate::session::Session;
 
-/// The first and the longest pause before a check without a result runs again.
-pub const CHECK_BACKOFF: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(600));
+/// What a failure adds if its run could not connect to the services of this machine.
+const CLOSED_PORTS: &str = " If it needs a service on the tester's machine, ask for a retry once the \
+                            change has its approvals.";
 
-/// A check whose files are written. It can run in another thread.
+/// What a job tests. That decides which runs it makes.
+#[derive(Debug, Clone, Copy)]
+pub enum Tested {
+    Proposal(Candidate),
+    /// The main branch. Unless the job `must_run`, a known pass of the same tree is its result.
+    Main {
+        must_run: bool,
+    },
+    /// Files on which the first run is the result.
+    Once,
+}
+
+/// A job that can run in another thread.
 pub struct CheckRun {
     pub name: MemberName,
     pub log: RunLog,
-    command: CheckCommand,
-    prepared: Prepared,
-    commit: Oid,
-    /// Fetches what the files lack. `None` if the run is on no proposal.
-    files: Option<CheckFiles>,
-    /// `None` if the run is on no proposal.
-    second_opinion: Option<SecondOpinion>,
+    /// The jobs that may disturb this one. By default it knows of none.
+    pub company: Arc<Checks>,
     /// Set when the first run has failed, before the runs that confirm it.
     pub(super) has_failed: Arc<AtomicBool>,
+    command: CheckCommand,
+    files: CheckFiles,
+    tested: Tested,
+}
+
+/// How a job has ended.
+pub struct Finished {
+    pub outcome: CheckOutcome,
+    /// How long a run on the main branch takes at most. `None` if that is not known.
+    pub longest: Option<Duration>,
+    /// Whether the main branch fails cold, but passes with the warm state.
+    pub warm_hides_failure: bool,
+}
+
+/// A job at work.
+struct Running<'a> {
+    job: &'a mut CheckRun,
+    stop: &'a AtomicBool,
+    /// Receives what the first run prints. `None` after that run.
+    output: Option<&'a mut dyn FnMut(&[u8])>,
+    warm_hides_failure: bool,
 }
 
 impl CheckRun {
-    /// Prepares a run that fetches nothing. Fails at once if files are missing.
-    pub fn on_proposal(
-        session: &Session,
-        proposal: EntryId,
+    pub fn new(
         name: &MemberName,
         command: CheckCommand,
+        files: CheckFiles,
+        tested: Tested,
         logs: &Logs,
     ) -> Result<Self> {
-        let run = Self::fetching(session, proposal, name, command, logs, None)?;
-        check_whole(session, proposal, &run.prepared)?;
-        Ok(run)
-    }
-
-    /// Prepares a run that first fetches what its files lack, in its own thread.
-    pub(super) fn fetching(
-        session: &Session,
-        proposal: EntryId,
-        name: &MemberName,
-        mut command: CheckCommand,
-        logs: &Logs,
-        remote: Option<&str>,
-    ) -> Result<Self> {
-        let files = CheckFiles::of(session, proposal, remote)?;
-        let log_name = format!("{}.{name}", proposal.short());
+        let secrets = SecretValues::of(&command.request.environment).and(command.files.values()?);
+        let log_name = format!("{}.{name}", files.label);
         Ok(Self {
             name: name.clone(),
+            log: RunLog::create_in(logs.clone(), &files.repo, &log_name, secrets)?,
+            company: Arc::default(),
             has_failed: Arc::default(),
-            prepared: files.write(&mut command)?,
-            second_opinion: Some(
-                SecondOpinion::on(session, proposal, name)?.with_files(files.clone()),
-            ),
-            commit: files.proposed,
-            files: Some(files),
-            log: create_log(&session.repo, logs, &log_name, &command)?,
             command,
+            files,
+            tested,
         })
     }
 
-    /// Prepares a run on the value of a branch.
-    pub fn on_commit(
-        repo: &Repo,
-        commit: Oid,
-        name: &MemberName,
-        command: CheckCommand,
-        logs: &Logs,
-    ) -> Result<Self> {
-        let log_name = format!("{}.{name}", commit.short());
-        let prepared = repo.objects()?.prepare(commit, &command.request.scratch)?;
-        Ok(Self {
-            name: name.clone(),
-            has_failed: Arc::default(),
-            second_opinion: None,
+    /// Returns what this clone lacks of the tested commit. Fetches nothing.
+    pub fn lacking(&mut self) -> Result<Lacking> {
+        let repo = &self.files.repo;
+        let prepared = self
+            .command
+            .prepare(repo, self.files.tested, Warmth::Warm)?;
+        Ok(prepared.lacking.clone())
+    }
+
+    /// Runs the job. Ends early when `stop` is set. `output` receives what its first run prints.
+    ///
+    /// # Errors
+    /// If the job has no result, as when the command also fails without the change.
+    pub fn run(&mut self, stop: &AtomicBool, output: &mut dyn FnMut(&[u8])) -> Result<Finished> {
+        let mut running = Running {
+            job: self,
+            stop,
+            output: Some(output),
+            warm_hides_failure: false,
+        };
+        let outcome = running.test();
+        let warm_hides_failure = running.warm_hides_failure;
+        let directory = self.command.directory.as_ref();
+        Ok(Finished {
+            outcome: outcome.map_err(|error| self.command.explain_no_result(error, &self.log))?,
+            longest: directory.and_then(|it| it.longest_run()),
+            warm_hides_failure,
+        })
+    }
+}
+
+impl Running<'_> {
+    fn test(&mut self) -> Result<CheckOutcome> {
+        self.keep_if_landed();
+        let commit = self.job.files.tested;
+        let outcome = match self.job.tested {
+            Tested::Proposal(candidate) => self.test_proposal(commit, candidate),
+            Tested::Main { must_run } => self.test_main(commit, must_run),
+            Tested::Once => Ok(self.run(Run::warm(commit))?.outcome),
+        };
+        self.keep_if_landed();
+        outcome
+    }
+
+    fn test_proposal(&mut self, commit: Oid, candidate: Candidate) -> Result<CheckOutcome> {
+        // A pass of the base may expire during the runs, so each step looks at it again.
+        let result = self.follow(|running, runs| {
+            Ok(reruns::on_proposal(
+                commit,
+                candidate,
+                running.base()?,
+                runs,
+            ))
+        })?;
+        match (result, self.job.command.limitation) {
+            (Err(mut error), Some(cause)) => {
+                error.message += &format!(" {cause}");
+                Err(error.caused_by(cause))
+            }
+            (Ok(mut outcome), Some(FailedInConfinement::ClosedPorts)) if !outcome.passed => {
+                outcome.text += CLOSED_PORTS;
+                Ok(outcome)
+            }
+            (result, _) => result,
+        }
+    }
+
+    fn base(&self) -> Result<Option<Base>> {
+        let Some(commit) = self.job.files.before else {
+            return Ok(None);
+        };
+        let command = &self.job.command;
+        let has_passed_lately = match (&command.directory, command.limitation) {
+            // The known pass may have needed a port that is closed now.
+            (None, _) | (_, Some(FailedInConfinement::ClosedPorts)) => false,
+            (Some(directory), _) => directory.has_passed_lately(commit)?,
+        };
+        Ok(Some(Base {
             commit,
-            files: None,
-            prepared,
-            log: create_log(repo, logs, &log_name, &command)?,
-            command,
-        })
+            has_passed_lately,
+        }))
     }
 
-    /// Returns the top directory of the files.
-    pub fn files(&self) -> &Path {
-        self.prepared.path()
+    fn test_main(&mut self, commit: Oid, must_run: bool) -> Result<CheckOutcome> {
+        if let Some(directory) = &mut self.job.command.directory {
+            if directory.is_cold_run_due() {
+                directory.files.limit_size()?;
+                let may_be_warm = directory.may_be_warm;
+                let result =
+                    self.follow(|_, runs| Ok(reruns::on_main_cold(commit, may_be_warm, runs)))?;
+                self.warm_hides_failure = result.warm_hides_failure;
+                return Ok(result.outcome);
+            }
+            if !must_run && directory.has_passed(commit)? {
+                self.job.log.discard();
+                return Ok(CheckOutcome {
+                    passed: true,
+                    text: "The command has succeeded on the same files.".to_owned(),
+                    log: Digest::of(b""),
+                });
+            }
+        }
+        self.follow(|_, runs| Ok(reruns::on_landed(commit, runs)))
     }
 
-    /// Runs the command, and confirms the failure of a proposal. Ends early when `stop` is set.
-    pub fn run(self, stop: &AtomicBool) -> Result<CheckOutcome> {
-        let mut command = self.command;
-        let mut log = self.log;
-        let mut prepared = self.prepared;
-        if let Some(files) = &self.files {
-            prepared = files.complete(prepared, &mut command, stop)?;
+    /// Makes the runs that a rule asks for, and returns the rule's result.
+    fn follow<T>(&mut self, rule: impl Fn(&Self, &[Ended]) -> Result<Next<T>>) -> Result<T> {
+        let mut runs = Vec::new();
+        loop {
+            match rule(self, &runs)? {
+                Next::Run(run) => runs.push(self.run(run)?),
+                Next::Done(result) => return Ok(result),
+            }
         }
-        let note = note_on_lacking(&prepared.lacking, self.commit);
-        let ran = command.run(prepared, stop, &mut |piece| log.write(piece));
-        let mut outcome = ran.map_err(|error| command.explain_no_result(error, &log))?;
-        if !outcome.passed && !stop.load(Ordering::Relaxed) {
-            self.has_failed.store(true, Ordering::Relaxed);
-            outcome.log = log.keep();
+    }
+
+    /// Runs the command once. The log gets the output, unless the commit is the base of a proposal.
+    ///
+    /// # Errors
+    /// Also if `stop` is set, because such a run says nothing about its commit.
+    fn run(&mut self, run: Run) -> Result<Ended> {
+        let job = &mut *self.job;
+        let is_tested = run.commit == job.files.tested;
+        let prepared = job.files.prepare(&mut job.command, run, self.stop)?;
+        let note = job.files.note_on(&prepared.lacking);
+        if is_tested {
+            job.log.restart();
         }
-        let is_for_ledger = self.second_opinion.is_some();
-        if let Some(second_opinion) = self.second_opinion {
-            let settled = second_opinion.settle(outcome, &mut command, stop);
-            outcome = settled.map_err(|error| command.explain_no_result(error, &log))?;
-        }
+        let turn = job.company.enter(run.company, self.stop);
+        let mut output = self.output.take();
+        let mut outcome = job.command.run(prepared, self.stop, &mut |piece| {
+            if is_tested {
+                job.log.write(piece);
+            }
+            if let Some(output) = &mut output {
+                output(piece);
+            }
+        })?;
         outcome.text += &note;
-        if !outcome.passed
-            && !is_for_ledger
-            && let Some(end) = log.end()
-        {
-            outcome.text += &format!("\n{end}");
+        if self.stop.load(Ordering::Relaxed) {
+            return Err(Error::internal("The run was ended."));
         }
-        Ok(outcome)
-    }
-}
-
-/// Returns the name of a check, and where its output goes.
-pub fn describe_run(name: &MemberName, log: Option<&Path>) -> String {
-    match log {
-        Some(log) => format!("{name}, with its output in {}", quote::path(log)),
-        None => name.to_string(),
-    }
-}
-
-pub fn create_log(repo: &Repo, logs: &Logs, name: &str, command: &CheckCommand) -> Result<RunLog> {
-    let secrets = SecretValues::of(&command.request.environment).and(command.files.values()?);
-    RunLog::create_in(logs.clone(), repo, name, secrets)
-}
-
-/// Returns the report to sign for a run.
-pub fn check_report(proposal: EntryId, name: &MemberName, outcome: &CheckOutcome) -> CheckReport {
-    CheckReport {
-        evidence: Vec::new(),
-        log: Some(outcome.log),
-        name: name.clone(),
-        passed: outcome.passed,
-        proposal,
-        text: outcome.text.clone(),
-    }
-}
-
-/// Says in a line how a run ended.
-pub fn outcome_text(logs: &Logs, name: &MemberName, outcome: &CheckOutcome) -> String {
-    if outcome.passed {
-        return format!("{name} passed");
-    }
-    let ending = outcome.text.lines().next().unwrap_or_default();
-    match logs.failure(outcome.log) {
-        Some(log) => format!("{name} FAILED. {ending} Its log is {}", quote::path(log)),
-        None => format!("{name} FAILED. {ending}"),
-    }
-}
-
-/// Returns the version of a change on which a member's failure is disputed. Only a pass on the same
-/// files shows that the failure was wrong. `None` if there is none, or if its files cannot be had.
-pub fn disputed_version(
-    session: &Session,
-    change: EntryId,
-    check: &MemberName,
-    member: &MemberName,
-) -> Result<Option<EntryId>> {
-    for dispute in disputes(&session.loaded.tally, change, member) {
-        // This also makes the commit of a renewal again, if the clone has lost it.
-        if dispute.check == *check && is_safe_to_check(session, dispute.version)? {
-            return Ok(Some(dispute.version));
+        if is_tested && !outcome.passed {
+            job.has_failed.store(true, Ordering::Relaxed);
+            outcome.log = job.log.keep();
         }
-    }
-    Ok(None)
-}
-
-/// Returns whether the files of a proposal are those of its ref with the change that members judged.
-/// Nobody reads a renewal or batch, so its maker could put any code there.
-/// A stacked proposal also has the files of the changes below it.
-pub fn is_safe_to_check(session: &Session, id: EntryId) -> Result<bool> {
-    for proposal in session.loaded.tally.undecided_below(id).chain([id]) {
-        if !has_judged_files(session, proposal)? {
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
-fn has_judged_files(session: &Session, id: EntryId) -> Result<bool> {
-    let tally = &session.loaded.tally;
-    let Some(change) = tally.ref_change(id) else {
-        return Ok(false);
-    };
-    // A retry can be due on a version whose slot is decided.
-    let winners = tally
-        .proposal(id)
-        .map_or(Vec::new(), |it| tally.decided_in(&it.slot));
-    let builds_on_ref = tally
-        .ref_change(change.base)
-        .is_some_and(|base| base.to == change.from)
-        || winners
-            .iter()
-            .filter_map(|it| tally.ref_change(*it))
-            .any(|it| it.from == change.from)
-        || session.ref_value(change.name.as_str())? == change.from;
-    Ok(builds_on_ref
-        && if change.is_renewal_or_batch() {
-            session.loaded.soundness(id) == Soundness::Sound
-        } else {
-            check_binding(tally, session.loaded.objects(), id).is_ok()
+        let directory = job.command.directory.as_ref();
+        let was_cold = directory.is_none_or(|it| it.warmth == Warmth::Cold);
+        Ok(Ended {
+            outcome,
+            was_cold_and_alone: was_cold && turn.was_alone(),
         })
+    }
+
+    fn keep_if_landed(&mut self) {
+        if let Some(directory) = &mut self.job.command.directory {
+            directory.keep_if_landed();
+        }
+    }
 }

@@ -15,16 +15,18 @@ use git_quorum_repository::backoff::Backoff;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Obstacle;
 
-use super::check_run::{
-    CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
-};
+use super::check_run::{CheckRun, Tested};
 use super::ci::{CiTester, ConnectCi, RunResult};
 use super::deletions::{due_on_deletions, nothing_to_test};
+use super::due::CheckId;
+use super::files::CheckFiles;
 use super::job::Job;
 use super::launcher::{Launcher, Purpose};
 use super::log::Logs;
 use super::neighbours::Neighbours;
 use super::protection::Protection;
+use super::reports::{CHECK_BACKOFF, check_report, describe_run, is_safe_to_check, outcome_text};
+use super::reruns::Candidate;
 use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
 use crate::changes::checks::check::check;
@@ -244,13 +246,14 @@ impl Checker {
         let proposal = check.0;
         let name = &check.1;
         let time_limit = self.launcher.options.time_limit;
+        let attempt = Attempt::new(&session.loaded.tally, writer.member(), check, now);
         let started = match self.ci.prepare(writer, check, time_limit)? {
             Some(mut run) => Started {
                 text: format!("{name}, {}", run.describe()),
                 has_failed: Arc::default(),
                 job: Job::start(move |stop| run.run(stop)),
             },
-            None => self.start_command(writer, check)?,
+            None => self.start_command(writer, &attempt.id)?,
         };
         // Any member can propose a command that never ends, and that must hold nobody back.
         let mark = match &self.neighbours {
@@ -266,7 +269,7 @@ impl Checker {
                 since: now,
             },
             _mark: mark,
-            attempt: Attempt::new(&session.loaded.tally, writer.member(), check, now),
+            attempt,
             has_failed: started.has_failed,
             job: started.job,
         });
@@ -277,10 +280,10 @@ impl Checker {
         })
     }
 
-    fn start_command(&self, writer: &Writer, check: &CheckOf) -> Result<Started> {
+    fn start_command(&self, writer: &Writer, id: &CheckId) -> Result<Started> {
         let session = writer.session();
-        let proposal = check.0;
-        let name = &check.1;
+        let proposal = id.proposal;
+        let name = &id.check;
         let command = self
             .launcher
             .command(session, proposal, Purpose::Charter(name))?;
@@ -291,14 +294,15 @@ impl Checker {
                            terminal can run it again.";
             return Err(Error::new(Code::NotConfirmed, message));
         }
-        let logs = Logs::of(&session.repo);
-        let remote = writer.remote_in_use();
-        let run = CheckRun::fetching(session, proposal, name, command, &logs, remote)?;
+        let files = CheckFiles::of(session, proposal, writer.remote_in_use())?;
+        let tested = Tested::Proposal(Candidate::of(tally, id));
+        let mut run = CheckRun::new(name, command, files, tested, &Logs::of(&session.repo))?;
         Ok(Started {
             text: describe_run(name, run.log.path()),
             has_failed: run.has_failed.clone(),
             job: Job::start(move |stop| {
-                run.run(stop).map(|outcome| RunResult { outcome, evidence })
+                let outcome = run.run(stop, &mut |_| {})?.outcome;
+                Ok(RunResult { outcome, evidence })
             }),
         })
     }

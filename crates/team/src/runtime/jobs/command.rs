@@ -3,19 +3,20 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::extra_files::ExtraFiles;
 use super::fixed_directory::FixedDirectory;
 use super::full_disk::{is_full, watching_disks};
 use super::log::RunLog;
 use crate::changes::checks::check::{CheckOutcome, outcome_of};
+use crate::changes::checks::no_result::FailedInConfinement;
 use crate::error::{Error, Result};
 pub use crate::session::test_settings::runner;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::confine;
 use git_quorum_repository::repo::{
-    IsolatedCommand, Prepared, Repo, RepoError, remove_all, runner_prefix,
+    IsolatedCommand, Prepared, Repo, RepoError, Warmth, prune_cache, remove_all, runner_prefix,
 };
 
 use crate::Code;
@@ -87,9 +88,11 @@ pub struct CheckCommand {
     /// The cache that we keep for it between runs. Never a directory that the user has named.
     pub(super) cache: Option<PathBuf>,
     /// Where it runs. `None` means a new directory for each run.
-    pub(super) directory: Option<FixedDirectory>,
-    /// Whether it cannot connect to the services of this machine.
-    pub(super) has_closed_ports: bool,
+    pub directory: Option<FixedDirectory>,
+    /// A cache from which each run gets only the dependencies.
+    pub pruned_cache: Option<PathBuf>,
+    /// What a member's confinement keeps from it. That may explain a failure without the change.
+    pub(super) limitation: Option<FailedInConfinement>,
     /// The lines with which a report says how it ran.
     pub evidence: Vec<String>,
 }
@@ -102,7 +105,8 @@ impl CheckCommand {
             files: ExtraFiles::default(),
             cache: None,
             directory: None,
-            has_closed_ports: false,
+            pruned_cache: None,
+            limitation: None,
             evidence: Vec::new(),
         }
     }
@@ -116,23 +120,28 @@ impl CheckCommand {
         &mut self,
         repo: &Repo,
         commit: Oid,
+        warmth: Warmth,
     ) -> std::result::Result<Prepared, RepoError> {
         let scratch = &self.request.scratch;
         match &mut self.directory {
-            Some(directory) => directory.prepare(commit, scratch),
+            Some(directory) => directory.prepare(commit, warmth, scratch),
             None => repo.objects()?.prepare(commit, scratch),
         }
     }
 
     /// Runs the command on prepared files. `output` receives what it prints. A run that fills the disk
     /// fails, and loses its cache.
-    pub fn run(
+    pub(super) fn run(
         &mut self,
         prepared: Prepared,
         stop: &AtomicBool,
         output: &mut dyn FnMut(&[u8]),
     ) -> Result<CheckOutcome> {
         self.files.copy_into(&prepared)?;
+        if let Some(cache) = &self.pruned_cache {
+            prune_cache(cache, prepared.path())?;
+        }
+        let started = Instant::now();
         let mut written = vec![prepared.path()];
         written.extend(self.cache.as_deref());
         let (ran, has_filled) = watching_disks(written, stop, |stop| {
@@ -152,7 +161,7 @@ impl CheckCommand {
         }
         match &mut self.directory {
             Some(directory) if has_filled => directory.files.remove_job()?,
-            Some(directory) => directory.finish(outcome.passed),
+            Some(directory) => directory.finish(outcome.passed, started.elapsed()),
             None => {}
         }
         Ok(outcome)
@@ -160,8 +169,9 @@ impl CheckCommand {
 
     /// Adds the end of a run's output to the error that has left it without a result. Only a confined
     /// run needs that, because nothing else says what the confinement has hidden.
-    pub fn explain_no_result(&self, error: Error, log: &RunLog) -> Error {
-        if self.is_confined() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
+    pub(super) fn explain_no_result(&self, error: Error, log: &RunLog) -> Error {
+        if self.limitation.is_some() && matches!(error.code, Code::CommandFailed | Code::NoCommand)
+        {
             return log.explain(error);
         }
         error

@@ -4,22 +4,27 @@
 use std::sync::atomic::AtomicBool;
 
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::{Downloads, Prepared, Repo, RepoError};
+use git_quorum_repository::repo::{Downloads, Lacking, NotFetched, Prepared, Repo, RepoError};
 
 use super::command::CheckCommand;
-use crate::changes::checks::check::{proposed_commit, refuse_lacking_in};
+use super::reruns::Run;
+use crate::changes::checks::check::{note_on_lacking, proposed_commit, refuse_lacking_in};
 use crate::changes::checks::no_result::FilesNotFetched;
 use crate::changes::state::stacks::is_approved;
 use crate::error::{Error, Result};
 use crate::session::Session;
 
-/// Where the runs for one proposal get their files.
+/// Where the runs of one job get their files.
 #[derive(Clone)]
 pub struct CheckFiles {
-    repo: Repo,
+    pub(super) repo: Repo,
+    /// The short id of what is tested, which begins the name of the log.
+    pub(super) label: String,
     /// The value of the ref without the change.
-    pub(super) before: Option<Oid>,
-    pub(super) proposed: Oid,
+    pub before: Option<Oid>,
+    pub tested: Oid,
+    /// Whether the command runs whatever is missing. Its caller then says so.
+    pub may_be_incomplete: bool,
     /// `None` if nothing may be fetched.
     downloads: Option<Downloads>,
 }
@@ -33,56 +38,56 @@ impl CheckFiles {
         if let (Some(remote), Some(change)) = (remote, change)
             && !session.is_author_of_panel()
         {
-            let landed = match session.ref_value(change.name.as_str())? {
-                Some(value) if session.loaded.objects().contains(value)? => Some(value),
-                _ => None,
-            };
             downloads = Some(Downloads {
                 repo: session.repo.clone(),
                 remote: remote.to_owned(),
-                landed,
+                landed: landed_value(session, change.name.as_str())?,
                 is_approved: is_approved(tally, proposal),
             });
         }
         Ok(Self {
             repo: session.repo.clone(),
+            label: proposal.short(),
             before: change.and_then(|it| it.from),
-            proposed: proposed_commit(session, proposal)?,
+            tested: proposed_commit(session, proposal)?,
+            may_be_incomplete: false,
             downloads,
         })
     }
 
-    /// Writes the files of the proposal that this clone has.
-    ///
-    /// # Errors
-    /// If the files cannot be written, or are more than one check may write.
-    pub fn write(&self, command: &mut CheckCommand) -> Result<Prepared> {
-        let hint = "run the check in a working tree of your own, and report how it ended with \
-                    --pass or --fail";
-        let prepared = command.prepare(&self.repo, self.proposed);
-        prepared.map_err(|error| match error {
-            RepoError::TooLarge { .. } => Error::from(error).hint(hint),
-            other => other.into(),
-        })
+    /// The same for the value of a protected branch.
+    pub fn of_landed(repo: &Repo, commit: Oid, remote: Option<&str>) -> Self {
+        Self {
+            repo: repo.clone(),
+            label: commit.short(),
+            before: Some(commit),
+            tested: commit,
+            may_be_incomplete: false,
+            downloads: remote.map(|remote| Downloads {
+                repo: repo.clone(),
+                remote: remote.to_owned(),
+                landed: Some(commit),
+                is_approved: true,
+            }),
+        }
     }
 
-    /// Returns the files of a proposal with all that they lacked. Ends early when `stop` is set.
+    /// Writes the files for a run, with all that can be fetched. Ends early when `stop` is set.
     ///
     /// # Errors
-    /// [`Code::FilesMissing`](crate::Code::FilesMissing) if something cannot be had.
-    pub fn complete(
+    /// [`Code::FilesMissing`](crate::Code::FilesMissing) if a proposal needs something that cannot
+    /// be had.
+    pub(super) fn prepare(
         &self,
-        prepared: Prepared,
         command: &mut CheckCommand,
+        run: Run,
         stop: &AtomicBool,
     ) -> Result<Prepared> {
-        let prepare = || command.prepare(&self.repo, self.proposed);
-        let (prepared, failure) = match &self.downloads {
-            Some(downloads) => downloads.complete(prepared, self.proposed, prepare, stop)?,
-            None => (prepared, None),
-        };
-        let refusal =
-            refuse_lacking_in(&self.repo, (self.before, self.proposed), &prepared.lacking);
+        let (prepared, failure) = self.write(command, run, stop).map_err(explain_size)?;
+        if self.before == Some(run.commit) || self.may_be_incomplete {
+            return Ok(prepared);
+        }
+        let refusal = refuse_lacking_in(&self.repo, (self.before, self.tested), &prepared.lacking);
         match (refusal, failure) {
             (Ok(()), _) => Ok(prepared),
             (Err(error), None) => Err(error),
@@ -94,18 +99,47 @@ impl CheckFiles {
         }
     }
 
-    /// Writes as many files of a commit as can be had, for a run that confirms a failure.
-    pub(super) fn prepare(
+    /// Also returns why some files are still missing.
+    fn write(
         &self,
         command: &mut CheckCommand,
-        commit: Oid,
+        run: Run,
         stop: &AtomicBool,
-    ) -> Result<Prepared> {
-        let mut prepare = || command.prepare(&self.repo, commit);
-        let prepared = prepare()?;
-        match &self.downloads {
-            Some(downloads) => Ok(downloads.complete(prepared, commit, prepare, stop)?.0),
-            None => Ok(prepared),
+    ) -> std::result::Result<(Prepared, Option<NotFetched>), RepoError> {
+        let prepared = command.prepare(&self.repo, run.commit, run.warmth)?;
+        let Some(downloads) = &self.downloads else {
+            return Ok((prepared, None));
+        };
+        downloads.complete(
+            prepared,
+            run.commit,
+            || command.prepare(&self.repo, run.commit, run.warmth),
+            stop,
+        )
+    }
+
+    /// Returns what the text of a run says about missing files.
+    pub(super) fn note_on(&self, lacking: &Lacking) -> String {
+        if self.may_be_incomplete {
+            return String::new();
         }
+        note_on_lacking(&self.repo, lacking, self.tested)
+    }
+}
+
+/// Returns the present value of a ref. `None` if this clone does not have that.
+pub(super) fn landed_value(session: &Session, name: &str) -> Result<Option<Oid>> {
+    Ok(match session.ref_value(name)? {
+        Some(value) if session.loaded.objects().contains(value)? => Some(value),
+        _ => None,
+    })
+}
+
+fn explain_size(error: RepoError) -> Error {
+    let hint = "run the check in a working tree of your own, and report how it ended with --pass or \
+                --fail";
+    match error {
+        RepoError::TooLarge { .. } => Error::from(error).hint(hint),
+        other => other.into(),
     }
 }

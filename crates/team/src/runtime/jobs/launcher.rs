@@ -3,21 +3,28 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
+use std::fs;
+use std::path::{Path, PathBuf};
 
 use git_quorum_audit::evidence_line::EvidenceLine;
 use git_quorum_core::charter::MemberName;
-use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_repository::confine::{Confinement, listening_ports};
-use git_quorum_repository::repo::Checkout;
+use git_quorum_repository::repo::{Checkout, Keeping};
 
+use super::checks_directory;
 use super::command::{CheckCommand, RunOptions, shell_command};
-use super::fixed_directory::{FixedDirectory, Reuse};
+use super::files::landed_value;
+use super::fixed_directory::{FixedDirectory, Location, Reuse};
+use super::job_environment::JobEnvironment;
 use super::protection::{Protection, Protector, USE_RUNNER};
 use crate::Code;
 use crate::change_step::ChangeStep;
 use crate::changes::checks::check::proposed_commit;
+use crate::changes::checks::no_result::FailedInConfinement;
 use crate::changes::state::stacks::is_approved;
 use crate::error::{Error, Result};
+use crate::file::{create_private_directory, replace};
 use crate::session::Session;
 use crate::session::test_settings::has_approvals_of_quorum;
 
@@ -41,10 +48,21 @@ pub enum Purpose<'a> {
 pub struct Launcher {
     pub options: RunOptions,
     pub protector: Protector,
+    pub environment: JobEnvironment,
     /// Whether the options have variables of `--env`, whose values may be secrets.
     pub has_secrets: bool,
     /// The ports of the proxies that the options name, which stay open.
     pub proxy_ports: BTreeSet<u16>,
+}
+
+/// A command, and the files on which it runs.
+struct Launch<'a> {
+    purpose: Purpose<'a>,
+    words: Vec<OsString>,
+    checkout: Checkout,
+    /// The present value of the ref.
+    landed: Option<Oid>,
+    is_approved: bool,
 }
 
 impl Launcher {
@@ -63,23 +81,63 @@ impl Launcher {
         let tally = &session.loaded.tally;
         let words = words_of(session, proposal, purpose)?;
         let protection = self.protector.protection(repo)?;
-        if let Protection::Confined(confinement) = protection {
-            return self.confined(session, proposal, purpose, confinement, words);
-        }
+        let is_approved = is_approved(tally, proposal);
         if let Protection::Unavailable(why) = &protection
-            && !(is_approved(tally, proposal) && has_approvals_of_quorum(tally, proposal))
+            && !(is_approved && has_approvals_of_quorum(tally, proposal))
         {
             let message =
                 format!("The change could read your keys, because {why}. Nothing was run.");
             let hint = format!("read the change and add --unconfined, or {USE_RUNNER}");
             return Err(Error::new(Code::NotConfirmed, message).hint(hint));
         }
-        let mut command = match purpose {
-            Purpose::Charter(_) => {
-                let is_approved = is_approved(tally, proposal);
-                self.options.command_with_cache(repo, &words, is_approved)?
-            }
-            _ => CheckCommand::new(self.options.request(repo, &words)?),
+        let commit = proposed_commit(session, proposal)?;
+        let Some(change) = tally.ref_change(proposal) else {
+            return Err(Error::internal("A proposal with a commit has no ref."));
+        };
+        let launch = Launch {
+            purpose,
+            words,
+            checkout: Checkout::new(repo, change.name.as_str(), (change.from, commit)),
+            landed: landed_value(session, change.name.as_str())?,
+            is_approved,
+        };
+        self.protected(launch, protection)
+    }
+
+    /// Returns the command that runs the line of a check on a commit that has landed, in the same way.
+    pub(crate) fn on_landed(
+        &self,
+        checkout: Checkout,
+        check: &MemberName,
+        line: &str,
+    ) -> Result<CheckCommand> {
+        let protection = self.protector.protection(&checkout.repo)?;
+        let launch = Launch {
+            purpose: Purpose::Charter(check),
+            words: shell_command(line),
+            landed: Some(checkout.commit),
+            checkout,
+            is_approved: true,
+        };
+        self.protected(launch, protection)
+    }
+
+    fn protected(&self, launch: Launch<'_>, protection: Protection) -> Result<CheckCommand> {
+        let is_of_charter = matches!(launch.purpose, Purpose::Charter(_));
+        let mut words = launch.words.clone();
+        // A container has its own home and toolchains.
+        if is_of_charter && !matches!(protection, Protection::Runner(_)) {
+            words.splice(..0, self.environment.prefix(&self.options.environment));
+        }
+        if let Protection::Confined(confinement) = protection {
+            return self.confined(launch, confinement, words);
+        }
+        let repo = &launch.checkout.repo;
+        let mut command = if is_of_charter {
+            self.options
+                .command_with_cache(repo, &words, launch.is_approved)?
+        } else {
+            CheckCommand::new(self.options.request(repo, &words)?)
         };
         if let Protection::Runner(line) = &protection {
             command
@@ -104,18 +162,20 @@ impl Launcher {
 
     fn confined(
         &self,
-        session: &Session,
-        proposal: EntryId,
-        purpose: Purpose<'_>,
+        launch: Launch<'_>,
         confinement: Confinement,
         words: Vec<OsString>,
     ) -> Result<CheckCommand> {
         let mut closed_ports = BTreeSet::new();
-        if matches!(purpose, Purpose::Charter(_)) && !is_approved(&session.loaded.tally, proposal) {
+        if matches!(launch.purpose, Purpose::Charter(_)) && !launch.is_approved {
             closed_ports = self.ports_to_close()?;
         }
-        let has_closed_ports = !closed_ports.is_empty();
-        let directory = self.take_directory(session, proposal, purpose)?;
+        let limitation = if closed_ports.is_empty() {
+            FailedInConfinement::HiddenFiles
+        } else {
+            FailedInConfinement::ClosedPorts
+        };
+        let directory = self.take_directory(launch)?;
         // One rule for the files and the cache, because no hard link leads from one rule to another.
         let prefix = confinement
             .closing_ports(closed_ports)
@@ -124,9 +184,10 @@ impl Launcher {
         let mut request = self.options.plain_request([prefix, words].concat());
         let cache = ("XDG_CACHE_HOME".into(), directory.files.cache().into());
         request.environment.insert(0, cache);
+        self.protector.hide_in_path(&mut request.environment);
         Ok(CheckCommand {
             directory: Some(directory),
-            has_closed_ports,
+            limitation: Some(limitation),
             ..CheckCommand::new(request)
         })
     }
@@ -137,33 +198,49 @@ impl Launcher {
         Ok(&in_use - &self.proxy_ports)
     }
 
-    fn take_directory(
-        &self,
-        session: &Session,
-        proposal: EntryId,
-        purpose: Purpose<'_>,
-    ) -> Result<FixedDirectory> {
-        let commit = proposed_commit(session, proposal)?;
-        let Some(change) = session.loaded.tally.ref_change(proposal) else {
-            return Err(Error::internal("A proposal with a commit has no ref."));
-        };
-        let objects = session.loaded.objects();
-        let landed = match session.ref_value(change.name.as_str())? {
-            Some(value) if objects.contains(value)? => Some(objects.tree_of(objects.peel(value)?)?),
-            _ => None,
-        };
-        let (mut name, reuse) = match purpose {
-            Purpose::Charter(check) => (format!("{check}.charter"), Reuse::OfLanded(landed)),
-            Purpose::Own(check, _) => (format!("{check}.own"), Reuse::OfLanded(landed)),
+    fn take_directory(&self, launch: Launch<'_>) -> Result<FixedDirectory> {
+        let of_landed = Reuse::OfLanded(launch.landed, Keeping::Dependencies);
+        let (mut name, reuse) = match launch.purpose {
+            Purpose::Charter(check) => (format!("{check}.charter"), of_landed),
+            Purpose::Own(check, _) => (format!("{check}.own"), of_landed),
             Purpose::Trial(_) => ("try".to_owned(), Reuse::OfLastRun),
         };
         // A secret may be in the cache, where unapproved code must not find it.
         if self.has_secrets {
             name += ".env";
         }
-        let checkout = Checkout::new(&session.repo, change.name.as_str(), (change.from, commit));
-        FixedDirectory::take(&name, checkout, reuse, &self.options.scratch)
+        let repo = &launch.checkout.repo;
+        // So the members of one clone download a dependency only once, in the trial of the set-up.
+        let (owner, cache) = match reuse {
+            Reuse::OfLanded(..) => (repo.git_dir(), repo.common_cache()?),
+            Reuse::OfLastRun => (repo.worktree_git_dir(), repo.cache_folder()?),
+        };
+        let stores = cache.join("confined");
+        let location = Location {
+            places: places(owner, &stores, &self.options.scratch)?,
+            stores,
+            name,
+        };
+        let mut directory = FixedDirectory::take(&location, launch.checkout, reuse)?;
+        if matches!(reuse, Reuse::OfLanded(..)) {
+            let command = Digest::of(format!("{:?}", launch.words).as_bytes());
+            directory.adopt(command, self.has_secrets)?;
+        }
+        Ok(directory)
     }
+}
+
+/// Returns the parent of the directories that belong to a git directory.
+fn places(owner: &Path, stores: &Path, scratch: &Path) -> Result<PathBuf> {
+    let record = stores.join("place");
+    // Without the record, a new directory does as well.
+    let recorded = fs::read_to_string(&record).ok().map(PathBuf::from);
+    let path = checks_directory::ensure(owner, recorded.clone(), Some(scratch))?;
+    if recorded.as_ref() != Some(&path) {
+        create_private_directory(stores)?;
+        replace(&record, path.as_os_str().as_encoded_bytes())?;
+    }
+    Ok(path)
 }
 
 fn words_of(session: &Session, proposal: EntryId, purpose: Purpose<'_>) -> Result<Vec<OsString>> {

@@ -244,7 +244,7 @@ impl RunLog {
         (!end.is_empty()).then(|| format!("{END_HEADING}\n{end}"))
     }
 
-    fn masked_log(&self) -> MaskedLog {
+    pub(crate) fn masked_log(&self) -> MaskedLog {
         self.output.to_log(|text| masked(text, &self.secrets))
     }
 }

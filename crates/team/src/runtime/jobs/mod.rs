@@ -5,6 +5,7 @@ mod checker;
 pub mod checks_directory;
 pub mod ci;
 mod command;
+mod company;
 mod deletions;
 mod due;
 mod extra_files;
@@ -12,33 +13,37 @@ mod files;
 mod fixed_directory;
 mod full_disk;
 mod job;
+mod job_environment;
 mod launcher;
 mod log;
 mod neighbours;
 mod protection;
+mod reports;
+pub mod reruns;
 pub mod schedule;
-mod second_opinion;
 mod trial;
 mod tried_review;
 pub mod turns;
 
-pub use check_run::{
-    CHECK_BACKOFF, CheckRun, check_report, create_log, describe_run, disputed_version,
-    is_safe_to_check, outcome_text,
-};
+pub use check_run::{CheckRun, Finished, Tested};
 pub use checker::Checker;
 pub(crate) use checker::{CheckNews, CheckStage};
 pub use command::{CheckCommand, RunOptions, runner, shell_command};
+pub use company::{Checks, Company};
 pub use deletions::{is_deletion, nothing_to_test};
 pub use due::CheckId;
 pub use due::has_reported;
 pub use extra_files::ExtraFiles;
 pub use files::CheckFiles;
+pub use fixed_directory::{FixedDirectory, Location, Reuse};
 pub use job::{Alarm, Job};
+pub use job_environment::JobEnvironment;
 pub use launcher::{Launcher, Purpose};
 pub use log::{Logs, RunLog};
 pub(crate) use protection::Surroundings;
 pub use protection::{Confine, Protection, Protector, USE_RUNNER};
-pub use second_opinion::{SecondOpinion, passed_again, unconfirmed_failure};
+pub use reports::{
+    CHECK_BACKOFF, check_report, describe_run, disputed_version, is_safe_to_check, outcome_text,
+};
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

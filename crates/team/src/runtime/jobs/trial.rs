@@ -9,6 +9,7 @@ use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
+use git_quorum_repository::repo::Warmth;
 use git_quorum_repository::repo::{Ident, Lacking, MergeOutcome, ReusedFolder};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -178,7 +179,7 @@ impl TrialJob<'_> {
         {
             directory.files.clear()?;
         }
-        let prepared = command.prepare(&self.session.repo, self.commit)?;
+        let prepared = command.prepare(&self.session.repo, self.commit, Warmth::Warm)?;
         self.refuse_lacking(&prepared.lacking)?;
         Ok(Ended {
             directory: prepared.path().to_owned(),

@@ -7,29 +7,45 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 
 use crate::charter::file::parse_pattern;
-use crate::session::remote_choice::remote_for_ci;
-use crate::{Code, Error, Result};
+use crate::{Code, Error, Result, choose_remote};
 
-/// Returns the remote of a new team with these protected refs, and the commit of its first branch.
-pub fn starting_point(repo: &Repo, protect: &[RefPattern]) -> Result<(String, Oid)> {
-    let remote = remote_for_ci(repo)?;
-    let branch = match first_branch(protect) {
-        Some(branch) => branch.clone(),
-        None => default_branch(repo, &remote)?,
-    };
-    let commit = pushed_value(repo, &remote, &branch)?;
-    Ok((remote, commit))
+/// The protected branch from which the members of a new team start.
+pub struct StartingPoint {
+    pub remote: Option<String>,
+    pub branch: RefPattern,
+    pub commit: Oid,
+}
+
+impl StartingPoint {
+    /// Takes the first branch among the protected refs, or else the default branch.
+    pub fn of(repo: &Repo, protect: &[RefPattern]) -> Result<Self> {
+        let remote = choose_remote(repo, None)?;
+        let branch = match (first_branch(protect), &remote) {
+            (Some(branch), _) => branch.clone(),
+            (None, Some(remote)) => default_branch(repo, remote)?,
+            (None, None) => local_branch(repo)?,
+        };
+        let commit = match &remote {
+            Some(remote) => pushed_value(repo, remote, &branch)?,
+            None => local_value(repo, &branch)?,
+        };
+        Ok(Self {
+            remote,
+            branch,
+            commit,
+        })
+    }
 }
 
 /// Returns the first pattern that names exactly one branch.
-pub(super) fn first_branch(protect: &[RefPattern]) -> Option<&RefPattern> {
+fn first_branch(protect: &[RefPattern]) -> Option<&RefPattern> {
     let mut patterns = protect.iter();
     patterns.find(|it| it.exact().is_some() && it.as_str().starts_with("refs/heads/"))
 }
 
 /// Returns the remote's default branch. The branch that is checked out may be a topic, so it counts
 /// only while the remote has no branch.
-pub(super) fn default_branch(repo: &Repo, remote: &str) -> Result<RefPattern> {
+fn default_branch(repo: &Repo, remote: &str) -> Result<RefPattern> {
     // This clone's `origin/HEAD` can be absent or out of date.
     if let Some(branch) = repo.remote_head(remote)? {
         return parse_pattern(&branch);
@@ -85,7 +101,7 @@ pub(super) fn pushed_value(repo: &Repo, remote: &str, branch: &RefPattern) -> Re
 }
 
 /// Returns the main branch of a repository without a remote.
-pub(super) fn local_branch(repo: &Repo) -> Result<RefPattern> {
+fn local_branch(repo: &Repo) -> Result<RefPattern> {
     let candidates = repo.likely_main_branches("origin")?;
     for name in &candidates {
         if repo.read(name)?.is_some() {
@@ -96,7 +112,7 @@ pub(super) fn local_branch(repo: &Repo) -> Result<RefPattern> {
 }
 
 /// Returns the value of a branch in a repository without a remote.
-pub(super) fn local_value(repo: &Repo, branch: &RefPattern) -> Result<Oid> {
+fn local_value(repo: &Repo, branch: &RefPattern) -> Result<Oid> {
     repo.read(branch.as_str())?.ok_or_else(|| {
         let message = format!("{branch} has no commit, so the members have nothing to start from.");
         let hint = "make a first commit there, or name another branch with --protect";

@@ -19,9 +19,7 @@ use git_quorum_repository::store::{Trust, load};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::branch::{
-    default_branch, first_branch, local_branch, local_value, no_remote, pushed_value,
-};
+use super::branch::{StartingPoint, no_remote, pushed_value};
 use super::own_team::find_own_team;
 use super::recorded_paths;
 use crate::charter::approvals::Approvals;
@@ -47,8 +45,7 @@ use crate::setup::install::{Install, install};
 use crate::setup::join::{Join, join, needing_remote};
 use crate::setup::keygen::{ChoosePassphrase, keygen_with};
 use crate::{
-    Answer, Code, Context, Error, Note, Outcome, Result, WriteOptions, check_whole, choose_remote,
-    public_key,
+    Answer, Code, Context, Error, Note, Outcome, Result, WriteOptions, check_whole, public_key,
 };
 
 /// The settings that a member's clone takes over. A worktree shares all settings.
@@ -255,6 +252,19 @@ pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Ans
         .notes(hook_notes))
 }
 
+/// Finds the usual reasons for which [`new_team`] refuses a request, and changes nothing. Returns
+/// where the team would start.
+pub fn check_new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<StartingPoint> {
+    let plan = TeamPlan::make(repo, context, request).map_err(needing_remote)?;
+    plan.check_address()?;
+    plan.check_can_choose()?;
+    Ok(StartingPoint {
+        remote: plan.remote,
+        branch: plan.branch,
+        commit: plan.start,
+    })
+}
+
 /// Installs the hooks of a clone. A team also works without them, so a failure is only a note.
 pub(super) fn install_hooks(clone: &Repo, program: &Path) -> Option<Note> {
     let request = Install::Clone {
@@ -366,7 +376,6 @@ impl<'a> TeamPlan<'a> {
             return Err(Error::new(Code::BadCharter, message).hint(hint));
         }
         check_whole(repo)?;
-        let remote = choose_remote(repo, None)?;
         let mut repaired = None;
         if request.policy.is_empty() && request.protect.is_empty() && request.approvals.is_none() {
             repaired = team_to_repair(repo, context, request)?;
@@ -375,18 +384,16 @@ impl<'a> TeamPlan<'a> {
             Some(session) => session.charter()?.1.protected().to_vec(),
             None => request.protect.clone(),
         };
-        let branch = match (first_branch(&protect), &remote) {
-            (Some(branch), _) => branch.clone(),
-            (None, Some(remote)) => default_branch(repo, remote)?,
-            (None, None) => local_branch(repo)?,
-        };
+        let StartingPoint {
+            remote,
+            branch,
+            commit: start,
+        } = StartingPoint::of(repo, &protect)?;
         protect.push(branch.clone());
         let has_others = !request.elsewhere.is_empty();
-        let start = match &remote {
-            Some(remote) => pushed_value(repo, remote, &branch)?,
-            None if request.clones || has_others => return Err(no_remote(repo, &branch)),
-            None => local_value(repo, &branch)?,
-        };
+        if remote.is_none() && (request.clones || has_others) {
+            return Err(no_remote(repo, &branch));
+        }
         let is_own_clone =
             has_others && request.names.len() == 1 && !request.clones && request.parent.is_none();
         let mut members = Vec::new();
@@ -546,15 +553,20 @@ impl<'a> TeamPlan<'a> {
 
     /// Makes sure that a person is there for the steps that need one, before anything is created.
     fn check_consent(&self) -> Result<()> {
+        self.check_can_choose()?;
+        if find_ledgers(self.repo)?.is_empty() {
+            release_for_new_ledger(self.repo, self.context)?;
+        }
+        Ok(())
+    }
+
+    fn check_can_choose(&self) -> Result<()> {
         if let Some(chooser) = &self.request.passphrases {
             for member in &self.members {
                 if self.request.approvers.contains(&member.name) && !member.key.exists() {
                     chooser.check_can_choose(&member.name)?;
                 }
             }
-        }
-        if find_ledgers(self.repo)?.is_empty() {
-            release_for_new_ledger(self.repo, self.context)?;
         }
         Ok(())
     }

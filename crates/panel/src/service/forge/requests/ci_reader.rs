@@ -8,17 +8,20 @@ use std::time::Duration;
 
 use git_quorum_core::id::Oid;
 use git_quorum_forge::ci::{self, Policy, Reports, Verdict};
-use git_quorum_forge::{CheckState, Forge, JobLog, Kind, Result, Run, Status};
+use git_quorum_forge::{CheckState, Forge, Kind, Result, Run, Status};
 use git_quorum_repository::backoff::time_between;
 
 use super::settings::{RequestSettings, STATUS};
-use super::view::SeenCi;
+use super::view::{FailedRun, SeenCi};
 
 /// How much of the end of a failed job's log is searched for the error, in bytes.
 const LOG_BYTES: usize = 2 << 20;
 
 /// How much of it a report has.
 const EXCERPT_BYTES: usize = 4000;
+
+/// Of how many jobs of a run the log is read. Only its workflow file says which one is the cause.
+const LOGS: usize = 3;
 
 /// How many calls one poll spends on CI that requests wait for. GitHub allows 900 a minute. Its
 /// hourly limit does not count a conditional call that finds no news.
@@ -131,7 +134,7 @@ impl CiReader {
                 statuses,
             },
             check_runs,
-            log: None,
+            failed: None,
             status,
             has_failed: earlier.is_some_and(|it| it.has_failed),
             read_at: now,
@@ -148,11 +151,9 @@ impl CiReader {
         }
         ci.has_failed |= matches!(verdict(&ci.reports, settings), Verdict::Failed { .. });
         if let Some(run) = failed_run(&ci.reports, settings) {
-            ci.log = match earlier {
-                Some(it) if failed_run(&it.reports, settings).as_ref() == Some(&run) => {
-                    it.log.clone()
-                }
-                _ => error_in_log(forge, &run).map(|log| (run.id, log)),
+            ci.failed = match earlier.and_then(|it| it.failed.as_ref()) {
+                Some(known) if known.run == run => Some(known.clone()),
+                _ => Some(read_failure(forge, run)?),
             };
         }
         self.fresh.insert(commit);
@@ -215,9 +216,18 @@ fn failed_run(reports: &Reports, settings: &RequestSettings) -> Option<Run> {
     }
 }
 
-fn error_in_log(forge: &dyn Forge, run: &Run) -> Option<JobLog> {
-    // The failure counts even if its log cannot be read.
-    let mut log = forge.failure_log(run, LOG_BYTES).unwrap_or_default()?;
-    log.tail = ci::error_excerpt(&log.tail, EXCERPT_BYTES);
-    Some(log)
+fn read_failure(forge: &dyn Forge, run: Run) -> Result<FailedRun> {
+    let jobs = forge.jobs(&run)?;
+    let mut logs = BTreeMap::new();
+    for job in ci::suspects(&jobs)
+        .into_iter()
+        .filter(|it| it.has_started)
+        .take(LOGS)
+    {
+        // The failure counts even if its log cannot be read.
+        if let Ok(Some(tail)) = forge.job_log(job, LOG_BYTES) {
+            logs.insert(job.id, ci::error_excerpt(&tail, EXCERPT_BYTES));
+        }
+    }
+    Ok(FailedRun { run, jobs, logs })
 }

@@ -5,9 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::ci::Reports;
-use git_quorum_forge::{
-    Account, CheckState, JobLog, MergeMethod, Request, RequestState, Run, Status,
-};
+use git_quorum_forge::{Account, CheckState, Job, MergeMethod, Request, RequestState, Run, Status};
 use git_quorum_team::changes::messages::notice_format::ObservedReview;
 
 use super::conversation::Conversation;
@@ -71,8 +69,8 @@ pub(crate) struct SeenCi {
     pub check_runs: Vec<Status>,
     /// Whether the token sees only the statuses of jobs, and not their runs.
     pub hides_runs: bool,
-    /// The id of a run that has failed, and the error in its log.
-    pub log: Option<(u64, JobLog)>,
+    /// The run that explains a failure best.
+    pub failed: Option<FailedRun>,
     /// The panel's own status.
     pub status: Option<Status>,
     /// Whether this reading or an earlier one has found a failure.
@@ -82,6 +80,15 @@ pub(crate) struct SeenCi {
     pub since: i64,
     /// When it first read reports with these names.
     pub names_since: i64,
+}
+
+/// A run that has failed or was cancelled.
+#[derive(Debug, Clone)]
+pub(crate) struct FailedRun {
+    pub run: Run,
+    pub jobs: Vec<Job>,
+    /// The errors in the logs of the likeliest causes, by the ids of their jobs.
+    pub logs: BTreeMap<u64, String>,
 }
 
 /// The people behind a merge, as far as the panel could read them.
@@ -123,11 +130,6 @@ impl ForgeView {
 }
 
 impl SeenCi {
-    pub(crate) fn log_of(&self, run: &Run) -> Option<&JobLog> {
-        let (id, log) = self.log.as_ref()?;
-        (*id == run.id).then_some(log)
-    }
-
     /// Returns whether the forge shows the panel's status as green.
     pub(crate) fn is_green(&self) -> bool {
         self.status

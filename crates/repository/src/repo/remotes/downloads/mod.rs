@@ -9,6 +9,7 @@ mod large_files;
 mod staging;
 mod submodules;
 
+use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
@@ -60,9 +61,19 @@ struct Run<'a> {
     bytes_left: u64,
     /// The object databases of all submodules that the clone has.
     holders: Vec<Objects>,
+    /// The paths of the submodules that Git skips on the protected ref.
+    skipped: BTreeSet<String>,
 }
 
 impl Downloads {
+    /// Returns the address of the project.
+    fn address(&self) -> Result<String, RepoError> {
+        match self.repo.remote_directory(&self.remote) {
+            Some(directory) => Ok(directory.to_string_lossy().into_owned()),
+            None => self.repo.fetch_address(&self.remote),
+        }
+    }
+
     /// Fetches what the prepared files of a commit lack, and lets `prepare` write them again. Returns
     /// the files, and why some are still missing. Ends early when `stop` is set.
     pub fn complete(
@@ -72,15 +83,19 @@ impl Downloads {
         mut prepare: impl FnMut() -> Result<Prepared, RepoError>,
         stop: &AtomicBool,
     ) -> Result<(Prepared, Option<NotFetched>), RepoError> {
+        if prepared.lacking.is_empty() {
+            return Ok((prepared, None));
+        }
         let mut run = Run {
             downloads: self,
             stop,
             deadline: Instant::now() + MAX_TIME,
             bytes_left: MAX_BYTES,
             holders: Vec::new(),
+            skipped: self.repo.objects()?.skipped_submodules(self.landed)?,
         };
         // Only the files of a submodule show which large files it needs, so there can be two rounds.
-        while !prepared.lacking.is_empty() {
+        while run.wants_any(&prepared.lacking) {
             let lacking = prepared.lacking.clone();
             let failure = run.fetch(commit, &lacking).err();
             drop(prepared);
@@ -95,6 +110,11 @@ impl Downloads {
 }
 
 impl Run<'_> {
+    fn wants_any(&self, lacking: &Lacking) -> bool {
+        let mut submodules = lacking.submodules.iter();
+        !lacking.large_files.is_empty() || submodules.any(|it| !self.skipped.contains(it))
+    }
+
     fn fetch(&mut self, commit: Oid, lacking: &Lacking) -> Result<(), NotFetched> {
         self.holders = self.downloads.repo.submodules();
         let mut pending = vec![self.project(commit)?];
@@ -106,6 +126,7 @@ impl Run<'_> {
             for changed in objects.changed_files(None, Some(part.proposed.commit))? {
                 let shown = clean_bytes(&key_below(&part.path, &changed.path));
                 match changed.new {
+                    Some(_) if self.skipped.contains(&shown) => {}
                     Some(file) if file.is_submodule() => gitlinks.push((changed.path, file.oid)),
                     Some(file) if lacking.large_files.binary_search(&shown).is_ok() => {
                         pointers.extend(objects.lfs_pointer(file)?);
@@ -138,7 +159,7 @@ impl Run<'_> {
     }
 
     fn project(&self, commit: Oid) -> Result<Part, RepoError> {
-        let Downloads { repo, remote, .. } = self.downloads;
+        let repo = &self.downloads.repo;
         let objects = repo.objects()?;
         let version = |commit| -> Result<Version, RepoError> {
             Ok(Version {
@@ -146,15 +167,11 @@ impl Run<'_> {
                 commit: objects.peel(commit)?,
             })
         };
-        let address = match repo.remote_directory(remote) {
-            Some(directory) => directory.to_string_lossy().into_owned(),
-            None => repo.fetch_address(remote)?,
-        };
         Ok(Part {
             path: Vec::new(),
             proposed: version(commit)?,
             landed: self.downloads.landed.map(version).transpose()?,
-            address: Some(address),
+            address: Some(self.downloads.address()?),
         })
     }
 }

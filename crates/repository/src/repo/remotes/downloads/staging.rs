@@ -3,13 +3,16 @@
 //! Each download gets a new repository. So it needs no lock, a kill leaves nothing half done, and
 //! neither the files nor the refs of the clone can give Git an address.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use git_quorum_core::id::{ObjectFormat, Oid};
+use git_quorum_forge_types::GitAddress;
 use tempfile::TempDir;
 
+use super::Downloads;
 use crate::repo::process::git::GitCommand;
 use crate::repo::{Repo, RepoError, list_directory, remove_all};
 
@@ -17,14 +20,24 @@ use crate::repo::{Repo, RepoError, list_directory, remove_all};
 const KEPT_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// The settings of the clone that say how to reach a server, by the starts of their keys.
-const TRANSPORT_SETTINGS: [&str; 7] = [
-    "core.askpass",
+/// `core.askPass` is not among them, because its program may give any server the same answer.
+const TRANSPORT_SETTINGS: [&str; 6] = [
     "core.sshcommand",
     "credential.",
     "http.",
     "protocol.",
     "ssh.",
     "url.",
+];
+
+/// The settings that can hold a login, unless they name the server that they are for.
+const LOGINS: [(&str, &str); 6] = [
+    ("credential", "helper"),
+    ("credential", "username"),
+    ("http", "cookiefile"),
+    ("http", "extraheader"),
+    ("http", "sslcert"),
+    ("http", "sslkey"),
 ];
 
 /// A new bare repository, which is removed with this value.
@@ -38,10 +51,11 @@ pub(super) struct Staging<'a> {
 impl<'a> Staging<'a> {
     /// `more` are the starts of further keys to take from the settings of the clone.
     pub(crate) fn new(
-        repo: &'a Repo,
+        downloads: &'a Downloads,
         format: ObjectFormat,
         more: &[&str],
     ) -> Result<Self, RepoError> {
+        let repo = &downloads.repo;
         // Inside the clone, so that the user's `includeIf "gitdir:"` applies, and a rename works.
         let parent = staging_directory(repo);
         let failed = RepoError::io(&parent);
@@ -49,6 +63,8 @@ impl<'a> Staging<'a> {
         let mut settings = own_settings(repo)?;
         let starts = [&TRANSPORT_SETTINGS, more].concat();
         settings.retain(|(key, _)| starts.iter().any(|start| key.starts_with(start)));
+        let own_servers = [Some(downloads.address()?), repo.config("lfs.url")?];
+        let mut settings = with_bound_logins(settings, own_servers.iter().flatten());
         settings.extend(repo.no_hooks()?);
         let staging = Self {
             clone: repo,
@@ -97,6 +113,28 @@ impl<'a> Staging<'a> {
     }
 }
 
+/// Binds the clone's logins to the servers of these addresses. Git itself gives a submodule none of
+/// the clone's settings, so they were not meant for any other server.
+fn with_bound_logins<'a>(
+    settings: Vec<(String, String)>,
+    addresses: impl Iterator<Item = &'a String>,
+) -> Vec<(String, String)> {
+    let urls = addresses.filter_map(|it| GitAddress::parse(it).http());
+    let servers = BTreeSet::from_iter(urls.map(|it| format!("{}://{}", it.scheme, it.server)));
+    let mut bound = Vec::new();
+    for (key, value) in settings {
+        match key.split_once('.') {
+            Some(login @ (section, name)) if LOGINS.contains(&login) => {
+                for server in &servers {
+                    bound.push((format!("{section}.{server}.{name}"), value.clone()));
+                }
+            }
+            _ => bound.push((key, value)),
+        }
+    }
+    bound
+}
+
 fn staging_directory(repo: &Repo) -> PathBuf {
     repo.fetched_submodules().with_extension("new")
 }
@@ -132,5 +170,30 @@ pub(super) fn prune(repo: &Repo, used: &[Oid]) {
         {
             let _ = remove_all(&entry.path());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_login_without_a_server_is_only_for_that_of_the_project() {
+        let keys = [
+            "http.extraheader",
+            "credential.https://other.invalid.helper",
+            "http.proxy",
+        ];
+        let keys_for = |address: &str| {
+            let settings = keys.map(|key| (key.to_owned(), String::new())).into();
+            let bound = with_bound_logins(settings, [address.to_owned()].iter());
+            Vec::from_iter(bound.into_iter().map(|it| it.0))
+        };
+        let header = "http.https://forge.invalid:8443.extraheader";
+        assert_eq!(
+            keys_for("https://box@forge.invalid:8443/app"),
+            [header, keys[1], keys[2]]
+        );
+        assert_eq!(keys_for("git@forge.invalid:app"), keys[1..]);
     }
 }

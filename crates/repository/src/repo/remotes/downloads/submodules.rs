@@ -123,7 +123,7 @@ impl Run<'_> {
     }
 
     fn fetch_commit(&self, address: &str, commit: Oid) -> Result<Repo, NotFetched> {
-        let mut staging = Staging::new(&self.downloads.repo, commit.format(), &[])?;
+        let mut staging = Staging::new(self.downloads, commit.format(), &[])?;
         staging.set("remote.origin.url", checked(address)?);
         let fetch = |options: &[&str]| {
             let command = fetch_options(staging.git("fetch"))

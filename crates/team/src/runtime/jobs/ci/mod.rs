@@ -7,6 +7,7 @@ mod reader;
 mod report;
 mod run;
 mod settings;
+mod stand_in;
 mod tester;
 
 pub use cleanup::ScratchBranches;

@@ -6,6 +6,7 @@ use git_quorum_repository::repo::Repo;
 
 use crate::Code;
 use crate::changes::checks::ci_cause::unchecked;
+use crate::ci_change::CiChange;
 use crate::error::{Error, Result};
 
 /// Returns the reader for the forge of a remote. It may use the network.
@@ -25,6 +26,9 @@ pub fn without_forges(_repo: &Repo, _remote: &str) -> Result<Box<dyn CiReader>> 
 
 /// Reads the CI of one repository. Calls block. The caller repeats those that fail for now.
 pub trait CiReader: Send {
+    /// Fails if the named workflows would not test a change as they should. Uses no network.
+    fn examine(&self, change: &CiChange) -> Result<()>;
+
     /// Returns what the push of a commit to a branch has led to. `branch` lacks `refs/heads/`.
     fn read(&self, names: &CiNames, branch: &str, commit: Oid) -> Result<CiReading>;
 
@@ -50,7 +54,10 @@ pub enum CiState {
     /// All have appeared. These have not ended, and none has failed.
     Running(Vec<String>),
     Passed(CiPass),
+    /// The change is at fault.
     Failed(CiFailure),
+    /// One has ended, and says nothing about the change.
+    NoResult(CiFailure),
 }
 
 /// Every named result is a success.
@@ -70,6 +77,6 @@ pub struct CiFailure {
     pub ending: String,
     /// Its page.
     pub link: Option<String>,
-    /// The lines that lead up to the error of its first failed job. Empty if there is no log.
+    /// The lines that lead up to the error of the job that is the cause. Empty if there is no log.
     pub log: String,
 }

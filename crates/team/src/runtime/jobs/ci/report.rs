@@ -2,7 +2,7 @@
 
 use git_quorum_audit::evidence_line::EvidenceLine;
 use git_quorum_core::charter::{CiName, CiNames};
-use git_quorum_core::id::Digest;
+use git_quorum_core::id::{Digest, Oid};
 use git_quorum_core::ledger::limits::{EVIDENCE, EVIDENCE_BYTES};
 use git_quorum_repository::quote;
 
@@ -27,14 +27,33 @@ impl From<CheckOutcome> for RunResult {
     }
 }
 
+/// What the forge has tested.
+pub(super) struct TestedCommit<'a> {
+    pub branch: &'a ScratchBranch,
+    pub stand_in: Oid,
+    /// The commit whose tree the stand-in has.
+    pub landing: Oid,
+}
+
+impl TestedCommit<'_> {
+    fn evidence(&self) -> Vec<String> {
+        let commits = format!(
+            "CI commit: {}, with the tree of {}",
+            self.stand_in, self.landing
+        );
+        vec![self.branch.evidence(), commits]
+    }
+}
+
 pub(super) fn pass_report(
     names: &CiNames,
     pass: &CiPass,
-    branch: &ScratchBranch,
+    tested: &TestedCommit<'_>,
     log: &mut RunLog,
 ) -> RunResult {
     let passed = Vec::from_iter(names.iter().map(label)).join(", ");
-    let mut lines = vec![branch.evidence(), EvidenceLine::CiPassed(&passed).text()];
+    let mut lines = tested.evidence();
+    lines.push(EvidenceLine::CiPassed(&passed).text());
     if !pass.skipped_jobs.is_empty() {
         lines.push(EvidenceLine::CiSkipped(&pass.skipped_jobs.join(", ")).text());
     }
@@ -50,22 +69,18 @@ pub(super) fn pass_report(
     }
 }
 
-/// `is_moved` says whether the branch has another commit now. That can cancel a run.
 pub(super) fn failure_report(
     failure: &CiFailure,
-    is_moved: bool,
-    branch: &ScratchBranch,
+    tested: &TestedCommit<'_>,
     log: &mut RunLog,
 ) -> RunResult {
     let mut text = one_line(&format!("{} {}.", label(&failure.name), failure.ending));
-    if is_moved {
-        text += &format!(" Somebody has moved {} meanwhile.", branch.name());
-    }
     if let Some(link) = &failure.link {
         text += &format!("\n{}", one_line(link));
     }
     log.write(failure.log.as_bytes());
-    let lines = Vec::from_iter([branch.evidence()].into_iter().chain(failure.link.clone()));
+    let mut lines = tested.evidence();
+    lines.extend(failure.link.clone());
     RunResult {
         outcome: CheckOutcome {
             passed: false,

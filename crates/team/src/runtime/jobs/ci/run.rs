@@ -4,21 +4,22 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use git_quorum_core::charter::{CI_BRANCHES, CiNames, RefName};
-use git_quorum_core::id::Oid;
+use git_quorum_core::charter::{CI_BRANCHES, RefName};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_and;
 use git_quorum_repository::{failpoint, quote};
 
-use super::super::check_run::is_safe_to_check;
 use super::super::log::RunLog;
+use super::super::reports::is_safe_to_check;
 use super::branch::ScratchBranch;
 use super::reader::{CiFailure, CiReader, CiState, ConnectCi};
-use super::report::{RunResult, failure_report, pass_report};
+use super::report::{RunResult, TestedCommit, failure_report, pass_report};
+use super::stand_in::StandIn;
 use crate::changes::checks::check::proposed_commit;
 use crate::changes::checks::ci_cause::unchecked;
 use crate::changes::state::stacks::is_approved;
+use crate::ci_change::CiChange;
 use crate::error::{Error, Result};
 use crate::hints;
 use crate::session::watch_mark::CheckOf;
@@ -34,17 +35,22 @@ const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_sec
 /// How soon a pause notices that the wait should end.
 const STOP_DELAY: Duration = Duration::from_millis(50);
 
+/// How many attempts are made in a row while their runs end without a result.
+const ATTEMPTS: usize = 3;
+
 /// A check that the forge's CI performs. It can run in another thread.
 pub struct CiRun {
     repo: Repo,
     remote: String,
     connect: ConnectCi,
-    names: CiNames,
-    commit: Oid,
-    /// The ref that the change moves, and its commit without the change.
+    change: CiChange,
+    /// The ref that the change moves.
     target: RefName,
-    before: Option<Oid>,
     branch: ScratchBranch,
+    /// The commits for that branch. `None` until they are written.
+    stand_in: Option<StandIn>,
+    /// How many further attempts may follow this one.
+    attempts_left: usize,
     stage: Stage,
     since: Instant,
     time_limit: Duration,
@@ -56,11 +62,7 @@ enum Stage {
     Choosing,
     /// An earlier process may have pushed the branch.
     Resuming,
-    Waiting {
-        /// The failure that was there before the push. A status belongs to a commit and not to a
-        /// branch, so that of an earlier attempt stays until the CI replaces it.
-        earlier: Option<CiFailure>,
-    },
+    Waiting,
 }
 
 impl CiRun {
@@ -101,10 +103,15 @@ impl CiRun {
             repo: session.repo.clone(),
             remote: remote.to_owned(),
             connect,
-            names,
-            commit: objects.peel(proposed)?,
+            change: CiChange {
+                check: name.clone(),
+                names,
+                from: change.from.map(|it| objects.peel(it)).transpose()?,
+                to: objects.peel(proposed)?,
+            },
             target: change.name.clone(),
-            before: change.from.map(|it| objects.peel(it)).transpose()?,
+            stand_in: None,
+            attempts_left: ATTEMPTS - 1,
             branch: ScratchBranch::due(tally, writer.member(), *version, name),
             stage: Stage::Resuming,
             since: Instant::now(),
@@ -113,8 +120,9 @@ impl CiRun {
         }))
     }
 
-    pub(super) fn branch(&self) -> &ScratchBranch {
-        &self.branch
+    /// Returns the branches that this run may push.
+    pub(super) fn branches(&self) -> impl Iterator<Item = ScratchBranch> {
+        std::iter::successors(Some(self.branch.clone()), |it| Some(it.next())).take(ATTEMPTS)
     }
 
     /// Counts the time limits from an earlier moment, unless the run has to push.
@@ -124,7 +132,7 @@ impl CiRun {
 
     /// Says what the run waits for.
     pub fn describe(&self) -> String {
-        let names = with_and(self.names.iter().map(|it| quote::line(it.as_str())));
+        let names = with_and(self.change.names.iter().map(|it| quote::line(it.as_str())));
         format!("waiting for {names} on the forge")
     }
 
@@ -137,7 +145,7 @@ impl CiRun {
     pub fn run_anew(mut self) -> Result<RunResult> {
         self.stage = Stage::Choosing;
         let result = self.run(&AtomicBool::new(false));
-        if matches!(self.stage, Stage::Waiting { .. }) {
+        if matches!(self.stage, Stage::Waiting) {
             // The result matters more, and the member's next cleanup finds the branch.
             let _ = self.branch.set(&self.repo, &self.remote, None);
         }
@@ -170,59 +178,102 @@ impl CiRun {
     fn poll(&mut self, connected: &mut Option<Box<dyn CiReader>>) -> Result<Option<RunResult>> {
         let reader = match connected {
             Some(reader) => reader,
-            None => connected.insert((self.connect)(&self.repo, &self.remote)?),
+            None => connected.insert(self.connect_and_examine()?),
+        };
+        let stand_in = match self.stand_in {
+            Some(written) => written,
+            None => *self
+                .stand_in
+                .insert(StandIn::write(&self.repo, &self.change, &self.branch)?),
         };
         // Reading comes first, so that nothing is pushed whose result cannot be read.
-        let reading = reader.read(&self.names, &self.branch.name(), self.commit)?;
-        if !matches!(self.stage, Stage::Waiting { .. }) {
+        let reading = reader.read(&self.change.names, &self.branch.name(), stand_in.tested)?;
+        if !matches!(self.stage, Stage::Waiting) {
             let value = self.branch.value_on(&self.repo, &self.remote)?;
-            if !reading.has_runs && value != Some(self.commit) {
-                self.push(reading.state)?;
+            let is_unused = !reading.has_runs && matches!(reading.state, CiState::Missing(_));
+            if is_unused && value != Some(stand_in.tested) {
+                self.push(stand_in)?;
                 return Ok(None);
             }
             if matches!(self.stage, Stage::Choosing) {
-                self.branch = self.branch.next();
-                return Ok(None);
+                self.take_next_branch();
+                return self.poll(connected);
             }
-            self.stage = Stage::Waiting { earlier: None };
+            self.stage = Stage::Waiting;
         }
+        let tested = TestedCommit {
+            branch: &self.branch,
+            stand_in: stand_in.tested,
+            landing: self.change.to,
+        };
         match reading.state {
             CiState::Missing(names) => self.check_may_appear(&names).map(|()| None),
             CiState::Running(names) => self.check_may_end(&names).map(|()| None),
-            CiState::Failed(failure) if self.was_there_before(&failure) => {
-                let name = failure.name.as_str().to_owned();
-                self.check_may_appear(&[name]).map(|()| None)
+            CiState::NoResult(ended) => {
+                self.try_again(&ended)?;
+                self.poll(connected)
             }
             CiState::Failed(failure) => {
                 self.check_target_is_green(reader.as_ref(), &failure)?;
-                let value = self.branch.value_on(&self.repo, &self.remote)?;
-                let is_moved = value.is_some_and(|it| it != self.commit);
-                let report = failure_report(&failure, is_moved, &self.branch, &mut self.log);
-                Ok(Some(report))
+                Ok(Some(failure_report(&failure, &tested, &mut self.log)))
             }
-            CiState::Passed(pass) => {
-                let report = pass_report(&self.names, &pass, &self.branch, &mut self.log);
-                Ok(Some(report))
-            }
+            CiState::Passed(pass) => Ok(Some(pass_report(
+                &self.change.names,
+                &pass,
+                &tested,
+                &mut self.log,
+            ))),
         }
     }
 
-    fn push(&mut self, before: CiState) -> Result<()> {
+    fn connect_and_examine(&self) -> Result<Box<dyn CiReader>> {
+        let reader = (self.connect)(&self.repo, &self.remote)?;
+        if let Err(error) = reader.examine(&self.change) {
+            let Some(hint) = error.offered_hint() else {
+                return Err(error);
+            };
+            let cause = format!("{} Next, {}", error.message, hint.text);
+            return Err(no_result(Code::NoCommand, cause));
+        }
+        Ok(reader)
+    }
+
+    fn push(&mut self, stand_in: StandIn) -> Result<()> {
         // If the connection breaks after the forge has moved the branch, that push is ours.
         self.stage = Stage::Resuming;
         self.since = Instant::now();
+        if let Some(base) = stand_in.base {
+            self.branch.set(&self.repo, &self.remote, Some(base))?;
+            failpoint::point("ci-between-pushes");
+        }
         self.branch
-            .set(&self.repo, &self.remote, Some(self.commit))?;
-        let earlier = match before {
-            CiState::Failed(failure) => Some(failure),
-            _ => None,
-        };
-        self.stage = Stage::Waiting { earlier };
+            .set(&self.repo, &self.remote, Some(stand_in.tested))?;
+        self.stage = Stage::Waiting;
         Ok(())
     }
 
-    fn was_there_before(&self, failure: &CiFailure) -> bool {
-        matches!(&self.stage, Stage::Waiting { earlier: Some(it) } if it == failure)
+    /// Goes on to the next attempt. Fails after the last one, whose run somebody may still repeat.
+    fn try_again(&mut self, ended: &CiFailure) -> Result<()> {
+        if self.attempts_left == 0 {
+            let mut cause = format!("{} {}.", ended.name.as_str(), ended.ending);
+            cause += &format!(" That was the last of {ATTEMPTS} attempts.");
+            if let Some(link) = &ended.link {
+                cause += &format!(" Remove the cause, and repeat that run on the forge: {link}");
+            }
+            return Err(no_result(Code::NoCommand, quote::line(&cause)));
+        }
+        if self.branch.value_on(&self.repo, &self.remote)?.is_some() {
+            self.branch.set(&self.repo, &self.remote, None)?;
+        }
+        self.attempts_left -= 1;
+        self.stage = Stage::Resuming;
+        self.take_next_branch();
+        Ok(())
+    }
+
+    fn take_next_branch(&mut self) {
+        self.branch = self.branch.next();
+        self.stand_in = None;
     }
 
     fn check_may_appear(&self, names: &[String]) -> Result<()> {
@@ -254,7 +305,7 @@ impl CiRun {
     }
 
     fn check_target_is_green(&self, reader: &dyn CiReader, failure: &CiFailure) -> Result<()> {
-        let Some(before) = self.before else {
+        let Some(before) = self.change.from else {
             return Ok(());
         };
         let Some(red) = reader.known_failure(&failure.name, &self.target, before)? else {

@@ -1,11 +1,11 @@
 //! What a watcher remembers between its checks by the forge's CI.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::backoff::Backoff;
 
-use super::super::check_run::CHECK_BACKOFF;
+use super::super::reports::CHECK_BACKOFF;
 use super::cleanup::ScratchBranches;
 use super::reader::{ConnectCi, without_forges};
 use super::run::CiRun;
@@ -42,8 +42,8 @@ impl CiTester {
             return Ok(None);
         };
         // A wait that has ended without a result must not hold other changes up a second time.
-        let since = self.branches.note(run.branch());
-        Ok(Some(run.waiting_since(since)))
+        let since = run.branches().map(|it| self.branches.note(&it)).min();
+        Ok(Some(run.waiting_since(since.unwrap_or_else(Instant::now))))
     }
 
     /// Deletes the branches that nobody waits for. A failure must not stop the checks, so it only

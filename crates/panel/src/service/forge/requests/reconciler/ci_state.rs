@@ -4,14 +4,14 @@ use git_quorum_audit::evidence_line::{MaintainerAct, NoCi};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::head_of_report;
 use git_quorum_core::ledger::{CheckReport, Entry, Statement};
-use git_quorum_forge::ci::{self, Policy, Reports, Verdict};
+use git_quorum_forge::ci::{self, Blame, Policy, Reports, Verdict};
 use git_quorum_forge::{CheckState, JobLog};
 use git_quorum_repository::backoff::time_between;
 
 use super::cure::Cure;
 use super::input::Input;
 use crate::service::forge::requests::settings::{CI_CHECK, CiRule, OutsideCi, STATUS};
-use crate::service::forge::requests::view::SeenCi;
+use crate::service::forge::requests::view::{FailedRun, SeenCi};
 use crate::service::state::request::CiHold;
 use crate::workflows::{Demand, Expectation};
 
@@ -89,7 +89,22 @@ pub(super) fn judge(
             link,
             run,
         } => {
-            let log = run.and_then(|run| seen.log_of(&run)).cloned();
+            let mut log = None;
+            if let Some(failed) = seen
+                .failed
+                .as_ref()
+                .filter(|it| Some(&it.run) == run.as_ref())
+                && state != CheckState::Skipped
+            {
+                let blame = blame_for(failed, expectation);
+                if !blame.is_of_author() {
+                    return held(vec![name], CiHold::NeedsWriter);
+                }
+                log = blame.job().map(|job| JobLog {
+                    job: job.name.clone(),
+                    tail: failed.logs.get(&job.id).cloned().unwrap_or_default(),
+                });
+            }
             return Ci::Failed {
                 name,
                 state,
@@ -136,6 +151,13 @@ pub(super) fn judge(
     } else {
         result
     }
+}
+
+fn blame_for<'a>(failed: &'a FailedRun, expectation: &Expectation) -> Blame<'a> {
+    let file = &failed.run.workflow;
+    let declared = expectation.jobs.get(file).cloned().unwrap_or_default();
+    let is_edited = expectation.edited.contains(file);
+    Blame::of(&failed.jobs, |job| declared.rules_of(job), is_edited)
 }
 
 fn held(names: Vec<String>, hold: CiHold) -> Ci {

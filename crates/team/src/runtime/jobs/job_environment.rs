@@ -1,39 +1,27 @@
 //! The variables and the home of a tester's command (`docs/panels/reference/projects.md`).
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 
 use git_quorum_repository::confine::CACHES;
-use git_quorum_team::Result;
-use git_quorum_team::host::Host;
-use git_quorum_team::runtime::jobs::shell_command;
 
-use super::settings::TesterSettings;
-use crate::reviewer::isolation::read_secrets;
+use super::command::shell_command;
 
-/// The variables that are `true` in a job. Turborepo and Nx would repeat a cached pass after a change
-/// of a file that the project has not declared as an input.
-const IN_CI: [&str; 3] = ["CI", "TURBO_FORCE", "NX_SKIP_NX_CACHE"];
+/// What a command gets of the user's tools, beside the caches that every command gets.
+#[derive(Debug, Clone, Default)]
+pub struct JobEnvironment {
+    /// Variables that are no secrets.
+    pub variables: BTreeMap<String, String>,
+    /// The text of files in the home of a command.
+    pub home: BTreeMap<String, String>,
+}
 
-impl TesterSettings {
-    /// Returns the variables that a command starts with. A later value wins.
-    pub(super) fn environment(&self, host: &Host) -> Result<Vec<(OsString, OsString)>> {
-        let mut variables = Vec::new();
-        if self.ci {
-            variables.extend(IN_CI.map(|name| (name.into(), "true".into())));
-        }
-        variables.extend(host.variables(&self.env));
-        variables.extend(read_secrets(&self.secrets)?);
-        Ok(variables)
-    }
-
+impl JobEnvironment {
     /// Returns the words before a command that starts with `environment`.
     ///
     /// They start a script, because the home and the temporary directory of a job do not exist yet.
     /// Every user can read arguments, so these hold no secret.
-    pub(super) fn prefix(&self, environment: &[(OsString, OsString)]) -> Vec<OsString> {
-        if !self.ci {
-            return Vec::new();
-        }
+    pub fn prefix(&self, environment: &[(OsString, OsString)]) -> Vec<OsString> {
         let mut words = vec!["/usr/bin/env".into()];
         for (name, value) in &self.variables {
             if environment.iter().all(|(known, _)| known != name.as_str()) {
@@ -64,8 +52,8 @@ mod tests {
 
     use super::*;
 
-    /// Runs a line as a tester with these settings would. `TOP` stands for the job's directory.
-    fn printed(settings: &str, environment: &[(&str, &str)], line: &str) -> String {
+    /// Runs a line as a tester would. `TOP` stands for the job's directory.
+    fn printed(job: &JobEnvironment, environment: &[(&str, &str)], line: &str) -> String {
         let top = tempfile::Builder::new().prefix("a b").tempdir().unwrap();
         let top_text = top.path().to_str().unwrap();
         fs::create_dir_all(top.path().join("pythons/cpython-3/bin")).unwrap();
@@ -79,8 +67,7 @@ mod tests {
         let all = own.iter().chain(environment);
         let environment =
             Vec::from_iter(all.map(|(name, it)| (name.into(), it.replace("TOP", top_text).into())));
-        let tester: TesterSettings = toml::from_str(&format!("key = 'k'\n{settings}")).unwrap();
-        let words = [tester.prefix(&environment), shell_command(line)].concat();
+        let words = [job.prefix(&environment), shell_command(line)].concat();
         let mut command = Command::new(&words[0]);
         command.args(&words[1..]).env_clear().envs(environment);
         let output = command.output().unwrap();
@@ -93,12 +80,15 @@ mod tests {
     fn downloads_go_to_the_cache_and_java_gets_the_directories_of_the_job() {
         let line = "printenv PNPM_HOME CARGO_HOME JAVA_TOOL_OPTIONS; readlink ~/.m2/repository";
         assert_eq!(
-            printed("ci = true", &[("JAVA_TOOL_OPTIONS", "-Xmx1g")], line),
+            printed(
+                &JobEnvironment::default(),
+                &[("JAVA_TOOL_OPTIONS", "-Xmx1g")],
+                line
+            ),
             "TOP/cache/pnpm\nTOP/cache/cargo\n\
              -Duser.home=\"TOP/home\" -Djava.io.tmpdir=\"TOP/tmp\" -Xmx1g\n\
              TOP/cache/maven/repository\n"
         );
-        assert_eq!(printed("", &[], "echo $PNPM_HOME$JAVA_TOOL_OPTIONS"), "\n");
     }
 
     #[test]
@@ -110,7 +100,10 @@ mod tests {
             executable(&uname);
             let path = format!("{}:/usr/bin:/bin", bin.path().display());
             let line = "readlink ~/Library/Caches || true";
-            assert_eq!(printed("ci = true", &[("PATH", &path)], line), expected);
+            assert_eq!(
+                printed(&JobEnvironment::default(), &[("PATH", &path)], line),
+                expected
+            );
         }
     }
 
@@ -119,30 +112,30 @@ mod tests {
         let line = r#"cd ~/.m2/repository; mkdir own other; touch own/maven-metadata-local.xml
                       sh -c "$NEXT_JOB" sh -- ls"#;
         let script = [("NEXT_JOB", include_str!("job_environment.sh"))];
-        assert_eq!(printed("ci = true", &script, line), "other\n");
-    }
-
-    #[test]
-    fn task_runners_repeat_no_cached_pass() {
-        let tester: TesterSettings = toml::from_str("key = 'k'\nci = true").unwrap();
-        let variables = tester.environment(&Host::with_variables(&[])).unwrap();
-        for name in ["TURBO_FORCE", "NX_SKIP_NX_CACHE"] {
-            assert!(variables.contains(&(name.into(), "true".into())), "{name}");
-        }
+        assert_eq!(
+            printed(&JobEnvironment::default(), &script, line),
+            "other\n"
+        );
     }
 
     #[test]
     fn the_home_has_the_cache_and_a_name_for_git() {
         let line = "readlink ~/.cache; git config --global user.name";
-        assert_eq!(printed("ci = true", &[], line), "TOP/cache\ngit-quorum\n");
+        assert_eq!(
+            printed(&JobEnvironment::default(), &[], line),
+            "TOP/cache\ngit-quorum\n"
+        );
     }
 
     #[test]
     fn recorded_files_arrive_and_a_recorded_variable_yields_to_a_login() {
-        let settings = "ci = true\nvariables = { A = 'plain', B = 'plain' }\n\
-                        home = { '.npmrc' = '$x ', '.cargo/config.toml' = 'mirror ' }";
+        let table = |pairs: [(&str, &str); 2]| pairs.map(|it| (it.0.into(), it.1.into())).into();
+        let job = JobEnvironment {
+            variables: table([("A", "plain"), ("B", "plain")]),
+            home: table([(".npmrc", "$x "), (".cargo/config.toml", "mirror ")]),
+        };
         let line = r#"cat ~/.npmrc "$CARGO_HOME/config.toml"; echo $A $B"#;
-        let shown = printed(settings, &[("B", "login")], line);
+        let shown = printed(&job, &[("B", "login")], line);
         assert_eq!(shown, "$x mirror plain login\n");
     }
 
@@ -151,7 +144,10 @@ mod tests {
         // pyenv reads its hooks, and then starts a script that runs pip and `pyenv-rehash`.
         let line = r#"bash -c '. "$PYENV_HOOK_PATH"/exec/*.bash; bash -c "type -t pyenv-rehash"'"#;
         let hers = [("PYENV_ROOT", "TOP/pythons")];
-        assert_eq!(printed("ci = true", &hers, line), "function\n");
+        assert_eq!(
+            printed(&JobEnvironment::default(), &hers, line),
+            "function\n"
+        );
     }
 
     #[test]
@@ -159,7 +155,7 @@ mod tests {
         let line = r#"cd "$UV_PYTHON_INSTALL_DIR"; echo "$PWD"; cat cpython-3/bin/python"#;
         let hers = [("UV_PYTHON_INSTALL_DIR", "TOP/pythons")];
         assert_eq!(
-            printed("ci = true", &hers, line),
+            printed(&JobEnvironment::default(), &hers, line),
             "TOP/cache/uv-python\nhers"
         );
     }

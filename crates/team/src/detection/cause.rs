@@ -4,15 +4,15 @@ use std::fs::File;
 use std::path::Path;
 
 use git_quorum_repository::quote;
-use git_quorum_team::Result;
-use git_quorum_team::detection::files::Project;
-use git_quorum_team::detection::patterns::{lines_of, matches, table, words};
-use git_quorum_team::host::Host;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::environment::with_real_directory;
-use super::trial_log::names_a_test;
+use super::files::{Project, Tests};
+use super::patterns::{lines_of, matches, table, words};
+use super::test_output::names_a_test;
+use crate::Result;
+use crate::file::with_real_directory;
+use crate::host::Host;
 
 /// The directories of a clone into which package managers install programs.
 const INSTALLED: [&str; 3] = ["node_modules/.bin", ".venv/bin", "venv/bin"];
@@ -45,7 +45,8 @@ struct Row {
     #[serde(default)]
     confined: bool,
     why: String,
-    cure: String,
+    panel: String,
+    team: String,
 }
 
 /// What a row blames.
@@ -72,52 +73,54 @@ enum Subject {
 }
 
 /// A failed trial, and what the owner has that it had not.
-pub(super) struct Failure<'a> {
+pub struct Failure<'a> {
     /// How the command ended, and its output.
     pub lines: Vec<String>,
     pub project: &'a Project<'a>,
     pub clone: &'a Path,
     pub host: &'a Host,
-    /// The path and the text of the panel's settings.
-    pub settings: (&'a Path, &'a str),
+    pub tester: Tester<'a>,
+}
+
+/// Who has run the tests. That decides the cure.
+pub enum Tester<'a> {
+    /// A panel, with the path and the text of its settings.
+    Panel { file: &'a Path, settings: &'a str },
+    Member {
+        /// The names of the variables that the tests have got, with spaces between them.
+        variables: &'a str,
+        is_confined: bool,
+        /// What comes before another command for the tests, such as `--check`.
+        option: &'a str,
+    },
 }
 
 impl Failure<'_> {
     /// Returns `None` unless the output proves a cause.
-    pub(crate) fn cause(&self) -> Result<Option<Cause>> {
+    pub fn cause(&self) -> Result<Option<Cause>> {
         let Table { causes } = table(include_str!("causes.toml"))?;
         let Some((row, subject)) = causes.iter().find_map(|it| Some((it, self.subject(it)?)))
         else {
             return Ok(None);
         };
-        let mut options = "--setup COMMAND".to_owned();
-        if let Some(tests) = self.project.tests()?
-            && let Some(setup) = &tests.setup
-        {
-            let setup = quote::shell_word(setup);
-            options = format!(
-                "--setup {setup} --check {}",
-                quote::shell_word(&tests.check)
-            );
-        }
+        let tests = self.project.tests()?.filter(|it| it.setup.is_some());
+        let cure = match self.tester {
+            Tester::Panel { file, .. } => cure_of_panel(row, file, tests),
+            Tester::Member { option, .. } => cure_of_team(row, option, tests),
+        };
         Ok(Some(Cause {
-            why: self.fill(&row.why, &subject, &options),
-            cure: self.fill(&row.cure, &subject, &options),
+            why: self.fill(&row.why, &subject),
+            cure: self.fill(&cure, &subject),
         }))
     }
 
-    fn fill(&self, text: &str, subject: &str, options: &str) -> String {
-        let unconfined = "As a last resort, `confine = false` under [testers.tests] in {settings} \
-                          lets proposed code read your keys and change all your files";
-        let namespaces = "allow user namespaces, and run `git quorum start` again. On Ubuntu, \
+    fn fill(&self, text: &str, subject: &str) -> String {
+        let namespaces = "allow user namespaces, and run the command again. On Ubuntu, \
                           `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0` allows them \
                           for all programs until the next boot";
-        text.replace("{unconfined}", unconfined)
-            .replace("{namespaces}", namespaces)
+        text.replace("{namespaces}", namespaces)
             .replace("{}", &quote::shell_word(subject))
             .replace("{file}", &quote::shell_path(&self.clone.join(subject)))
-            .replace("{settings}", &quote::shell_path(self.settings.0))
-            .replace("{options}", options)
     }
 
     /// Returns what a row blames. `None` if the row does not fit.
@@ -240,14 +243,50 @@ impl Failure<'_> {
 
     /// Returns whether the settings name a variable or a file.
     fn is_given(&self, name: &str) -> bool {
-        words(self.settings.1, "._-/").any(|word| word == name)
+        let text = match self.tester {
+            Tester::Panel { settings, .. } => settings,
+            Tester::Member { variables, .. } => variables,
+        };
+        words(text, "._-/").any(|word| word == name)
     }
 
     fn is_confined(&self) -> bool {
-        let settings = lines_of("panel.toml", self.settings.1);
+        let settings = match self.tester {
+            Tester::Panel { settings, .. } => lines_of("panel.toml", settings),
+            Tester::Member { is_confined, .. } => return is_confined,
+        };
         let unconfined = "confine = false|testers.tests.confine = false";
         !settings.iter().any(|line| matches(unconfined, line))
     }
+}
+
+/// `tests` are those that were found, if they have a setup.
+fn cure_of_panel(row: &Row, settings: &Path, tests: Option<Tests>) -> String {
+    let mut options = "--setup COMMAND".to_owned();
+    if let Some(Tests {
+        setup: Some(setup),
+        check,
+    }) = &tests
+    {
+        let setup = quote::shell_word(setup);
+        options = format!("--setup {setup} --check {}", quote::shell_word(check));
+    }
+    let unconfined = "As a last resort, `confine = false` under [testers.tests] in {settings} \
+                      lets proposed code read your keys and change all your files";
+    row.panel
+        .replace("{unconfined}", unconfined)
+        .replace("{settings}", &quote::shell_path(settings))
+        .replace("{options}", &options)
+}
+
+fn cure_of_team(row: &Row, option: &str, tests: Option<Tests>) -> String {
+    let line = tests.map_or("COMMAND".to_owned(), |it| quote::shell_word(&it.line()));
+    let unconfined = "As a last resort, `git config quorum.unconfined true` lets approved code read \
+                      your keys and change all your files";
+    row.team
+        .replace("{unconfined}", unconfined)
+        .replace("{check}", option)
+        .replace("{found}", &line)
 }
 
 /// Returns a path and each part after a slash, because it may begin with the directory of the job.
@@ -284,7 +323,10 @@ mod tests {
             },
             clone: &clone,
             host: &Host::with_variables(&variables),
-            settings: (Path::new("panel.toml"), &settings.replace("OUT", top)),
+            tester: Tester::Panel {
+                file: Path::new("panel.toml"),
+                settings: &settings.replace("OUT", top),
+            },
         };
         let cause = failure.cause().unwrap();
         let text = cause.map(|it| format!("{} {}", it.why, it.cure));

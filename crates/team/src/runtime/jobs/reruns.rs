@@ -1,9 +1,9 @@
-//! When a failed test counts: which runs a job in a fixed directory makes, and what they prove.
+//! When a failed test counts: which runs a job makes, and what they prove.
 //!
 //! A failure counts only if it happened cold and alone. So neither the warm state nor another check
 //! can turn a change away. A batch needs only one failed run, because its failure blames no change.
 //!
-//! Each function takes the runs of a job so far, and returns the next run or the result. `warm_run`
+//! Each function takes the runs of a job so far, and returns the next run or the result. `check_run`
 //! and the simulator make the runs.
 
 use std::collections::BTreeSet;
@@ -12,15 +12,15 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::Warmth;
-use git_quorum_team::Result;
-use git_quorum_team::changes::checks::check::CheckOutcome;
-use git_quorum_team::changes::checks::retry::SECOND_RUN;
-use git_quorum_team::runtime::jobs::{CheckId, passed_again, unconfirmed_failure};
 
 use super::company::Company;
+use super::due::CheckId;
+use crate::changes::checks::check::CheckOutcome;
+use crate::changes::checks::retry::SECOND_RUN;
+use crate::{Code, Error, Result};
 
 /// What a job does next.
-pub(crate) enum Next<T> {
+pub enum Next<T> {
     Run(Run),
     /// The job ends with this result.
     Done(T),
@@ -28,7 +28,7 @@ pub(crate) enum Next<T> {
 
 /// One run of the command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Run {
+pub struct Run {
     pub commit: Oid,
     /// A directory without warm state runs cold, whatever this asks for.
     pub warmth: Warmth,
@@ -36,21 +36,21 @@ pub(crate) struct Run {
 }
 
 /// How a run ended.
-pub(crate) struct Ended {
+pub struct Ended {
     pub outcome: CheckOutcome,
     pub was_cold_and_alone: bool,
 }
 
 /// The value of a ref without the proposal.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Base {
+pub struct Base {
     pub commit: Oid,
     pub has_passed_lately: bool,
 }
 
 /// What a job on a proposal tests. That decides how many failed runs its failure takes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Candidate {
+pub enum Candidate {
     /// One change, whose files have not been tested.
     Change,
     /// One change, whose files have failed before: as a batch, or before the author's retry.
@@ -60,7 +60,7 @@ pub(crate) enum Candidate {
 }
 
 impl Candidate {
-    pub(crate) fn of(tally: &Tally, run: &CheckId) -> Self {
+    pub fn of(tally: &Tally, run: &CheckId) -> Self {
         if !tally.parts(run.proposal).is_empty() {
             Self::Batch
         } else if run.is_retry || repeats_failed_batch(tally, run.proposal, &run.check) {
@@ -99,23 +99,15 @@ fn has_parts_of(tally: &Tally, version: EntryId, batch: EntryId) -> Option<bool>
     Some(missing.is_empty())
 }
 
-/// The result of a job on a proposal.
-pub(crate) struct ProposalResult {
-    /// An error if the command failed, and the change may not be the cause.
-    pub outcome: Result<CheckOutcome>,
-    /// Whether the command passed on the base. `None` if it did not run there.
-    pub base_passed: Option<bool>,
-}
-
 /// The result of the daily cold job on the main branch.
-pub(crate) struct ColdResult {
+pub(super) struct ColdResult {
     pub outcome: CheckOutcome,
     /// Whether the commit fails cold, but passes with the warm state.
     pub warm_hides_failure: bool,
 }
 
 impl Run {
-    fn warm(commit: Oid) -> Self {
+    pub(super) fn warm(commit: Oid) -> Self {
         Self {
             commit,
             warmth: Warmth::Warm,
@@ -142,12 +134,14 @@ impl Run {
 
 /// Tests a proposal. The failure of a change counts if it happens twice, and the base passes.
 ///
-/// The second run happens even if the first one was cold and alone, because a test may be flaky.
-pub(crate) fn on_proposal(
-    (commit, candidate): (Oid, Candidate),
+/// The second run happens even if the first one was cold and alone, because a test may be flaky. The
+/// result is an error if the command has failed, and the change may not be the cause.
+pub fn on_proposal(
+    commit: Oid,
+    candidate: Candidate,
     base: Option<Base>,
     runs: &[Ended],
-) -> Next<ProposalResult> {
+) -> Next<Result<CheckOutcome>> {
     use Candidate::{Batch, Change, FailedBefore};
     match (candidate, runs) {
         (FailedBefore, []) => Next::Run(Run::cold_and_alone(commit)),
@@ -158,12 +152,12 @@ pub(crate) fn on_proposal(
             let own = &only.outcome.text;
             outcome.text =
                 format!("{SECOND_RUN} The same files have failed before. This time: {own}");
-            done(Ok(outcome), None)
+            Next::Done(Ok(outcome))
         }
-        (_, [first]) if first.outcome.passed => done(Ok(first.outcome.clone()), None),
+        (_, [first]) if first.outcome.passed => Next::Done(Ok(first.outcome.clone())),
         (Change, [_]) => Next::Run(Run::cold_and_alone(commit)),
         (Change, [first, second]) if second.outcome.passed => {
-            done(Ok(passed_again(first.outcome.clone())), None)
+            Next::Done(Ok(passed_again(first.outcome.clone())))
         }
         (Change, [_, failed, on_base @ ..]) | (FailedBefore | Batch, [failed, on_base @ ..]) => {
             confirm(&failed.outcome, base, on_base)
@@ -172,29 +166,51 @@ pub(crate) fn on_proposal(
 }
 
 /// Makes sure that the base of a failed proposal passes.
-fn confirm(failure: &CheckOutcome, base: Option<Base>, runs: &[Ended]) -> Next<ProposalResult> {
+fn confirm(
+    failure: &CheckOutcome,
+    base: Option<Base>,
+    runs: &[Ended],
+) -> Next<Result<CheckOutcome>> {
     let Some(base) = base else {
-        return done(Err(unconfirmed_failure(None)), None);
+        return Next::Done(Err(unconfirmed_failure(None)));
     };
     if runs.is_empty() && base.has_passed_lately {
-        return done(Ok(failure.clone()), None);
+        return Next::Done(Ok(failure.clone()));
     }
     match on_landed(base.commit, runs) {
         Next::Run(run) => Next::Run(run),
-        Next::Done(outcome) if outcome.passed => done(Ok(failure.clone()), Some(true)),
-        Next::Done(_) => done(Err(unconfirmed_failure(Some(base.commit))), Some(false)),
+        Next::Done(outcome) if outcome.passed => Next::Done(Ok(failure.clone())),
+        Next::Done(_) => Next::Done(Err(unconfirmed_failure(Some(base.commit)))),
     }
 }
 
-fn done(outcome: Result<CheckOutcome>, base_passed: Option<bool>) -> Next<ProposalResult> {
-    Next::Done(ProposalResult {
-        outcome,
-        base_passed,
-    })
+/// Returns the error for a failure that the change may not have caused. `before` is the value of its
+/// ref, on which the command has failed too.
+fn unconfirmed_failure(before: Option<Oid>) -> Error {
+    let why = match before {
+        Some(_) => "It also fails without the change",
+        None => "The ref has no earlier value to compare with",
+    };
+    let message = format!(
+        "The command failed. {why}, so the branch may be red, or this machine may lack a tool. No \
+         result was signed."
+    );
+    let next = "install what is missing, or pass variables with --env; if the change is at fault, \
+                report that with --fail";
+    Error::new(Code::CommandFailed, message).hint(next)
+}
+
+/// Returns what to report if a first run has failed, and a second one has passed.
+fn passed_again(first: CheckOutcome) -> CheckOutcome {
+    CheckOutcome {
+        passed: true,
+        text: format!("{SECOND_RUN} The first one did not: {}", first.text),
+        log: first.log,
+    }
 }
 
 /// Tests a commit that has landed: the main branch, or the base of a proposal.
-pub(crate) fn on_landed(commit: Oid, runs: &[Ended]) -> Next<CheckOutcome> {
+pub(super) fn on_landed(commit: Oid, runs: &[Ended]) -> Next<CheckOutcome> {
     match runs {
         [] => Next::Run(Run::warm(commit)),
         [first] if !first.outcome.passed && !first.was_cold_and_alone => {
@@ -206,7 +222,7 @@ pub(crate) fn on_landed(commit: Oid, runs: &[Ended]) -> Next<CheckOutcome> {
 
 /// Tests the main branch cold. After a failure, a warm run shows whether the warm state hides it.
 /// If the job may not use that state, a pass of the second run only shows that a test is flaky.
-pub(crate) fn on_main_cold(commit: Oid, may_be_warm: bool, runs: &[Ended]) -> Next<ColdResult> {
+pub(super) fn on_main_cold(commit: Oid, may_be_warm: bool, runs: &[Ended]) -> Next<ColdResult> {
     match runs {
         [] => Next::Run(Run::cold(commit)),
         [first] if first.outcome.passed => Next::Done(ColdResult {
@@ -226,7 +242,6 @@ pub(crate) fn on_main_cold(commit: Oid, may_be_warm: bool, runs: &[Ended]) -> Ne
 mod tests {
     use Ending::{Fails, FailsColdAndAlone, Passes};
     use git_quorum_core::id::Digest;
-    use git_quorum_team::Code;
 
     use super::*;
 
@@ -277,12 +292,11 @@ mod tests {
             vec![(warm, FailsColdAndAlone), (alone, Passes)],
         ] {
             let result = play(&script, |runs| {
-                on_proposal((commit(1), Candidate::Change), None, runs)
+                on_proposal(commit(1), Candidate::Change, None, runs)
             });
-            let outcome = result.outcome.unwrap();
+            let outcome = result.unwrap();
             assert_eq!((outcome.passed, outcome.log), (true, log_of(0)));
             assert_eq!(outcome.text.contains("second run"), script.len() == 2);
-            assert_eq!(result.base_passed, None);
         }
     }
 
@@ -302,36 +316,24 @@ mod tests {
         let alone = Run::cold_and_alone(commit(0));
         let counts = Ok((false, log_of(1)));
         let no_result = Err(Code::CommandFailed);
-        for (base, on_base, expected, base_passed) in [
-            (None, vec![], no_result, None),
-            (base(true), vec![], counts, None),
-            (base(false), vec![(warm, Passes)], counts, Some(true)),
-            (
-                base(false),
-                vec![(warm, Fails), (alone, Passes)],
-                counts,
-                Some(true),
-            ),
+        for (base, on_base, expected) in [
+            (None, vec![], no_result),
+            (base(true), vec![], counts),
+            (base(false), vec![(warm, Passes)], counts),
+            (base(false), vec![(warm, Fails), (alone, Passes)], counts),
             (
                 base(false),
                 vec![(warm, Fails), (alone, FailsColdAndAlone)],
                 no_result,
-                Some(false),
             ),
-            (
-                base(false),
-                vec![(warm, FailsColdAndAlone)],
-                no_result,
-                Some(false),
-            ),
+            (base(false), vec![(warm, FailsColdAndAlone)], no_result),
         ] {
             let script = [&fails_twice[..], &on_base].concat();
             let result = play(&script, |runs| {
-                on_proposal((commit(1), Candidate::Change), base, runs)
+                on_proposal(commit(1), Candidate::Change, base, runs)
             });
-            let outcome = result.outcome.map(|it| (it.passed, it.log));
+            let outcome = result.map(|it| (it.passed, it.log));
             assert_eq!(outcome.map_err(|it| it.code), expected, "{on_base:?}");
-            assert_eq!(result.base_passed, base_passed, "{on_base:?}");
         }
     }
 
@@ -347,9 +349,9 @@ mod tests {
         ] {
             for ending in [Passes, Fails] {
                 let result = play(&[(run, ending)], |runs| {
-                    on_proposal((commit(1), candidate), Some(base), runs)
+                    on_proposal(commit(1), candidate, Some(base), runs)
                 });
-                let outcome = result.outcome.unwrap();
+                let outcome = result.unwrap();
                 assert_eq!(outcome.passed, ending == Passes);
                 let is_second = outcome.passed && candidate == Candidate::FailedBefore;
                 assert_eq!(outcome.text.starts_with(SECOND_RUN), is_second);

@@ -1,4 +1,4 @@
-//! Which checks run beside each other, in all panels of this process. Tests that share a port or a
+//! Which checks run beside each other, in all panels of a process. Tests that share a port or a
 //! database disturb each other, so a failure is repeated alone.
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,21 +8,21 @@ use std::time::Duration;
 /// How often a waiting run looks whether it is still wanted.
 const LOOK: Duration = Duration::from_millis(100);
 
-/// The checks of this process.
-pub(super) static CHECKS: Checks = Checks::new();
-
 /// Whether other checks may run beside a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Company {
+pub enum Company {
     Any,
     Alone,
 }
 
-pub(super) struct Checks {
+/// Jobs that may disturb each other.
+#[derive(Default)]
+pub struct Checks {
     counts: Mutex<Counts>,
     changed: Condvar,
 }
 
+#[derive(Default)]
 struct Counts {
     running: usize,
     /// The runs that run alone or wait for that. No other run begins meanwhile.
@@ -40,24 +40,12 @@ pub(super) struct Turn<'a> {
 }
 
 impl Checks {
-    const fn new() -> Self {
-        let counts = Counts {
-            running: 0,
-            solitary: 0,
-            begun: 0,
-        };
-        Self {
-            counts: Mutex::new(counts),
-            changed: Condvar::new(),
-        }
-    }
-
     fn counts(&self) -> MutexGuard<'_, Counts> {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits until a run may begin, or until `stop` is set.
-    pub(crate) fn enter(&self, company: Company, stop: &AtomicBool) -> Turn<'_> {
+    pub(super) fn enter(&self, company: Company, stop: &AtomicBool) -> Turn<'_> {
         let mut counts = self.counts();
         counts.solitary += usize::from(company == Company::Alone);
         while !stop.load(Ordering::Relaxed)
@@ -81,7 +69,7 @@ impl Checks {
 
 impl Turn<'_> {
     /// Returns whether no other check has run since this one began.
-    pub(crate) fn was_alone(&self) -> bool {
+    pub(super) fn was_alone(&self) -> bool {
         self.alone_since == Some(self.checks.counts().begun)
     }
 }
@@ -106,7 +94,7 @@ mod tests {
             std::thread::sleep(Duration::from_secs(60));
             IS_OVERDUE.store(true, Ordering::Relaxed);
         });
-        let checks = &Checks::new();
+        let checks = &Checks::default();
         let stop = &IS_OVERDUE;
         let first = checks.enter(Company::Any, stop);
         assert!(first.was_alone());

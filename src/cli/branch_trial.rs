@@ -1,0 +1,87 @@
+//! Shows the trial of a check on a protected branch, for `team new`, watchers and `doctor`.
+
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::time::{Duration, Instant};
+
+use git_quorum_repository::quote;
+use git_quorum_team::Result;
+use git_quorum_team::branch_trial::{BranchTrial, FailedTrial};
+use git_quorum_team::logs::without_colors;
+use git_quorum_team::runtime::jobs::Launcher;
+
+use super::output::note_if_possible;
+use super::progress;
+use super::run_options::host;
+
+/// How often the progress line counts on while the tests print nothing.
+const TICK: Duration = Duration::from_secs(1);
+
+/// Runs a trial, with its time and its last line on the terminal. Returns `None` if it passes.
+pub(crate) fn run(trial: &BranchTrial, launcher: &Launcher) -> Result<Option<FailedTrial>> {
+    note_if_possible(format!(
+        "Trying the check {} on {}, as a tester will run it.",
+        trial.check,
+        quote::line(trial.short_branch())
+    ));
+    let shell = host(false)?;
+    let (sender, pieces) = channel::<String>();
+    std::thread::scope(|scope| {
+        scope.spawn(move || {
+            let started = Instant::now();
+            let mut last_line = String::new();
+            loop {
+                match pieces.recv_timeout(TICK) {
+                    Ok(piece) => {
+                        let mut lines = piece.rsplit(['\n', '\r']).map(str::trim);
+                        last_line = lines
+                            .find(|it| !it.is_empty())
+                            .map_or(last_line, Into::into);
+                    }
+                    Err(RecvTimeoutError::Timeout) => {}
+                    Err(RecvTimeoutError::Disconnected) => return progress::clear(),
+                }
+                progress::say(&format!("{} s  {last_line}", started.elapsed().as_secs()));
+            }
+        });
+        trial.run(launcher, &shell, &mut move |piece| {
+            // The thread ends only after this sender is dropped.
+            let _ = sender.send(without_colors(&String::from_utf8_lossy(piece)));
+        })
+    })
+}
+
+/// Says what has failed, with the end of the output and the likely cause.
+pub(crate) fn describe(trial: &BranchTrial, failed: &FailedTrial) -> String {
+    let branch = quote::line(trial.short_branch());
+    let mut text = if failed.cannot_run {
+        format!("The check {} cannot run on {branch}.", trial.check)
+    } else {
+        format!(
+            "The check {} fails on {branch}, so only a change that fixes it can land.",
+            trial.check
+        )
+    };
+    text += &format!(" {}", quote::continued(&failed.output));
+    if let Some(log) = &failed.log {
+        text += &format!("\nThe whole output is in {}", quote::path(log));
+    }
+    if let Some(cause) = &failed.cause {
+        text += &format!("\n{}", cause.why);
+    }
+    text
+}
+
+pub(crate) fn cure(trial: &BranchTrial, failed: &FailedTrial) -> String {
+    match &failed.cause {
+        Some(cause) => cause.cure.clone(),
+        None if failed.cannot_run => format!(
+            "install what is missing outside of this clone, or name another command: {} COMMAND",
+            trial.option
+        ),
+        None => format!(
+            "fix the tests. If they pass in your shell, they lack something that is not committed, so \
+             let their command install it: {} COMMAND",
+            trial.option
+        ),
+    }
+}
