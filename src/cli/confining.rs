@@ -13,7 +13,7 @@ use git_quorum_team::runtime::jobs::{Confine, USE_RUNNER};
 use super::environment;
 
 /// Whether proposed code is confined.
-#[derive(Debug, Clone, Copy, clap::Args)]
+#[derive(Debug, Clone, Copy, Default, clap::Args)]
 #[group(skip)]
 pub(crate) struct ConfineArgs {
     /// Run nothing if this machine cannot confine it, not even approved code.

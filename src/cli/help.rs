@@ -39,6 +39,10 @@ pub(crate) const EXAMPLES: Examples = &[
         "Watch a team decide, on real repositories in a temporary directory.",
     ),
     (
+        "git quorum team new",
+        "Set up you and your coding agents in this clone.",
+    ),
+    (
         "git quorum team new alice bob carol dave --check 'make test'",
         "Create a team of four, in which each change must pass the tests.",
     ),
@@ -185,6 +189,10 @@ pub(crate) const SETTINGS: &[Row] = &[
     (
         "quorum.requestedKey",
         "The key file of `join --request`. The clone joins with it once the charter lists it.",
+    ),
+    (
+        "quorum.team.author",
+        "The author that speaks in a working tree without a member of its own.",
     ),
     (
         "quorum.team.keys, quorum.team.NAME.folder",

@@ -13,6 +13,7 @@ use git_quorum_team::session::backend;
 use git_quorum_team::{Code, Context, Participant, Session, SystemClock, Terminal, WriteOptions};
 
 use super::output::note_if_possible;
+use super::panel::examine_ci::EXAMINE_CI;
 use super::signing_terminal::SigningTerminal;
 use super::{Failure, environment, other_ledger, progress, style};
 
@@ -63,7 +64,7 @@ pub(crate) fn context() -> Context {
         terminal = Some(Arc::new(SigningTerminal));
     }
     Context {
-        examine_ci: super::panel::EXAMINE_CI,
+        examine_ci: EXAMINE_CI,
         clock: Arc::new(SystemClock { fixed_entry_time }),
         sign_state: environment::state_root().map_err(|error| error.to_string()),
         passphrase: Arc::new(environment::passphrases()),

@@ -316,7 +316,7 @@ impl From<LoadError> for Error {
         match error {
             LoadError::Repo(error) => error.into(),
             LoadError::NoLedger => Error::of(Code::NoLedger, error).hint(Hint::both(
-            "if the project is not protected yet, use `git quorum team new NAME...` or `git quorum start`\n\
+            "if the project is not protected yet, use `git quorum team new` or `git quorum start`\n\
              otherwise fetch its ledger, which git clone leaves out; to take part, add --as NAME --request",
             "git quorum join",
         )),

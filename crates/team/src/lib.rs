@@ -34,6 +34,7 @@ pub mod file;
 pub mod hints;
 pub mod host;
 mod input;
+pub mod instructions;
 mod list;
 pub mod logs;
 pub mod masking;

@@ -26,7 +26,7 @@ use crate::evidence::fault_view::{FaultView, evidence_of, first_faults};
 use crate::hints;
 use crate::list::Bounded;
 use crate::note::{CharterWarning, Note};
-use crate::session::{Session, configured_member};
+use crate::session::Session;
 
 /// The state of the ledger here.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -170,7 +170,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     } else {
         session.open_below_stacks(limit)?
     };
-    let member = configured_member(&session.repo)?;
+    let member = session.member()?.map(|it| it.to_string());
     let author = member.as_ref().and_then(|name| name.parse().ok());
     let dormant = match limit {
         usize::MAX => Dormant::Listed,

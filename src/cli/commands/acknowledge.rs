@@ -124,6 +124,7 @@ pub(crate) fn run(args: AcknowledgeArgs) -> CommandResult {
             let answer = acknowledge_move::preview(session, &options, &request, extent)?;
             return reply(answer, |it| move_text(it, extent), |_| NO_REASON.to_owned());
         };
+        let options = session.as_approver(&context, options)?;
         let mut writer = Writer::open(session, &context, &options)?;
         let answer = acknowledge_move::acknowledge(&mut writer, &request, &reason)?;
         return reply(answer, |it| move_text(it, extent), never);
@@ -135,6 +136,7 @@ pub(crate) fn run(args: AcknowledgeArgs) -> CommandResult {
     if options.member.is_none() {
         options.member = configured_owner(&session.repo)?.map(|owner| owner.to_string());
     }
+    let options = session.as_approver(&context, options)?;
     let mut writer = Writer::open(session, &context, &options)?;
     reply(
         acknowledge(&mut writer, &request, &reason)?,

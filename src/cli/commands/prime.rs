@@ -25,6 +25,22 @@ const STACKS: &str = "\nOthers review it at once, and it lands after the change 
 /// The guide for a member that only proposes.
 const AUTHOR_GUIDE: &str = include_str!("prime_author.txt");
 
+/// The guide for a person who approves, and neither votes nor tests.
+const APPROVER_GUIDE: &str = "\
+You approve the changes of this repository. An agent must not do that for you.
+  git quorum review           read what waits, in your browser
+  git quorum next             list it here
+  git quorum approve ID       or: git quorum reject ID -m WHY
+  git quorum propose --wait   propose your own branch
+";
+
+/// The guide for a voter whose approvals do not count.
+const BOX_GUIDE: &str = "\
+This member only tests, votes and lands, and its watcher does all that by itself. Do not work here.
+  git quorum team watch --background   start the watcher
+  git quorum doctor                    see whether it works
+";
+
 /// The line of the guide for a charter that knows comments.
 const COMMENT: &str = concat!(
     "  git quorum comment ID -m TEXT",
@@ -116,6 +132,10 @@ pub(crate) fn run(args: PrimeArgs) -> CommandResult {
             // The tasks of this member may be those of other agents, on other branches.
             agenda = None;
             (AUTHOR_GUIDE.to_owned(), None)
+        }
+        Some(member) if approvers(charter).contains(&member) => (APPROVER_GUIDE.to_owned(), None),
+        Some(member) if charter.votes(member) && !charter.may_approve(member) => {
+            (BOX_GUIDE.to_owned(), None)
         }
         Some(_) => (full_guide(charter), Some(hints::await_tasks(None))),
         None => (full_guide(charter), Some(hints::join())),

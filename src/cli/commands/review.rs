@@ -15,7 +15,7 @@ use git_quorum_team::changes::reviewing::whole_review::sign_reviews;
 use git_quorum_team::changes::state::pending::record_owed;
 use git_quorum_team::charter::workflow::parse_names;
 use git_quorum_team::runtime::jobs::{Confine, TriedReview, review_after_trial, shell_command};
-use git_quorum_team::{Answer, Code, Error, WriteOptions, Writer, check_may_judge};
+use git_quorum_team::{Answer, Code, Error, Writer, check_may_judge};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -293,7 +293,7 @@ pub(crate) fn judge(
     let text = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
     let session = shell::open_session(&context)?;
-    let options: WriteOptions = args.write.into();
+    let options = session.as_approver(&context, args.write.into())?;
     let mut writer = Writer::open(session, &context, &options)?;
     let member = writer.member().clone();
     let session = writer.session();

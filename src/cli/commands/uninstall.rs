@@ -2,14 +2,19 @@
 
 use git_quorum_gate::install::Uninstalled;
 use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::background::BackgroundWatcher;
 use git_quorum_team::session::agreed_ledger::confirm_removal_of_hooks;
+use git_quorum_team::session::speaker::team_author;
 use git_quorum_team::setup::install::{Uninstall, uninstall};
 use git_quorum_team::setup::team::leave;
+use git_quorum_team::{Answer, Result, instructions};
 
 use super::install::change_lines;
 use crate::cli::reply::{never, reply};
+use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell};
+use crate::cli::{CommandResult, environment, shell};
 
 /// Remove the hooks from this repository, and restore the earlier ones.
 ///
@@ -17,7 +22,8 @@ use crate::cli::{CommandResult, shell};
 /// at any time.
 ///
 /// With --all, the clone leaves its team. That also removes the ledger's refs, all settings and
-/// caches, and the worktrees of `team new` that hold no work. Keys and sign states stay.
+/// caches, and the worktrees of `team new` that hold no work. For one person and her agents, it
+/// ends the watcher, and takes their line out of AGENTS.md. Keys and sign states stay.
 ///
 /// If a person's key with a passphrase was used in the clone, she must confirm --all on a terminal.
 /// In a clone without a remote, she must also confirm the removal of the hooks alone.
@@ -46,11 +52,7 @@ pub(crate) fn run(args: UninstallArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     if args.all {
         let what = "hooks, the ledger and the settings";
-        return reply(
-            leave(&repo, &shell::context(), args.yes)?,
-            |view| text(view, what),
-            never,
-        );
+        return reply(leave_team(&repo, args.yes)?, |view| text(view, what), never);
     }
     let (request, what) = if args.server {
         let confirmed = args.yes;
@@ -60,6 +62,29 @@ pub(crate) fn run(args: UninstallArgs) -> CommandResult {
         (Uninstall::Clone, "hooks")
     };
     reply(uninstall(&repo, request)?, |view| text(view, what), never)
+}
+
+/// Also undoes what only the set-up for one person has done.
+fn leave_team(repo: &Repo, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
+    let context = shell::context();
+    if !is_confirmed || team_author(repo)?.is_none() {
+        return leave(repo, &context, is_confirmed);
+    }
+    let data = environment::data_directory()?;
+    let host = host(false)?;
+    let watcher = BackgroundWatcher::last_of(repo, &data, &host);
+    // Whoever can run this could also run `git quorum stop`.
+    let has_ended = watcher.is_known() && watcher.stop()?;
+    let mut answer = leave(repo, &context, is_confirmed)?;
+    let changes = &mut answer.view.changes;
+    changes.extend(has_ended.then(|| "ended the watcher".to_owned()));
+    for file in instructions::remove(repo.work_dir())? {
+        changes.push(format!(
+            "took the line for agents out of {}; commit that",
+            quote::line(&file)
+        ));
+    }
+    Ok(answer)
 }
 
 fn text(uninstalled: &Uninstalled, what: &str) -> String {

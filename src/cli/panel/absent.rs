@@ -13,7 +13,6 @@ use git_quorum_team::changes::attention::takeover::notice;
 use git_quorum_team::changes::forge::roster::MachineRoster;
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::state::progress::Progress;
-use git_quorum_team::ci_change::ExamineCi;
 pub(crate) use git_quorum_team::runtime::jobs::ci::without_forges as connect_ci;
 use git_quorum_team::{Answer, Code, Error, Result, Session};
 
@@ -25,8 +24,6 @@ const MISSING: &str = "This build of git-quorum has no panel, so nothing was cha
 
 const INSTALL: &str =
     "install it again without --no-default-features: cargo install --locked --path .";
-
-pub(crate) const EXAMINE_CI: Option<ExamineCi> = None;
 
 /// The JSON of a panel, which never appears here.
 pub(crate) type Health = serde_json::Value;

@@ -3,6 +3,7 @@
 //! The other commands reach a panel through the items below. In a program without the feature
 //! `panel`, they come from `absent.rs`, and no clone has a panel on this machine.
 
+pub(crate) mod examine_ci;
 mod interface;
 
 pub(crate) use interface::{PageReview, Panel, ProgramReview};
@@ -11,9 +12,9 @@ pub(crate) use interface::{PageReview, Panel, ProgramReview};
 mod absent;
 #[cfg(not(feature = "panel"))]
 pub(crate) use absent::{
-    EXAMINE_CI, Health, await_delivery, commands, connect_ci, examine_workflows, export,
-    finish_moves, has_directory, of_clone, prompt, remove, require, review, review_in_page, roster,
-    stop_service, takeover, try_ci_token,
+    Health, await_delivery, commands, connect_ci, examine_workflows, export, finish_moves,
+    has_directory, of_clone, prompt, remove, require, review, review_in_page, roster, stop_service,
+    takeover, try_ci_token,
 };
 
 #[cfg(feature = "panel")]
@@ -48,7 +49,3 @@ pub(crate) use self::{
 pub(crate) use git_quorum_panel::team_ci::{
     connect as connect_ci, examine_workflows, try_token as try_ci_token,
 };
-
-#[cfg(feature = "panel")]
-pub(crate) const EXAMINE_CI: Option<git_quorum_team::ci_change::ExamineCi> =
-    Some(git_quorum_panel::team_ci::refuse_new_obstacles);

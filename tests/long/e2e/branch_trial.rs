@@ -5,7 +5,7 @@ use testutils::fixtures::team::{Watcher, app};
 use testutils::world::Seat;
 
 const NEW: &str =
-    "git quorum team new box --approver ann --author coder --approvals 1 --no-passphrase";
+    "git-quorum team new box --approver ann --author coder --approvals 1 --no-passphrase";
 
 fn project() -> Seat {
     let app = app();

@@ -50,6 +50,7 @@ mod names;
 mod next_commands;
 mod notifications;
 mod objections;
+mod one_person;
 mod own_hooks;
 mod own_override;
 mod own_work;

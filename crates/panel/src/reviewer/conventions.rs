@@ -15,8 +15,8 @@ use git_quorum_team::excerpt::clipped;
 
 use includes::included_paths;
 
-use super::agent_line;
 use super::no_result::RunResult;
+use git_quorum_team::instructions::agent_line;
 
 /// The files that are looked for in each directory.
 const NAMES: [&str; 4] = ["REVIEW.md", "AGENTS.md", "CLAUDE.md", ".claude/CLAUDE.md"];

@@ -3,7 +3,6 @@
 //!
 //! Our code derives the verdict. Anything but a well-formed answer is no result.
 
-pub(crate) mod agent_line;
 mod answer_schema;
 mod briefing;
 mod conclusion;

@@ -27,7 +27,6 @@ use super::forge::connection::Connection;
 use super::forge::mode::hold_green_statuses;
 use super::forge::request_mode::RequestMode;
 use super::forge::{branches, ledger_copy, maintainers, offer, own_request};
-use super::instructions::{Guidance, Instructed};
 use super::locate::Situation;
 use super::machines::local::{self, OwnMachine};
 use super::machines::{joining, models};
@@ -43,6 +42,7 @@ use crate::service::forge::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
 use crate::service::panel::{Proof, ProxyLogins, Report, Trial, TriedNow, ssh_agent};
 use crate::service::state::{MachineState, PanelHome, StateFile};
 use git_quorum_team::detection::cause::{Cause, Failure, Tester};
+use git_quorum_team::instructions::{Guidance, Instructed};
 
 /// How many of the last lines of a trial are shown after a pass, and searched after a failure.
 const SHOWN_LINES: usize = 12;
@@ -266,6 +266,7 @@ pub fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>> {
         let guidance = Guidance {
             branch: &branch,
             ledger,
+            names_ledger: true,
             has_requests: pull_requests.is_some(),
         };
         let opened = naming::catch_up(site, guidance, (forge, created), &mut notes);

@@ -37,7 +37,6 @@ use super::forge::connection::Connection;
 use super::forge::request_mode::RequestMode;
 use super::forge::{ledger_copy, request_table};
 use super::inheritance::Inheritance;
-use super::instructions::{self, Guidance, Instructed};
 use super::locate::{DRAFT_KEY, Tie};
 use super::lost_entries::{recover, recover_from_rival};
 use super::main_branch::main_branch;
@@ -51,6 +50,7 @@ use crate::service::forge::MirrorState;
 use crate::service::panel::team_settings::settings_in_effect;
 use crate::service::restore::Gap;
 use crate::service::state::{MachineState, PanelHome, SignedSettings, StateFile, for_repair};
+use git_quorum_team::instructions::{self, Guidance, Instructed};
 
 /// What is about to be created.
 struct Plan<'a> {
@@ -126,9 +126,10 @@ pub(super) fn again_from_clone(site: &Site<'_>, panel: &PanelHome) -> Result<Ins
     let guidance = Guidance {
         branch: &branch,
         ledger: session.ledger(),
+        names_ledger: true,
         has_requests: false,
     };
-    let (first, instructed) = instructions::commit(site, guidance, commit)?;
+    let (first, instructed) = instructions::commit(site.repo, guidance, commit)?;
     let bare = site.open(&panel.repository())?;
     site.repo
         .copy_into(&bare, &[format!("+{first}:{branch}")])?;
@@ -524,9 +525,10 @@ impl<'a> Plan<'a> {
         let guidance = Guidance {
             branch: self.branch.as_str(),
             ledger,
+            names_ledger: true,
             has_requests: false,
         };
-        let (first, mut instructed) = instructions::commit(site, guidance, parent)?;
+        let (first, mut instructed) = instructions::commit(site.repo, guidance, parent)?;
         if site.person.is_none() && self.document.mirror().is_some() {
             let warning = self.unpushed.clone().map(Note::Install);
             instructed.notes.extend(warning);

@@ -16,11 +16,11 @@ use git_quorum_team::{Code, Error, Note, Result, Writer};
 use super::detect::{self, forge_remote};
 use super::forge::connection::Connection;
 use super::forge::own_request::{self, OwnRequest};
-use super::instructions::{self, Guidance};
 use super::locate::Situation;
 use super::names::REMOTE;
 use super::owner::Owner;
 use super::request::{Site, Start};
+use git_quorum_team::instructions::{self, Guidance};
 
 /// How long `start` waits for the tests of its commit. The panel goes on afterwards.
 const LANDING_TIME: Duration = Duration::from_secs(120);
@@ -181,7 +181,7 @@ fn land_commit(
     let owner = Owner::unlock(site, &panel, session.charter()?.1)?;
     let parent = tip_of(&session, guidance)?;
     session.repo.copy_into(site.repo, &[parent.to_string()])?;
-    let (commit, instructed) = instructions::commit(site, guidance, parent)?;
+    let (commit, instructed) = instructions::commit(site.repo, guidance, parent)?;
     site.repo.copy_into(&session.repo, &[commit.to_string()])?;
     let request = Propose {
         onto: Some(guidance.branch.to_owned()),

@@ -11,7 +11,6 @@ use git_quorum_team::{Answer, Note, Result};
 
 use super::announce::announce;
 use super::attach::detach;
-use super::instructions;
 use super::locate::{Situation, Tie};
 use super::machines::operator;
 use super::main_branch::main_branch;
@@ -22,6 +21,7 @@ use crate::service::daemon::Service;
 use crate::service::forge::MirrorState;
 use crate::service::forge::requests::STATUS;
 use crate::service::state::{SignedSettings, StateFile, checks_directory, own_witness};
+use git_quorum_team::instructions;
 
 /// Ends the service of this user. Nothing lands until the next `start`.
 pub fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {

@@ -1,20 +1,22 @@
-//! Tries what a check by the forge's CI needs, for the set-up and for `doctor`. Pushes nothing.
+//! Tries what a check by the forge's CI needs, for the set-up, `propose` and `doctor`. Pushes nothing.
 
 use std::path::Path;
 
 use git_quorum_core::charter::{CI_BRANCHES, CiNames};
 use git_quorum_core::id::Oid;
-use git_quorum_forge::is_forgejo;
+use git_quorum_forge::{Kind, is_forgejo};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
+use git_quorum_team::ci_change::CiChange;
 use git_quorum_team::runtime::jobs::ci::CiReader as _;
+use git_quorum_team::session::remote_choice::remote_for_ci;
 use git_quorum_team::{Code, Error, Result};
 
 use super::connection::{address_of, log_in};
 use super::failed_read::failed_read;
-use super::obstacles::refusal;
+use super::obstacles::{refusal, refuse_obstacles};
 use super::results::ForgeCi;
-use crate::workflows::read_workflows;
+use crate::workflows::{find_directory, read_workflows};
 
 /// Fails unless each named workflow of a commit runs on every push of a tester. Returns warnings.
 /// `command` is the start of the one that takes other names.
@@ -52,6 +54,35 @@ pub fn examine_workflows(
         ));
     }
     Ok(warnings)
+}
+
+/// Fails if a change keeps a named workflow from testing it. What is wrong without the change too is
+/// left to the tester, and so is everything while the forge does not answer.
+pub fn refuse_new_obstacles(repo: &Repo, change: &CiChange) -> Result<()> {
+    let objects = repo.objects()?;
+    // Gitea reads all directories that GitHub reads.
+    let mut is_touched = false;
+    for kind in [Kind::GitHub, Kind::Gitea] {
+        let before = change
+            .from
+            .map(|it| find_directory(&objects, kind, it))
+            .transpose()?;
+        is_touched |= before.flatten() != find_directory(&objects, kind, change.to)?;
+    }
+    let (true, Some(from)) = (is_touched, change.from) else {
+        return Ok(());
+    };
+    let Ok(address) = remote_for_ci(repo).and_then(|remote| address_of(repo, &remote)) else {
+        return Ok(());
+    };
+    let unchanged = CiChange {
+        to: from,
+        ..change.clone()
+    };
+    if refuse_obstacles(&objects, address.kind, &unchanged).is_err() {
+        return Ok(());
+    }
+    refuse_obstacles(&objects, address.kind, change)
 }
 
 /// Fails unless the token in a file can read the named results, and their workflows are switched on.

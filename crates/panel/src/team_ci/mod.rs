@@ -8,5 +8,4 @@ mod obstacles;
 mod results;
 
 pub use connection::connect;
-pub use examination::{examine_workflows, try_token};
-pub use obstacles::refuse_new_obstacles;
+pub use examination::{examine_workflows, refuse_new_obstacles, try_token};

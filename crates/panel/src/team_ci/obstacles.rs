@@ -4,43 +4,12 @@ use git_quorum_core::charter::{CI_BRANCHES, CiNames};
 use git_quorum_core::id::Oid;
 use git_quorum_forge::Kind;
 use git_quorum_repository::quote::{self, shell_word};
-use git_quorum_repository::repo::{Objects, Repo};
+use git_quorum_repository::repo::Objects;
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::ci_change::CiChange;
-use git_quorum_team::session::remote_choice::remote_for_ci;
 use git_quorum_team::{Code, Error, Result};
 
-use super::connection::address_of;
 use crate::workflows::{Obstacle, find_directory, read_workflows};
-
-/// Fails if a change keeps a named workflow from testing it. What is wrong without the change too is
-/// left to the tester, and so is everything while the forge does not answer.
-pub fn refuse_new_obstacles(repo: &Repo, change: &CiChange) -> Result<()> {
-    let objects = repo.objects()?;
-    // Gitea reads all directories that GitHub reads.
-    let mut is_touched = false;
-    for kind in [Kind::GitHub, Kind::Gitea] {
-        let before = change
-            .from
-            .map(|it| find_directory(&objects, kind, it))
-            .transpose()?;
-        is_touched |= before.flatten() != find_directory(&objects, kind, change.to)?;
-    }
-    let (true, Some(from)) = (is_touched, change.from) else {
-        return Ok(());
-    };
-    let Ok(address) = remote_for_ci(repo).and_then(|remote| address_of(repo, &remote)) else {
-        return Ok(());
-    };
-    let unchanged = CiChange {
-        to: from,
-        ..change.clone()
-    };
-    if refuse_obstacles(&objects, address.kind, &unchanged).is_err() {
-        return Ok(());
-    }
-    refuse_obstacles(&objects, address.kind, change)
-}
 
 /// Fails unless each named workflow keeps its path, and runs as it should with the change.
 pub(super) fn refuse_obstacles(objects: &Objects, kind: Kind, change: &CiChange) -> Result<()> {

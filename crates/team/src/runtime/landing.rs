@@ -21,6 +21,7 @@ use crate::error::{Error, Result};
 use crate::session::host_answers::HostAnswers;
 use crate::session::participant::Participant;
 use crate::session::remote::LandingForbidden;
+use crate::session::speaker::team_author;
 use crate::{Code, Note, Outcome};
 
 /// The most proposal refs that one push deletes.
@@ -153,6 +154,10 @@ impl Lander {
             let name = &stuck.name;
             let message = format!("No decision can move {name}. `git quorum verify` says why.");
             return Err(Error::new(code, message));
+        }
+        // Her next `sync` says why a branch stays behind.
+        if team_author(&participant.session().repo)?.is_some() {
+            participant.session().follow_landings()?;
         }
         Ok(())
     }

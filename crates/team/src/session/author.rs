@@ -11,7 +11,7 @@ use super::identity::Identity;
 use super::remote::GitRemote;
 use super::workspace::MemberClone;
 use super::writer::Writer;
-use super::{Session, choose_remote, configured_member};
+use super::{Session, choose_remote};
 use crate::{Context, Result, WriteOptions};
 
 /// A member without a vote whose remote is the user's service.
@@ -24,7 +24,7 @@ impl Author {
     /// Returns `None` for all other members, and for an observer.
     pub(crate) fn of(session: &Session, options: &WriteOptions) -> Result<Option<Self>> {
         let repo = &session.repo;
-        if options.local || (options.member.is_none() && configured_member(repo)?.is_none()) {
+        if options.local || (options.member.is_none() && session.member()?.is_none()) {
             return Ok(None);
         }
         let name = Identity::resolve(repo, options)?.member;

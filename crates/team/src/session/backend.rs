@@ -13,6 +13,7 @@ use git_quorum_repository::store::Trust;
 use super::own_key::step_after_request;
 use super::project::{no_ledger, no_ledger_to_audit};
 use super::service::{AUTHORS, follow_landing};
+use super::speaker::team_author;
 use super::{Session, TEAM_KEYS, usual_remote};
 use crate::hints;
 use crate::{Code, Error, Note, Result};
@@ -106,10 +107,10 @@ pub trait Backend {
         remote
     }
 
-    /// Moves the protected branches that `git pull` would not bring to what has landed. Names those
-    /// that stay behind.
-    fn follow_landings(&self, _: &Session) -> Result<Vec<Note>> {
-        Ok(Vec::new())
+    /// Returns whether the user's own branches follow the landings. She runs no `git pull` where her
+    /// agents and her tester work in her clone.
+    fn follows_landings(&self, repo: &Repo) -> Result<bool> {
+        Ok(team_author(repo)?.is_some() && repo.has_remotes()?)
     }
 
     /// Sends a request to the service. Returns `None` if nobody answers.
@@ -148,9 +149,16 @@ impl Session {
         self.backend()?.forge(&self.repo)
     }
 
-    /// See [`Backend::follow_landings`].
+    /// Moves the user's protected branches to what has landed, where that is safe. Names those that
+    /// stay behind.
     pub fn follow_landings(&self) -> Result<Vec<Note>> {
-        self.backend()?.follow_landings(self)
+        let mut notes = Vec::new();
+        if self.backend()?.follows_landings(&self.repo)? {
+            for (branch, landed) in self.protected_branches()? {
+                notes.extend(follow_landing(&self.repo, branch.as_str(), landed)?);
+            }
+        }
+        Ok(notes)
     }
 }
 
@@ -262,12 +270,8 @@ impl Backend for Panel {
         repo.clone()
     }
 
-    fn follow_landings(&self, session: &Session) -> Result<Vec<Note>> {
-        let mut notes = Vec::new();
-        for (branch, landed) in session.protected_branches()? {
-            notes.extend(follow_landing(&session.repo, branch.as_str(), landed)?);
-        }
-        Ok(notes)
+    fn follows_landings(&self, _: &Repo) -> Result<bool> {
+        Ok(true)
     }
 
     fn ask(&self, repo: &Repo, header: &str) -> Option<BTreeMap<String, Oid>> {

@@ -14,6 +14,7 @@ use git_quorum_repository::signer::{Signer, SignerError, read_public};
 use git_quorum_repository::store::charter_in_force;
 
 use super::backend;
+use super::speaker::{implied_author, may_imply_author, speaker, team_author, team_key};
 use crate::approver::{is_approver, needs_no_watcher};
 use crate::context::{Context, WriteOptions};
 use crate::error::{Error, Result};
@@ -38,6 +39,10 @@ pub struct Identity {
     pub member: MemberName,
     key: Option<NamedKey>,
     agent: bool,
+    /// Whether nobody has named the member, and it speaks as the team's author.
+    is_implied: bool,
+    /// Whether the working tree is not the member's, and no option says where its key is.
+    is_visiting: bool,
 }
 
 /// The path of a key file, and where the path comes from.
@@ -57,7 +62,7 @@ impl Identity {
     pub fn resolve(repo: &Repo, options: &WriteOptions) -> Result<Identity> {
         let configured = match &options.member {
             Some(name) => Some(name.clone()),
-            None => configured_member(repo)?,
+            None => speaker(repo)?,
         };
         let Some(name) = configured else {
             let message = "This clone does not say which member writes here.";
@@ -68,13 +73,26 @@ impl Identity {
         if configured_owner(repo)?.as_ref() == Some(&member) {
             return Self::of_owner(repo, member, options);
         }
+        let is_implied = implied_author(repo)?.is_some();
+        let is_visiting = is_implied || configured_member(repo)?.as_ref() != Some(&name);
         let key = match &options.key {
             Some(path) => Some(NamedKey::Asked(path.clone())),
+            None if is_visiting && team_author(repo)?.as_ref() == Some(&member) => {
+                team_key(repo, &member)?.map(NamedKey::Asked)
+            }
+            // The settings may be a copy of those of a voter.
+            None if is_implied => None,
             None => repo.config_path("quorum.key")?.map(NamedKey::Configured),
         };
-        let stored_agent = repo.is_on("quorum.agent")?;
+        let stored_agent = repo.is_on("quorum.agent")? && !is_implied;
         let agent = options.agent || (options.key.is_none() && stored_agent);
-        Ok(Identity { member, key, agent })
+        Ok(Identity {
+            member,
+            key,
+            agent,
+            is_implied: is_implied && options.member.is_none(),
+            is_visiting: is_visiting && options.key.is_none() && !options.agent,
+        })
     }
 
     /// Agents run in the owner's clone, and they can use her ssh-agent. So it never signs for her.
@@ -94,6 +112,8 @@ impl Identity {
             member,
             key: Some(NamedKey::Owners(path)),
             agent: false,
+            is_implied: false,
+            is_visiting: false,
         })
     }
 
@@ -121,7 +141,20 @@ impl Identity {
             not_a_member(&session.loaded.tally, &self.member, file)
         };
         let key = key.ok_or_else(no_member)?;
-        let signer = match self.open(key, charter.is_owner(&self.member), context) {
+        if self.is_implied && !may_imply_author(charter) {
+            let message =
+                "The team has several approvers now, so this working tree speaks for nobody.";
+            return Err(Error::new(Code::NoMember, message).hint("say who you are with --as NAME"));
+        }
+        let mut key_elsewhere = None;
+        if self.is_visiting {
+            key_elsewhere = session.key_of_visiting_approver(context, &self.member)?;
+        }
+        let opened = match key_elsewhere {
+            Some(file) => file_signer(&file, &only_at_terminal(context)).map_err(Error::from),
+            None => self.open(key, charter.is_owner(&self.member), context),
+        };
+        let signer = match opened {
             // Finding the old key would not help.
             Err(error) if error.code == Code::NoKey && former.is_some() => return Err(no_member()),
             // The usual advice, a variable or an ssh-agent, would let her agents approve.
@@ -273,11 +306,7 @@ pub fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
             "The owner's key {path} does not exist."
         )));
     }
-    let asking = Context {
-        passphrase: Arc::new(context.passphrase.terminal_only()),
-        ..context.clone()
-    };
-    match file_signer(path, &asking) {
+    match file_signer(path, &only_at_terminal(context)) {
         Err(SignerError::NoPassphrase { .. }) => {
             let message = "Only the owner can do this. Her passphrase comes from her terminal, and \
                            there is none here, so nothing was signed.";
@@ -285,6 +314,14 @@ pub fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
             Err(Error::new(Code::Passphrase, message).hint(next))
         }
         result => Ok(result?),
+    }
+}
+
+/// Agents can read variables and files, so those give no passphrase where agents work.
+fn only_at_terminal(context: &Context) -> Context {
+    Context {
+        passphrase: Arc::new(context.passphrase.terminal_only()),
+        ..context.clone()
     }
 }
 

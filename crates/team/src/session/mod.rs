@@ -27,6 +27,7 @@ pub(crate) mod remote;
 pub mod remote_choice;
 mod seen;
 pub mod service;
+pub mod speaker;
 pub mod test_queue;
 pub mod test_settings;
 pub(crate) mod timer_file;
@@ -59,7 +60,6 @@ use crate::Code;
 use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::hints;
-use crate::input::parse_name;
 use crate::note::Note;
 
 pub(crate) use remote_choice::is_address;
@@ -82,6 +82,11 @@ pub struct Session {
 
 /// The setting in which `team new` records the directory of its keys.
 pub(crate) const TEAM_KEYS: &str = "quorum.team.keys";
+
+/// Returns the setting in which `team new` records the directory of a member.
+pub(crate) fn directory_setting(member: &MemberName) -> String {
+    format!("quorum.team.{member}.folder")
+}
 
 /// The setting that names the member.
 pub const MEMBER_KEY: &str = "quorum.member";
@@ -272,12 +277,6 @@ impl Session {
     /// The id of the ledger.
     pub fn ledger(&self) -> EntryId {
         self.loaded.tally.dag().ledger()
-    }
-
-    /// The member that this clone is set up for. `None` for an observer.
-    pub fn member(&self) -> Result<Option<MemberName>> {
-        let name = configured_member(&self.repo)?;
-        name.map(|name| parse_name(&name)).transpose()
     }
 
     /// The id of the charter in force, and the charter.

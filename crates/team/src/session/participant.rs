@@ -14,7 +14,7 @@ use super::writer::Writer;
 use crate::context::{Context, WriteOptions};
 use crate::error::Result;
 use crate::note::Note;
-use crate::session::{Session, check_whole, configured_member};
+use crate::session::{Session, check_whole};
 
 /// A member, or an observer.
 pub enum Participant {
@@ -41,8 +41,7 @@ impl Participant {
         context: &Context,
         options: &WriteOptions,
     ) -> Result<Participant> {
-        let configured = configured_member(&session.repo)?;
-        if options.member.is_some() || configured.is_some() {
+        if options.member.is_some() || session.member()?.is_some() {
             let identity = Identity::resolve(&session.repo, options)?;
             if identity.is_locked_approver(&session, context)? {
                 return Observer::open(session, options, Some(identity.member));

@@ -10,9 +10,11 @@ use git_quorum_repository::analysis::absences::describe_machines;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::time::rfc3339_of_millis;
+use git_quorum_repository::wording::with_and;
 use serde::{Deserialize, Serialize};
 
 use super::Session;
+use super::speaker::team_key;
 use super::watch_mark::{Mark, file_of, has_watched, is_observing, is_watching, running_watchers};
 use crate::note::Note;
 
@@ -117,7 +119,7 @@ impl WatchReport {
 
 impl Session {
     /// Says what the watchers of this clone and its worktrees are testing, and what keeps failing. Also
-    /// says if this member's watcher is missing while a change needs it.
+    /// says if a change needs a watcher that is missing, and whose key this clone has.
     pub fn notes_on_watchers(&self) -> Vec<Note> {
         // The command has done its work, so a note that cannot be made must not fail it.
         let (Ok((_, charter)), Ok(own)) = (self.charter(), self.member()) else {
@@ -131,17 +133,24 @@ impl Session {
         if is_observing(&self.repo) {
             sentences.extend(WatchReport::read(&self.repo, None).sentences("this clone"));
         }
+        let mut absent = Vec::new();
         for member in charter.members() {
             let name = &member.name;
+            let has_key =
+                own.as_ref() == Some(name) || matches!(team_key(&self.repo, name), Ok(Some(_)));
             if is_watching(&self.repo, name, Mark::Runs) {
                 sentences
                     .extend(WatchReport::read(&self.repo, Some(name)).sentences(name.as_str()));
-            } else if own.as_ref() == Some(name) && member.vote && self.lacks_watcher(name) {
-                sentences.push(format!(
-                    "An approved change is waiting, and no watcher runs for {name} in this clone. \
-                     Each member tests, votes and lands with: git quorum team watch"
-                ));
+            } else if has_key && member.vote && self.lacks_watcher(name) {
+                absent.push(name);
             }
+        }
+        if !absent.is_empty() {
+            sentences.push(format!(
+                "An approved change is waiting, and no watcher runs for {} in this clone. To test, \
+                 vote and land: git quorum team watch --background",
+                with_and(absent)
+            ));
         }
         Vec::from_iter(sentences.into_iter().map(Note::ToDo))
     }

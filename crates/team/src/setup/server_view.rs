@@ -11,6 +11,7 @@ use super::doctor::is_landing_account;
 use crate::Result;
 use crate::changes::state::proposal_step::LANDING_ACCOUNT_KEY;
 use crate::session::host_answers::{HostAnswer, HostAnswers};
+use crate::session::speaker::team_author;
 use crate::session::{Session, usual_remote};
 
 /// The finding that says that the host has refused a landing.
@@ -124,9 +125,17 @@ impl ServerView {
                     "",
                 );
             }
-            Ok(false) if is_account => {
+            Ok(false) if is_account || is_own_box(session) => {
                 let found = format!("{start}, and this clone is its landing account");
                 self.add(check, Status::Proven, found, "");
+            }
+            Ok(false) if matches!(team_author(&session.repo), Ok(Some(_))) => {
+                let found = format!(
+                    "{} has no gate, so only the hooks of this clone refuse what nobody decided",
+                    remote_label(remote)
+                );
+                let mend = "on a server of your own, run: git --git-dir=. quorum install --server";
+                self.add(check, Status::Missing, found, mend);
             }
             Ok(false) => {
                 if self.kind == ServerKind::Unknown {
@@ -155,6 +164,16 @@ impl ServerView {
             found,
             mend: mend.to_owned(),
         });
+    }
+}
+
+/// Returns whether this clone is that of the only voter, which must be able to land.
+fn is_own_box(session: &Session) -> bool {
+    match (session.charter(), session.member()) {
+        (Ok((_, charter)), Ok(Some(own))) => {
+            charter.voters().all(|it| it.name == own) && !charter.may_approve(&own)
+        }
+        _ => false,
     }
 }
 

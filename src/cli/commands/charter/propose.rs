@@ -97,7 +97,8 @@ pub(super) fn propose_after_fetch(
         }
         return reply(plan_charter(&session, &planned)?, plan_text, never);
     }
-    let mut writer = Writer::open(session, &context, &args.write.into())?;
+    let options = session.as_approver(&context, args.write.into())?;
+    let mut writer = Writer::open(session, &context, &options)?;
     let in_force = writer.session().charter()?.1;
     let planned = next(in_force)?;
     if asks_for_default(&planned, in_force) {

@@ -61,7 +61,8 @@ pub(crate) fn run(args: UpgradeArgs) -> CommandResult {
         approve: !args.draft.no_approve,
         confirmed: args.yes,
     };
-    let mut writer = Writer::open(session, &context, &args.draft.write.into())?;
+    let options = session.as_approver(&context, args.draft.write.into())?;
+    let mut writer = Writer::open(session, &context, &options)?;
     let answer = propose_upgrade(&mut writer, &request, args.format)?;
     reply(answer, proposed_text, never)
 }

@@ -5,6 +5,7 @@ mod first_tests;
 mod instructions;
 mod member_args;
 mod new;
+mod one_person;
 mod protection;
 mod remove;
 mod test_advice;
@@ -35,6 +36,7 @@ command_table! {
 }
 
 pub(crate) const EXAMPLES: Examples = &[
+    ("git quorum team new", "You and your agents, in this clone."),
     (
         "git quorum team new alice bob carol dave",
         "Keys, a ledger, and a worktree for each member.",

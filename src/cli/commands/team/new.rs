@@ -6,6 +6,8 @@ use git_quorum_core::charter::Version;
 use git_quorum_core::charter::{CiNames, MemberName};
 use git_quorum_repository::analysis::absences::may_be_away;
 use git_quorum_repository::hint::{Hint, Rank};
+use git_quorum_repository::repo::Repo;
+use git_quorum_team::branch_trial::find_tests;
 use git_quorum_team::charter::approvals::Approvals;
 use git_quorum_team::charter::file::parse_pattern;
 use git_quorum_team::charter::policy::parse_kind;
@@ -13,7 +15,9 @@ use git_quorum_team::charter::warnings::open_points;
 use git_quorum_team::charter::workflow::parse_paths;
 use git_quorum_team::runtime::jobs::Protection;
 use git_quorum_team::session::own_key::OwnKey;
-use git_quorum_team::setup::team::{NewTeam, StartingPoint, Team, check_new_team, new_team};
+use git_quorum_team::setup::team::{
+    Layout, NewTeam, StartingPoint, Team, check_new_team, new_team,
+};
 use git_quorum_team::{Code, Note, Result, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -22,6 +26,7 @@ use super::ci::CiSetup;
 use super::first_tests::{self, Readiness};
 use super::instructions::{steps, summary};
 use super::member_args::Members;
+use super::one_person::{self, AGENT, BOX, NewlyMade};
 use super::protection;
 use super::test_advice::advice_on_tests;
 use crate::cli::approver_keys::{ApproverKeys, PassphraseArgs};
@@ -31,10 +36,14 @@ use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
 use crate::cli::output::NextLine;
 use crate::cli::reply::{never, reply};
+use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 
 /// Create a team: its ledger, its hooks, and keys for the members on this machine.
+///
+/// Without names, it sets up you, your coding agents and a box that tests and lands, all in this
+/// clone. It finds and tries the tests, shows its plan, and starts the watcher in the background.
 ///
 /// A member that you give as NAME=KEY works elsewhere, and gets that line from
 /// `git quorum join --as NAME --request`. If you give only one name without a key, this clone
@@ -69,7 +78,7 @@ use crate::cli::{CommandResult, Failure, shell};
 #[command(group = clap::ArgGroup::new("tests").args(["check", "workflows", "statuses"]).multiple(true))]
 pub(crate) struct NewArgs {
     /// The members: NAME, or NAME=KEY with a public key or its file. With four, one may be faulty.
-    #[arg(value_name = "NAME", required = true)]
+    #[arg(value_name = "NAME")]
     names: Vec<String>,
     /// What the members are, for the audit: human or agent.
     #[arg(long, value_name = "KIND", default_value = "agent", value_parser = ["human", "agent"], hide_possible_values = true)]
@@ -94,10 +103,10 @@ pub(crate) struct NewArgs {
     #[arg(long, value_name = "VERSION", value_parser = parse_version)]
     format: Option<Version>,
     /// Create clones instead of worktrees, for containers.
-    #[arg(long)]
+    #[arg(long, requires = "names")]
     clones: bool,
     /// Put each member into DIR/NAME [default: CLONE-NAME, beside this clone].
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", requires = "names")]
     dir: Option<PathBuf>,
     /// A branch to protect, or a pattern such as 'refs/tags/*'. Repeat for each. The default
     /// branch is protected unless you name a branch.
@@ -125,11 +134,18 @@ pub(crate) struct NewArgs {
     lines: Vec<String>,
     #[command(flatten)]
     policy: PolicyArgs,
+    /// Without names: agree to the plan in advance.
+    #[arg(long, conflicts_with = "names")]
+    yes: bool,
     #[command(flatten)]
     passphrase: PassphraseArgs,
 }
 
 pub(crate) const EXAMPLES: Examples = &[
+    (
+        "git quorum team new",
+        "You approve what your agents propose in this clone and its worktrees.",
+    ),
     (
         "git quorum team new box --approver ann=ann.pub --approver ben=ben.pub \\\n    --author coder=coder.pub --approvals 1 --check 'make test'",
         "The tests must pass, and one other person must approve. This machine tests and votes.",
@@ -137,10 +153,6 @@ pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum team new box --approver ann=ann.pub --approver ben=ben.pub \\\n    --approvals 1 --ci ci.yml --token-file ~/forge-token",
         "The same people, and the forge runs its workflow ci.yml as the tests.",
-    ),
-    (
-        "git quorum team new box --approver ann --author coder --approvals 1 --check 'make test'",
-        "You are ann, and approve what your agent proposes on this machine.",
     ),
     (
         "git quorum team new alice bob=bob.pub carol=carol.pub dave=dave.pub --kind human",
@@ -177,7 +189,7 @@ struct MadeTeam {
 
 pub(crate) const DATA: Data = Data::of::<MadeTeam>();
 
-pub(crate) fn run(args: NewArgs) -> CommandResult {
+pub(crate) fn run(mut args: NewArgs) -> CommandResult {
     // `charter set` takes a value there, and here it would become a member.
     if args.policy.objections
         && args
@@ -190,8 +202,40 @@ pub(crate) fn run(args: NewArgs) -> CommandResult {
         return Err(Failure::of_code(Code::Usage, message)
             .hint("leave out `true`, or `--objections false`"));
     }
+    let repo = shell::open_repo()?;
+    let layout = match (args.names.is_empty(), args.clones) {
+        (true, _) => Layout::OneClone,
+        (false, true) => Layout::Clones,
+        (false, false) => Layout::Worktrees,
+    };
+    if layout == Layout::OneClone {
+        one_person::check_can_ask(args.yes)?;
+        add_one_person(&repo, &mut args)?;
+    }
     check_format(&args)?;
-    make_team(args).map_err(blame_arguments)
+    make_team(repo, args, layout).map_err(blame_arguments)
+}
+
+/// Fills in the members of a team without names.
+fn add_one_person(repo: &Repo, args: &mut NewArgs) -> std::result::Result<(), Failure> {
+    if args.approver.len() > 1
+        || args.author.len() > 1
+        || args.approver.iter().any(|it| it.contains('='))
+    {
+        let message =
+            "Without names, a team has one approver and one author, both on this machine.";
+        let hint = "name the member that tests, as in: git quorum team new box --approver NAME=KEY --approvals 1";
+        return Err(Failure::of_code(Code::Usage, message).hint(hint));
+    }
+    args.names.push(BOX.to_owned());
+    if args.approver.is_empty() {
+        args.approver.push(one_person::her_name(repo)?);
+    }
+    if args.author.is_empty() {
+        args.author.push(AGENT.to_owned());
+    }
+    args.approvals = args.approvals.or(Some(Approvals::Count(1)));
+    Ok(())
 }
 
 /// Refuses a format version that cannot hold the team, before any key is made.
@@ -214,8 +258,7 @@ fn check_format(args: &NewArgs) -> std::result::Result<(), Failure> {
     Err(Failure::of_code(Code::Usage, message).hint(hint))
 }
 
-fn make_team(args: NewArgs) -> CommandResult {
-    let repo = shell::open_repo()?;
+fn make_team(repo: Repo, args: NewArgs, layout: Layout) -> CommandResult {
     let keys = ApproverKeys::new(&args.passphrase);
     let context = keys.context();
     let mut members = Members::parse(&args.names)?;
@@ -237,17 +280,27 @@ fn make_team(args: NewArgs) -> CommandResult {
     let patterns = args.protect.iter().map(|it| parse_pattern(it));
     let protect = patterns.collect::<Result<Vec<_>>>()?;
     let mut command = args.check;
-    if command.is_none() && ci_names.is_none() && first_tests::may_offer(&repo)? {
-        command = first_tests::offer(&repo, &StartingPoint::of(&repo, &protect)?)?;
+    let is_one_person = layout == Layout::OneClone;
+    if command.is_none() && ci_names.is_none() {
+        if is_one_person {
+            command = find_tests(
+                &repo,
+                StartingPoint::of(&repo, &protect)?.commit,
+                &host(false)?,
+            )?;
+        } else if first_tests::may_offer(&repo)? {
+            command = first_tests::offer(&repo, &StartingPoint::of(&repo, &protect)?)?;
+        }
     }
     let needs_consent = command.is_some() && has_voter_here && !is_by_quorum;
     let protection = protection::choose(&repo, args.unconfined, needs_consent)?;
-    let request = NewTeam {
+    let mut request = NewTeam {
         names: members.here,
         check: command.clone().or(ci_names.as_ref().map(CiNames::run)),
         lines: parse_paths(&args.lines)?,
         parent: args.dir.as_deref().map(shell::absolute).transpose()?,
-        clones: args.clones,
+        layout,
+        found_lists: Vec::new(),
         nonce: shell::new_nonce()?,
         elsewhere: members.elsewhere,
         kind: parse_kind(&args.kind),
@@ -272,16 +325,30 @@ fn make_team(args: NewArgs) -> CommandResult {
             token_file,
         )?);
     }
+    // No refusal may come after minutes of tests.
+    let start = check_new_team(&repo, &context, &request)?;
     let readiness = match &command {
         Some(_) if args.no_trial || !has_voter_here => Readiness::Untried,
-        Some(line) => {
-            // No refusal may come after minutes of tests.
-            let start = check_new_team(&repo, &context, &request)?;
-            first_tests::try_out(&repo, &start, line, &protection)?
-        }
+        Some(line) => first_tests::try_out(&repo, &start, line, &protection)?,
         None => Readiness::Ready,
     };
-    let made = new_team(&repo, &context, &request)?.notes(keys.notes());
+    if is_one_person && request.check.is_some() && request.policy.is_empty() {
+        request.found_lists = one_person::find_lists(&repo, &start)?;
+    }
+    if is_one_person && !args.yes {
+        one_person::confirm_plan(&repo, &request, &start)?;
+    }
+    let mut made = new_team(&repo, &context, &request)?;
+    if is_one_person {
+        // Her summary says what these mean for her.
+        made.notes.retain(|it| {
+            !matches!(
+                it,
+                Note::NeedsGate | Note::OneUser | Note::NoLines(_) | Note::Charter(_)
+            )
+        });
+    }
+    made.notes.extend(keys.notes());
     protection::record(&repo, &made.view, &protection)?;
     let session = Session::open(repo, &context)?;
     let (_, charter) = session.charter()?;
@@ -290,11 +357,6 @@ fn make_team(args: NewArgs) -> CommandResult {
         may_be_away: may_be_away(charter),
         team,
     });
-    answer.notes.extend(
-        caveats(&answer.view.team, &session, &protection)?
-            .into_iter()
-            .map(Note::ToDo),
-    );
     if let Readiness::Red(text) = &readiness {
         answer.notes.push(Note::ToDo(text.clone()));
     }
@@ -302,6 +364,23 @@ fn make_team(args: NewArgs) -> CommandResult {
         let notes = ci.save(&session.repo, &answer.view.team)?;
         answer.notes.extend(notes.into_iter().map(Note::ToDo));
     }
+    if let (Layout::OneClone, [approver]) = (layout, request.approvers.as_slice()) {
+        let newly_made = NewlyMade {
+            repo: &session.repo,
+            team: &answer.view.team,
+            approver,
+            start: &start,
+            readiness: &readiness,
+            protection: &protection,
+        };
+        let at_work = newly_made.put_to_work(&context)?;
+        let answer = answer
+            .notes(at_work.notes)
+            .next(Hint::command("git quorum review"));
+        return Ok(reply(answer, |_| at_work.view, never)?.showing_next(NextLine::InText));
+    }
+    let caveats = caveats(&answer.view.team, &session, &protection)?;
+    answer.notes.extend(caveats.into_iter().map(Note::ToDo));
     let steps = steps(
         &answer.view.team,
         &answer.view.elsewhere,

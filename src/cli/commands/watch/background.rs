@@ -50,6 +50,33 @@ pub(super) fn start(
     subjects: &[Subject],
     exposure: Option<String>,
 ) -> CommandResult {
+    let started = hand_over(command, options, repo, subjects, exposure)?;
+    let text = format!(
+        "{} in the background, until you run `git quorum stop` here.\noutput: {}",
+        describe(subjects),
+        started.view.output
+    );
+    let answer = started.map(|it| Summary {
+        watched: Watched { events: 0 },
+        service: Some(it.manager),
+    });
+    reply(answer, |_| text, never)
+}
+
+/// A watcher that runs in the background.
+pub(super) struct Started {
+    manager: Manager,
+    /// Where its output is.
+    output: String,
+}
+
+pub(super) fn hand_over(
+    command: WatchCommand,
+    options: &WatchOptions,
+    repo: &Repo,
+    subjects: &[Subject],
+    exposure: Option<String>,
+) -> Result<Answer<Started>> {
     let session = Session::open(repo.clone(), &shell::context())?;
     for subject in subjects {
         check_key(&session, subject, options)?;
@@ -87,16 +114,8 @@ pub(super) fn start(
         .lacks_lingering(manager)
         .then(|| linger_command(&host));
     notes.extend(note_on_reboots(command, manager, linger));
-    let text = format!(
-        "{} in the background, until you run `git quorum stop` here.\noutput: {}",
-        describe(subjects),
-        watcher.output(manager)
-    );
-    let summary = Summary {
-        watched: Watched { events: 0 },
-        service: Some(manager),
-    };
-    reply(Answer::yes(summary).notes(notes), |_| text, never)
+    let output = watcher.output(manager);
+    Ok(Answer::yes(Started { manager, output }).notes(notes))
 }
 
 /// Returns what tests get in this shell, without the values that are no text.

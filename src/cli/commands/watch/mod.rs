@@ -22,12 +22,12 @@ use git_quorum_team::runtime::shared_polls::SharedPolls;
 use git_quorum_team::runtime::watch::WatchedEvent;
 use git_quorum_team::session::test_settings::UNCONFINED_TESTS;
 use git_quorum_team::session::watch_report::record_end;
-use git_quorum_team::{Code, Result, Session};
+use git_quorum_team::{Code, Note, Result, Session};
 
 use crate::cli::output::note_if_possible;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Reply, shell};
+use crate::cli::{CommandResult, Failure, Reply, shell};
 pub(super) use background::Summary;
 pub(in crate::cli) use background::wait_for_clone;
 pub(super) use event::{TaskEvent, TeamEvent, WaitingEvent, WithdrawnEvent};
@@ -108,6 +108,14 @@ pub(super) fn run_as(command: WatchCommand, options: WatchOptions) -> CommandRes
         record_end(&repo, &why);
     }
     result
+}
+
+/// Does what `team watch --background` does for a team that has just been made. Returns the notes.
+pub(super) fn start_for_new_team(repo: &Repo) -> std::result::Result<Vec<Note>, Failure> {
+    let command = WatchCommand::TeamWatch;
+    let options = WatchOptions::usual();
+    let subjects = joining::join_and_find(command, &options, repo)?;
+    Ok(background::hand_over(command, &options, repo, &subjects, None)?.notes)
 }
 
 fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> CommandResult {

@@ -23,7 +23,7 @@ const INTERVAL: u64 = 10;
 /// Where `--help` lists the options that choose them.
 const MEMBER: &str = "Member and remote";
 
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 pub(in crate::cli::commands) struct WatchOptions {
     /// The ledger id, as a member gave it to you. You need it only the first time.
     #[arg(long, value_name = "ID")]
@@ -88,6 +88,15 @@ pub(in crate::cli::commands) struct WatchOptions {
 }
 
 impl WatchOptions {
+    /// Returns the options of an empty command line.
+    pub(super) fn usual() -> Self {
+        Self {
+            interval: INTERVAL,
+            check_timeout: TIMEOUT,
+            ..Self::default()
+        }
+    }
+
     pub(super) fn interval(&self) -> Duration {
         Duration::from_secs(self.interval)
     }

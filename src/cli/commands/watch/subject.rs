@@ -49,8 +49,9 @@ impl Subject {
 
     pub(crate) fn write_options(&self, options: &WatchOptions) -> WriteOptions {
         let mut write = options.write_options();
-        if let Some(member) = self.member() {
-            write.member = Some(member.to_string());
+        if let Self::Member(directory) = self {
+            write.member = Some(directory.member.to_string());
+            write.key = write.key.or(directory.key.clone());
         }
         write
     }

@@ -32,46 +32,51 @@ pub fn directory_of(app: &Seat, member: &str) -> Seat {
     app.at(app.dir.with_file_name(format!("app-{member}")))
 }
 
-/// Follows the recipe in a plain clone. `prepare` runs before the watcher starts.
-fn follow(app: &Seat, prepare: impl Fn()) {
+/// Follows the recipe in a plain clone, with its two commands.
+fn follow(app: &Seat) {
     let _stop = Stop(app);
-    let [new, watch, review] = &commands("ann")[..] else {
-        panic!("she has three commands");
+    app.commit("Makefile", ".PHONY: test\ntest:\n\ttest ! -e broken\n");
+    let mut terminal = Terminal::start(app, &commands("ann")[0]);
+    terminal.until("make test");
+    terminal.until("Go on? [y/N] ");
+    terminal.type_line("y");
+    choose_passphrase(&mut terminal);
+    terminal.until("The team is ready.");
+    assert_eq!(terminal.status(), 0);
+    soon(|| app.dir.join("AGENTS.md").exists(), String::new);
+    app.works("git worktree add -q --detach ../app-coder main");
+    land_a_change(app, app);
+}
+
+/// Lets her agent propose, and her approve. `ann` is where she runs other commands than `review`.
+fn land_a_change(app: &Seat, ann: &Seat) {
+    let [_, review] = &commands("ann")[..] else {
+        panic!("she has two commands");
     };
     let [propose] = &commands("coder")[..] else {
         panic!("her agent has one");
     };
-    let mut terminal = Terminal::start(app, new);
-    choose_passphrase(&mut terminal);
-    terminal.until("Back up ");
-    assert_eq!(terminal.status(), 0);
-    prepare();
-    app.works(watch);
-
     let coder = directory_of(app, "coder");
     coder.works("git switch -qc hello");
     coder.commit("hello", "Hello\n");
     let change = id(&coder.no(8, "PENDING", &["propose", "--wait", "--timeout", "0"])["data"]);
 
     // Her agent cannot approve, and no hint shows it how. What needs no signature works.
-    let ann = directory_of(app, "ann");
     let refused = ann.no(1, "PASSPHRASE", &["approve", &change]).to_string();
     assert!(
         !refused.contains("ssh-add") && !refused.contains("GIT_QUORUM_PASS"),
         "{refused}"
     );
-    for command in [
-        "sync",
-        "next",
-        "next --wait --timeout 0",
-        "team watch --once --as ann",
-    ] {
-        let mut terminal = Terminal::start(&ann, &format!("git quorum {command}"));
+    for command in ["sync", "next", "next --wait --timeout 0"] {
+        let mut terminal = Terminal::start(ann, &format!("git quorum {command}"));
         assert_eq!(terminal.status(), 0, "{command}: {}", terminal.unread());
     }
 
     // Outside of her worktree, no variable unlocks her key.
-    let mut terminal = Terminal::start(&app.with("GIT_QUORUM_PASSPHRASE", PASSPHRASE), review);
+    let mut terminal = Terminal::start(
+        &app.with("GIT_QUORUM_PASSPHRASE", PASSPHRASE),
+        &format!("{review} {change}"),
+    );
     let site = terminal.page();
     save(&site, &change, "approve", "Thanks.", &json!([]));
     let asking = send(&site, "sign", "", &json!(null));
@@ -94,10 +99,10 @@ fn follow(app: &Seat, prepare: impl Fn()) {
     not(all(has_script, has_landlock)),
     ignore = "needs script and Landlock"
 )]
-fn four_commands_land_the_first_change_of_her_agent_without_a_forge() {
+fn two_commands_land_the_first_change_of_her_agent_without_a_forge() {
     let app = app();
-    app.works("git remote remove origin");
-    follow(&app, || ());
+    app.works("git remote remove origin && git config user.name Ann");
+    follow(&app);
     assert_eq!(app.git(&["show", "main:hello"]), "Hello");
 }
 
@@ -130,14 +135,17 @@ fn on_gitea_only_the_credential_of_the_box_moves_main() {
         "echo '{own}' >~/.git-credentials && git config --global credential.helper store && \
          git remote set-url origin '{address}'"
     ));
-    follow(&app, || {
-        for command in commands("forge") {
-            app.works(&command.replace(
-                "https://box:TOKEN@forge.example",
-                &project.clone_url(&machine),
-            ));
-        }
-    });
+    let _stop = Stop(&app);
+    let mut terminal = Terminal::start(&app, &commands("named")[0]);
+    choose_passphrase(&mut terminal);
+    terminal.until("Back up ");
+    assert_eq!(terminal.status(), 0);
+    for command in commands("forge") {
+        let placeholder = "https://box:TOKEN@forge.example";
+        app.works(&command.replace(placeholder, &project.clone_url(&machine)));
+    }
+    app.works("git quorum team watch --background");
+    land_a_change(&app, &directory_of(&app, "ann"));
     let has_landed = || app.sh("git fetch -q && git show origin/main:hello").code == 0;
     soon(has_landed, String::new);
     let bypass = "git commit -q --allow-empty -m Mine && git push --no-verify origin HEAD:main";

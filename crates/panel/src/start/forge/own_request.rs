@@ -9,8 +9,8 @@ use serde::Serialize;
 
 use super::access::forge_error;
 use super::connection::Connection;
-use crate::start::instructions::{self, Guidance};
 use crate::start::request::Site;
+use git_quorum_team::instructions::{self, Guidance};
 
 /// The request's own branch.
 const BRANCH: &str = "git-quorum-start";
@@ -40,9 +40,10 @@ pub(crate) fn open(
     let guidance = Guidance {
         branch: forge.remote.branch.as_str(),
         ledger,
+        names_ledger: true,
         has_requests: true,
     };
-    let (commit, instructed) = instructions::commit(site, guidance, forge.tip)?;
+    let (commit, instructed) = instructions::commit(site.repo, guidance, forge.tip)?;
     notes.extend(instructed.notes);
     if commit == forge.tip {
         return Ok(None);

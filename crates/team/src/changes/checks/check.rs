@@ -7,9 +7,7 @@ use git_quorum_core::ledger::{CheckReport, Statement};
 use git_quorum_repository::confine;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::{
-    Ending, IsolatedCommand, Lacking, Prepared, Ran, Repo, StartError,
-};
+use git_quorum_repository::repo::{Ending, IsolatedCommand, Lacking, Ran, Repo, StartError};
 use git_quorum_repository::wording::with_and;
 use serde_json::json;
 

@@ -12,6 +12,7 @@ use super::recorded_paths;
 use crate::changes::state::status::is_pending;
 use crate::session::identity::not_a_member;
 use crate::session::own_key::OwnKey;
+use crate::session::speaker::{team_author, team_key};
 use crate::session::{MEMBER_KEY, configured_member};
 use crate::setup::join::join_with_requested_key;
 use crate::setup::join_request::{JoinRequest, Wishes};
@@ -22,6 +23,8 @@ use crate::{Code, Context, Error, Result, Session, parse_name};
 pub struct MemberDirectory {
     pub member: MemberName,
     path: PathBuf,
+    /// The key of a voter that has no directory of its own, and works in the main working tree.
+    pub key: Option<PathBuf>,
 }
 
 impl MemberDirectory {
@@ -31,7 +34,7 @@ impl MemberDirectory {
 
     /// Opens the member's worktree or clone. `repo` is the clone that made the team.
     pub fn open(&self, repo: &Repo) -> Result<Repo> {
-        let Self { member, path } = self;
+        let Self { member, path, .. } = self;
         if self.is_tree_of(repo) {
             return Ok(repo.clone());
         }
@@ -95,7 +98,9 @@ pub fn member_directories(session: &Session, named: &[MemberName]) -> Result<Vec
 pub(super) fn known_directories(session: &Session) -> Result<Vec<MemberDirectory>> {
     let repo = &session.repo;
     let mut joined = vec![(configured_member(repo)?, repo.work_dir().to_owned())];
-    for path in repo.working_tree_paths()? {
+    let trees = repo.working_tree_paths()?;
+    let main_tree = trees.iter().find(|it| Repo::is_working_tree(it)).cloned();
+    for path in trees {
         // A broken worktree has no member that could sign, and must not stop the others.
         if let Ok(Some(tree)) = repo.working_tree_at(&path) {
             joined.push((configured_member(&tree)?, path));
@@ -114,9 +119,13 @@ pub(super) fn known_directories(session: &Session) -> Result<Vec<MemberDirectory
             (_, Some((_, path))) => Some(path.clone()),
             (recorded, None) => recorded,
         };
-        if let Some(path) = path {
+        let mut key = None;
+        if path.is_none() && member.vote && team_author(repo)?.is_some() {
+            key = team_key(repo, &member.name)?;
+        }
+        if let Some(path) = path.or(key.as_ref().and(main_tree.clone())) {
             let member = member.name.clone();
-            directories.push(MemberDirectory { member, path });
+            directories.push(MemberDirectory { member, path, key });
         }
     }
     Ok(directories)

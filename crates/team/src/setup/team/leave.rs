@@ -1,11 +1,12 @@
 //! Takes all that `team new`, `join` and later commands have put into a clone out of it.
 
+use std::collections::BTreeSet;
 use std::{fs, io};
 
 use git_quorum_gate::install::Uninstalled;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::{RefEdit, Repo, STACKS_DIR};
+use git_quorum_repository::repo::{RefEdit, Repo, STACKS_DIR, remove_all};
 use git_quorum_repository::wording::counted;
 
 use super::recorded_paths;
@@ -55,6 +56,9 @@ pub fn leave(repo: &Repo, context: &Context, is_confirmed: bool) -> Result<Answe
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(Error::file(&directory, error)),
         }
+    }
+    for cache in BTreeSet::from([repo.cache_folder()?, repo.common_cache()?]) {
+        remove_all(&cache).map_err(|error| Error::file(&cache, error))?;
     }
     if let Some(agreement) = agreement {
         agreement.end()?;

@@ -37,6 +37,7 @@ use crate::session::agreed_ledger::release_for_new_ledger;
 use crate::session::own_key::{self, OwnKey};
 use crate::session::project::refuse_newer_ledger;
 use crate::session::remote::GateTooOld;
+use crate::session::speaker::AUTHOR_KEY;
 use crate::session::{MEMBER_KEY, Session, configured_member};
 use crate::setup::init::{
     Founded, Init, founded, init, init_as, matches_request, refuse_second_ledger,
@@ -71,8 +72,9 @@ pub struct NewTeam {
     pub lines: Vec<PathPattern>,
     /// The absolute directory for the members' directories. `None` puts them beside this clone.
     pub parent: Option<PathBuf>,
-    /// Whether members get clones instead of worktrees.
-    pub clones: bool,
+    pub layout: Layout,
+    /// The paths in which two insertions at one place both stay, beside the default merging of lines.
+    pub found_lists: Vec<PathPattern>,
     /// Random bytes from [`new_nonce`](git_quorum_repository::signer::new_nonce).
     pub nonce: LedgerNonce,
     pub elsewhere: Vec<Elsewhere>,
@@ -96,6 +98,15 @@ pub struct NewTeam {
     pub program: Option<PathBuf>,
     /// Gives the new keys of approvers their passphrases. With `None` they get none.
     pub passphrases: Option<Box<dyn ChoosePassphrase>>,
+}
+
+/// Where the members on this machine work.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Layout {
+    Worktrees,
+    Clones,
+    /// All work in this clone, and in whatever worktrees they add.
+    OneClone,
 }
 
 /// A team that is ready to work.
@@ -142,7 +153,7 @@ impl TeamMember {
         })
     }
 
-    fn in_new_directory(
+    fn with_key_of_team(
         repo: &Repo,
         context: &Context,
         name: &MemberName,
@@ -152,9 +163,15 @@ impl TeamMember {
             Some(recorded) => recorded,
             None => own_key::team_directory(context, team.nonce)?,
         };
+        let directory = match team.layout {
+            Layout::OneClone => repo.work_dir().to_owned(),
+            Layout::Worktrees | Layout::Clones => {
+                directory_for(repo, name, team.parent.as_deref())?
+            }
+        };
         Ok(Self {
             name: name.clone(),
-            folder: directory_for(repo, name, team.parent.as_deref())?,
+            folder: directory,
             key: keys.join(name.as_str()),
         })
     }
@@ -165,6 +182,21 @@ impl TeamMember {
 }
 
 impl NewTeam {
+    fn has_clones(&self) -> bool {
+        self.layout == Layout::Clones
+    }
+
+    /// Returns the author that speaks where no member does. That needs exactly one approver, whose key
+    /// is on this machine.
+    fn implied_author(&self) -> Option<&MemberName> {
+        match self.approvers.as_slice() {
+            [only] if self.names.contains(only) && !self.has_clones() => {
+                self.authors.iter().find(|it| self.names.contains(it))
+            }
+            _ => None,
+        }
+    }
+
     fn votes(&self, name: &MemberName) -> bool {
         !self.approvers.contains(name) && !self.authors.contains(name)
     }
@@ -189,7 +221,7 @@ pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Ans
     plan.check_consent()?;
     let mut waiting = Vec::new();
     for member in &plan.members {
-        if !plan.is_own_clone && !plan.is_ready(member)? {
+        if member.folder != repo.work_dir() && !plan.is_ready(member)? {
             waiting.push(member);
         }
     }
@@ -208,12 +240,15 @@ pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Ans
         Some(session) => Answer::yes(plan.existing_ledger(session)?),
         None => plan.found(founder)?,
     };
+    if let Some(author) = request.implied_author() {
+        repo.set_config(AUTHOR_KEY, author.as_str())?;
+    }
     let mut hook_notes = Vec::new();
     for member in waiting {
         plan.make_directory(member, founded.view.ledger)
             .map_err(unfinished)?;
         // Only now, because hooks name the place of their clone.
-        if request.clones
+        if request.has_clones()
             && let Some(program) = program
             && let Some(clone) = repo.working_tree_at(&member.folder)?
         {
@@ -224,7 +259,7 @@ pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Ans
         hook_notes.extend(install_hooks(repo, program));
     }
     let hooks = program.is_some() && hook_notes.is_empty();
-    if hooks && request.clones {
+    if hooks && request.has_clones() {
         let advice = "If a container gets a clone, run `team watch` there, and not here. \
                       The hooks contain paths, so run this in it first: git quorum install";
         hook_notes.push(Note::Install(advice.to_owned()));
@@ -295,7 +330,7 @@ fn adopt_own_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<O
     join(repo, context, &observer)?;
     for name in &request.names {
         let directory = directory_for(repo, name, request.parent.as_deref())?;
-        if is_absent_or_empty(&directory) {
+        if request.layout != Layout::OneClone && is_absent_or_empty(&directory) {
             recorded_paths::record_directory(repo, name, &directory)?;
         }
     }
@@ -391,17 +426,19 @@ impl<'a> TeamPlan<'a> {
         } = StartingPoint::of(repo, &protect)?;
         protect.push(branch.clone());
         let has_others = !request.elsewhere.is_empty();
-        if remote.is_none() && (request.clones || has_others) {
+        if remote.is_none() && (request.has_clones() || has_others) {
             return Err(no_remote(repo, &branch));
         }
-        let is_own_clone =
-            has_others && request.names.len() == 1 && !request.clones && request.parent.is_none();
+        let is_own_clone = has_others
+            && request.names.len() == 1
+            && request.layout == Layout::Worktrees
+            && request.parent.is_none();
         let mut members = Vec::new();
         for name in &request.names {
             members.push(if is_own_clone {
                 TeamMember::in_this_clone(repo, context, name, request)?
             } else {
-                TeamMember::in_new_directory(repo, context, name, request)?
+                TeamMember::with_key_of_team(repo, context, name, request)?
             });
         }
         Ok(Self {
@@ -467,6 +504,10 @@ impl<'a> TeamPlan<'a> {
         }
         let with_policy = with_default_policy(plain, &self.request.policy)?;
         first.charter = with_team_defaults(with_policy, format)?;
+        if !self.request.found_lists.is_empty() {
+            let lists = CharterEdit::Lists(self.request.found_lists.clone());
+            first.charter = with_policy_edits(first.charter.clone(), &[lists])?;
+        }
         Ok(())
     }
 
@@ -510,7 +551,11 @@ impl<'a> TeamPlan<'a> {
         };
         let address = PathBuf::from(self.repo.fetch_address(remote)?);
         let stays_valid = address.starts_with("..") && self.request.parent.is_none();
-        if self.is_own_clone || self.request.clones || address.is_absolute() || stays_valid {
+        if self.is_own_clone
+            || self.request.layout != Layout::Worktrees
+            || address.is_absolute()
+            || stays_valid
+        {
             return Ok(());
         }
         let Ok(absolute) = self.repo.work_dir().join(address).canonicalize() else {
@@ -580,18 +625,18 @@ impl<'a> TeamPlan<'a> {
         }
         if recorded_paths::directory(self.repo, &member.name)?.is_some()
             && let Some(tree) = self.repo.working_tree_at(folder)?
-            && tree.is_linked_worktree() != self.request.clones
+            && tree.is_linked_worktree() != self.request.has_clones()
         {
             if tree.config_path("quorum.key")?.as_ref() == Some(&member.key) {
                 // A worktree joins again, because its last fetch may have been incomplete.
-                return Ok(self.request.clones);
+                return Ok(self.request.has_clones());
             }
             let has_other_key = tree.own_file_with("quorum.key").is_some();
             if tree.is_unlocked_worktree_of(self.repo) && !has_other_key {
                 return Ok(false);
             }
         }
-        let kind = if self.request.clones {
+        let kind = if self.request.has_clones() {
             "clone"
         } else {
             "worktree"
@@ -663,7 +708,7 @@ impl<'a> TeamPlan<'a> {
 
     fn make_directory(&self, member: &TeamMember, ledger: EntryId) -> Result<()> {
         recorded_paths::record_directory(self.repo, &member.name, &member.folder)?;
-        if self.request.clones
+        if self.request.has_clones()
             && let Some(remote) = &self.remote
         {
             return self.make_clone(member, remote, ledger);

@@ -99,7 +99,7 @@ impl Run<'_> {
         let pointers = &holder.lacking_lfs_files(pointers)?;
         // The clone's settings for Git LFS are about the project, and not about its submodules.
         let inherited: &[&str] = if part.path.is_empty() { &["lfs."] } else { &[] };
-        let mut staging = Staging::new(self.downloads, part.proposed.commit.format(), inherited)?;
+        let mut staging = self.staging(part.proposed.commit.format(), inherited)?;
         staging.set("remote.origin.url", checked(address)?);
         if let Some(endpoint) = endpoint {
             staging.set("lfs.url", endpoint);

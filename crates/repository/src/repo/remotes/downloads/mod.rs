@@ -13,10 +13,11 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-use git_quorum_core::id::Oid;
+use git_quorum_core::id::{ObjectFormat, Oid};
 
 use self::failure::{MAX_BYTES, MAX_SUBMODULES, MAX_TIME};
 pub use self::failure::{NotFetched, Obstacle};
+use self::staging::Staging;
 use crate::repo::objects::export::listing::key_below;
 use crate::repo::process::git::GitCommand;
 use crate::repo::process::time_limit::TimeLimit;
@@ -109,7 +110,16 @@ impl Downloads {
     }
 }
 
-impl Run<'_> {
+impl<'a> Run<'a> {
+    fn staging(&self, format: ObjectFormat, more: &[&str]) -> Result<Staging<'a>, RepoError> {
+        Staging::new(
+            &self.downloads.repo,
+            &self.downloads.address()?,
+            format,
+            more,
+        )
+    }
+
     fn wants_any(&self, lacking: &Lacking) -> bool {
         let mut submodules = lacking.submodules.iter();
         !lacking.large_files.is_empty() || submodules.any(|it| !self.skipped.contains(it))

@@ -12,7 +12,6 @@ use git_quorum_core::id::{ObjectFormat, Oid};
 use git_quorum_forge_types::GitAddress;
 use tempfile::TempDir;
 
-use super::Downloads;
 use crate::repo::process::git::GitCommand;
 use crate::repo::{Repo, RepoError, list_directory, remove_all};
 
@@ -49,13 +48,14 @@ pub(super) struct Staging<'a> {
 }
 
 impl<'a> Staging<'a> {
-    /// `more` are the starts of further keys to take from the settings of the clone.
+    /// `project` is the address of the clone's remote. `more` are the starts of further keys to take
+    /// from the settings of the clone.
     pub(crate) fn new(
-        downloads: &'a Downloads,
+        repo: &'a Repo,
+        project: &str,
         format: ObjectFormat,
         more: &[&str],
     ) -> Result<Self, RepoError> {
-        let repo = &downloads.repo;
         // Inside the clone, so that the user's `includeIf "gitdir:"` applies, and a rename works.
         let parent = staging_directory(repo);
         let failed = RepoError::io(&parent);
@@ -63,7 +63,7 @@ impl<'a> Staging<'a> {
         let mut settings = own_settings(repo)?;
         let starts = [&TRANSPORT_SETTINGS, more].concat();
         settings.retain(|(key, _)| starts.iter().any(|start| key.starts_with(start)));
-        let own_servers = [Some(downloads.address()?), repo.config("lfs.url")?];
+        let own_servers = [Some(project.to_owned()), repo.config("lfs.url")?];
         let mut settings = with_bound_logins(settings, own_servers.iter().flatten());
         settings.extend(repo.no_hooks()?);
         let staging = Self {

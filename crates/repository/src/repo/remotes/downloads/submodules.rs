@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use git_quorum_core::id::Oid;
 
-use super::staging::Staging;
 use super::{NotFetched, Obstacle, Part, Run, Version};
 use crate::repo::objects::export::listing::key_below;
 use crate::repo::objects::submodule_pointers::ListedSubmodule;
@@ -123,7 +122,7 @@ impl Run<'_> {
     }
 
     fn fetch_commit(&self, address: &str, commit: Oid) -> Result<Repo, NotFetched> {
-        let mut staging = Staging::new(self.downloads, commit.format(), &[])?;
+        let mut staging = self.staging(commit.format(), &[])?;
         staging.set("remote.origin.url", checked(address)?);
         let fetch = |options: &[&str]| {
             let command = fetch_options(staging.git("fetch"))

@@ -1,4 +1,4 @@
-//! What `start` commits to a project: the line that tells coding agents how changes get in, and the
+//! What the set-up commits to a project: the line that tells coding agents how changes get in, and the
 //! file that names the ledger.
 
 use std::collections::BTreeMap;
@@ -10,14 +10,13 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
 use git_quorum_repository::reader::read_bytes;
-use git_quorum_repository::repo::{ObjectKind, Objects};
-use git_quorum_team::detection::links::{Way, follow};
-use git_quorum_team::session::project::{LEDGER_FILE, Naming, ledger_file};
-use git_quorum_team::{Error, Note, Result};
+use git_quorum_repository::repo::{ObjectKind, Objects, Repo};
 
-use super::request::Site;
+use super::agent_line::{COMMAND, START, is_ours};
 use super::subject::in_style_of;
-use crate::reviewer::agent_line::{COMMAND, START, is_ours};
+use crate::detection::links::{Way, follow};
+use crate::session::project::{LEDGER_FILE, Naming, ledger_file};
+use crate::{Error, Note, Result};
 
 /// What only the line for pull-request mode contains.
 const OPEN_REQUEST: &str = "open a pull request";
@@ -42,10 +41,12 @@ const READ_BYTES: usize = 32 * 1024;
 
 /// What a protected branch should tell its clones.
 #[derive(Clone, Copy)]
-pub(super) struct Guidance<'a> {
+pub struct Guidance<'a> {
     /// The full name of the branch.
     pub branch: &'a str,
     pub ledger: EntryId,
+    /// Whether the branch is to name that ledger. A team's members get its id from each other.
+    pub names_ledger: bool,
     /// Whether the branch is in pull-request mode.
     pub has_requests: bool,
 }
@@ -53,7 +54,7 @@ pub(super) struct Guidance<'a> {
 impl Guidance<'_> {
     /// Returns whether a commit lacks the ledger's name, or has the line of the other mode. A line
     /// that the owner has removed is not missing.
-    pub(crate) fn is_missing_in(&self, objects: &Objects, commit: Oid) -> Result<bool> {
+    pub fn is_missing_in(&self, objects: &Objects, commit: Oid) -> Result<bool> {
         for name in INSTRUCTION_FILES {
             if let Some((_, text)) = committed(objects, commit, name)?
                 && with_mode_of(&text, &self.line()).is_some()
@@ -61,7 +62,11 @@ impl Guidance<'_> {
                 return Ok(true);
             }
         }
-        Ok(Naming::of(objects, commit)?.is_outdated_for(self.ledger))
+        self.lacks_name_in(objects, commit)
+    }
+
+    fn lacks_name_in(&self, objects: &Objects, commit: Oid) -> Result<bool> {
+        Ok(self.names_ledger && Naming::of(objects, commit)?.is_outdated_for(self.ledger))
     }
 
     fn line(&self) -> String {
@@ -76,7 +81,7 @@ impl Guidance<'_> {
 
 /// Where the line went.
 #[derive(Default)]
-pub(super) struct Instructed {
+pub struct Instructed {
     /// The paths of the changed files.
     pub files: Vec<String>,
     /// Say which agents do not get the line.
@@ -130,17 +135,11 @@ fn committed(objects: &Objects, commit: Oid, name: &str) -> Result<Option<(Strin
 
 /// Stores a commit that adds the line and the ledger's name to `parent`, as the owner's own
 /// `git commit` would. No ref moves. Returns `parent` if that has both.
-///
-/// A new ledger begins with that commit, because afterwards these files need her approval.
-pub(super) fn commit(
-    site: &Site<'_>,
-    guidance: Guidance<'_>,
-    parent: Oid,
-) -> Result<(Oid, Instructed)> {
+pub fn commit(repo: &Repo, guidance: Guidance<'_>, parent: Oid) -> Result<(Oid, Instructed)> {
     let line = guidance.line();
-    let objects = site.repo.objects()?;
-    let mut trees = Vec::from_iter(site.repo.checked_out()?.into_values());
-    trees.push(site.repo.work_dir().to_owned());
+    let objects = repo.objects()?;
+    let mut trees = Vec::from_iter(repo.checked_out()?.into_values());
+    trees.push(repo.work_dir().to_owned());
     let mut changed = BTreeMap::new();
     for name in INSTRUCTION_FILES {
         if let Some((path, old)) = committed(&objects, parent, name)? {
@@ -149,7 +148,7 @@ pub(super) fn commit(
     }
     // Git overwrites an ignored file when it checks out a commit that has the same path.
     let is_there = |tree: &PathBuf| tree.join(AGENTS).symlink_metadata().is_ok();
-    let is_tracked = match site.repo.read(guidance.branch)? {
+    let is_tracked = match repo.read(guidance.branch)? {
         // Her branch can be ahead of the forge, with the commit of an earlier `start`.
         Some(own) => objects.entry_at(own, AGENTS.as_bytes())?.is_some(),
         None => false,
@@ -166,25 +165,23 @@ pub(super) fn commit(
     let mut instructed = Instructed {
         files: changed.keys().cloned().collect(),
         notes: Vec::new(),
-        subject: in_style_of(site.repo, parent, subject)?,
+        subject: in_style_of(repo, parent, subject)?,
     };
-    if Naming::of(&objects, parent)?.is_outdated_for(guidance.ledger) {
+    if guidance.lacks_name_in(&objects, parent)? {
         changed.insert(LEDGER_FILE.to_owned(), ledger_file(guidance.ledger).into());
     }
     let mut commit = parent;
     if !changed.is_empty() {
-        commit = site
-            .repo
-            .commit_files(parent, &changed, &instructed.subject)?;
+        commit = repo.commit_files(parent, &changed, &instructed.subject)?;
     }
     let notes = &mut instructed.notes;
-    for problem in problems(site, &objects, commit)? {
+    for problem in problems(repo, &objects, commit)? {
         notes.push(Note::Install(format!(
             "{problem}. Add this line where your agents read it: {line}"
         )));
     }
-    if site.repo.is_on("commit.gpgSign")? {
-        let warning = "The panel cannot sign the commits that it squashes or rebases. A forge that \
+    if repo.is_on("commit.gpgSign")? {
+        let warning = "git-quorum cannot sign the commits that it squashes or rebases. A forge that \
                        requires signed commits refuses them.";
         notes.push(Note::Install(warning.to_owned()));
     }
@@ -192,9 +189,9 @@ pub(super) fn commit(
 }
 
 /// Says which agents will not read the line, once the clone has a commit.
-fn problems(site: &Site<'_>, objects: &Objects, commit: Oid) -> Result<Vec<String>> {
+fn problems(repo: &Repo, objects: &Objects, commit: Oid) -> Result<Vec<String>> {
     let mut has_lines = BTreeMap::new();
-    let top = site.repo.work_dir();
+    let top = repo.work_dir();
     for name in [AGENTS, OVERRIDE].into_iter().chain(CLAUDE) {
         let file = top.join(name);
         match committed(objects, commit, name)? {
@@ -271,7 +268,7 @@ fn with_mode_of(old: &[u8], line: &str) -> Option<Vec<u8>> {
 }
 
 /// Removes the line and the ledger's name from a working tree. Returns the paths of the changed files.
-pub(super) fn remove(work_tree: &Path) -> Result<Vec<String>> {
+pub fn remove(work_tree: &Path) -> Result<Vec<String>> {
     let mut changed = Vec::new();
     let top = work_tree
         .canonicalize()

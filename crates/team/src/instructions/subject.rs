@@ -1,8 +1,8 @@
-//! Words the subject of a commit of `start` as the project would. Its CI may refuse another style.
+//! Words the subject of a commit of the set-up as the project would. Its CI may refuse another style.
 
+use crate::Result;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::Result;
 
 /// How many commits show the style of a project.
 const SAMPLE: usize = 20;

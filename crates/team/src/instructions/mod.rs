@@ -1,0 +1,9 @@
+//! The line that tells coding agents how changes get in, in the files that their programs read.
+
+pub mod agent_line;
+mod files;
+mod first_change;
+mod subject;
+
+pub use files::{Guidance, Instructed, commit, remove};
+pub use first_change::propose_line;

@@ -1,0 +1,204 @@
+//! `team new` without names: one person, her agents and a box, all in her clone.
+
+use git_quorum_core::charter::{MemberName, PathPattern, RefName};
+use git_quorum_forge_types::GitAddress;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::charter::workflow::parse_paths;
+use git_quorum_team::instructions::propose_line;
+use git_quorum_team::runtime::jobs::Protection;
+use git_quorum_team::setup::team::{NewTeam, StartingPoint, Team};
+use git_quorum_team::{Answer, Code, Context, Error, Note, Result, parse_name};
+
+use super::first_tests::Readiness;
+use crate::cli::commands::watch::start_for_new_team;
+use crate::cli::{Failure, shell, terminal};
+
+/// The member that tests, votes and lands.
+pub(super) const BOX: &str = "box";
+
+/// The member as which all agents propose.
+pub(super) const AGENT: &str = "agent";
+
+/// Her name if Git has none that a member can have.
+const PERSON: &str = "owner";
+
+/// The files to which everybody appends.
+const LISTS: [&str; 6] = [
+    "CHANGELOG.md",
+    "CHANGELOG.rst",
+    "CHANGELOG",
+    "CHANGES.md",
+    "CHANGES.rst",
+    "NEWS.md",
+];
+
+/// Returns her first name, as Git knows it.
+pub(super) fn her_name(repo: &Repo) -> Result<String> {
+    let full = repo.config("user.name")?.unwrap_or_default();
+    let first = full
+        .split_whitespace()
+        .next()
+        .unwrap_or_default()
+        .to_lowercase();
+    let is_usable = parse_name(&first).is_ok() && first != BOX && first != AGENT;
+    Ok(if is_usable { first } else { PERSON.to_owned() })
+}
+
+/// Refuses at once if nobody could agree to the plan.
+pub(super) fn check_can_ask(is_confirmed: bool) -> Result<()> {
+    if is_confirmed || shell::has_person() {
+        return Ok(());
+    }
+    let message = "Without names, this sets up one person and her agents, and shows her the plan first. \
+                   There is no terminal here, so nothing was created.";
+    let hint = "she must run this command in a terminal; a script adds --yes --no-passphrase";
+    Err(Error::new(Code::NotConfirmed, message).hint(hint))
+}
+
+/// Returns the lists that the branch has at its top.
+pub(super) fn find_lists(repo: &Repo, start: &StartingPoint) -> Result<Vec<PathPattern>> {
+    let objects = repo.objects()?;
+    let mut found = Vec::new();
+    for name in LISTS {
+        if objects.entry_at(start.commit, name.as_bytes())?.is_some() {
+            found.push(format!("/{name}"));
+        }
+    }
+    parse_paths(&found)
+}
+
+/// Shows the plan, and fails unless she agrees.
+pub(super) fn confirm_plan(repo: &Repo, request: &NewTeam, start: &StartingPoint) -> Result<()> {
+    let branch = quote::line(RefName::shorten(start.branch.as_str()));
+    let mut lines = vec![format!(
+        "The plan: your agents propose changes, you approve them as {}, and a watcher on this machine \
+         tests them and lands them on {branch}.",
+        with_and(&request.approvers)
+    )];
+    lines.push(match &request.check {
+        Some(line) => format!("The tests are: {}", quote::line(line)),
+        None => "No tests were found, so none are required. --check COMMAND names some.".to_owned(),
+    });
+    for list in &request.found_lists {
+        lines.push(format!(
+            "If two changes add to {list} at one place, both additions stay."
+        ));
+    }
+    let protects_tags = request
+        .protect
+        .iter()
+        .any(|it| it.as_str().starts_with("refs/tags/"));
+    if !protects_tags && !repo.list(&["refs/tags/"])?.is_empty() {
+        lines.push(
+            "Tags stay free. To protect releases too, add --protect 'refs/tags/*'.".to_owned(),
+        );
+    }
+    lines.push(format!(
+        "A first change adds one line to AGENTS.md, and to CLAUDE.md if {branch} has one. You approve \
+         it now."
+    ));
+    terminal::tell(&lines.join("\n  "));
+    if terminal::confirm("Go on?")? {
+        return Ok(());
+    }
+    let hint = "`git quorum team new -h` lists the options that change the plan";
+    Err(Error::new(Code::NotConfirmed, "Nothing was created.").hint(hint))
+}
+
+/// A team that exists, with what its set-up has found.
+pub(super) struct NewlyMade<'a> {
+    pub repo: &'a Repo,
+    pub team: &'a Team,
+    pub approver: &'a MemberName,
+    pub start: &'a StartingPoint,
+    pub readiness: &'a Readiness,
+    pub protection: &'a Protection,
+}
+
+impl NewlyMade<'_> {
+    /// Proposes the line for agents, and starts the watcher. Returns the text to print.
+    pub(super) fn put_to_work(
+        &self,
+        context: &Context,
+    ) -> std::result::Result<Answer<String>, Failure> {
+        // She has just read what she signs.
+        let quiet = Context {
+            terminal: None,
+            ..context.clone()
+        };
+        let first = propose_line(self.repo, &quiet, self.start, self.approver);
+        let mut notes = start_for_new_team(self.repo)?;
+        let mut lines = vec![self.headline()];
+        match first {
+            Ok(answer) => {
+                notes.extend(answer.notes);
+                if let Some((id, files)) = answer.view {
+                    lines.push(format!(
+                        "The change {} tells your agents how to propose, in {}. Start them once it has \
+                         landed.",
+                        id.short(),
+                        quote::paths(files)
+                    ));
+                }
+            }
+            Err(error) => notes.push(Note::ToDo(format!(
+                "The line for your agents was not proposed. {} Remove the cause, and run this command \
+                 again.",
+                error.message
+            ))),
+        }
+        lines.extend(self.what_holds(context)?);
+        lines.push("To read what your agents propose: git quorum review".to_owned());
+        Ok(Answer::yes(lines.join("\n")).notes(notes))
+    }
+
+    fn headline(&self) -> String {
+        let tests = if self.team.checks {
+            " and passing tests"
+        } else {
+            ""
+        };
+        format!(
+            "{} A change to {} needs your approval{tests}.",
+            self.readiness.sentence(),
+            quote::line(RefName::shorten(self.start.branch.as_str()))
+        )
+    }
+
+    /// Says what is enforced where.
+    fn what_holds(&self, context: &Context) -> Result<Vec<String>> {
+        let mut lines =
+            vec!["The watcher runs in the background, until you run `git quorum stop`.".to_owned()];
+        if self.team.checks {
+            lines.push(self.protection.describe());
+        }
+        if self.team.hooks {
+            let hooks = "The hooks of this clone stop an agent's shortcuts, but no hostile program \
+                         under your account.";
+            lines.push(hooks.to_owned());
+        }
+        lines.push(format!(
+            "An agent's sandbox must be able to write {} and {}.",
+            quote::path(self.repo.git_dir()),
+            quote::path(context.sign_state_root()?)
+        ));
+        if let Some(remote) = &self.start.remote {
+            let address = self.repo.fetch_address(remote)?;
+            lines.push(match GitAddress::parse(&address).local_path() {
+                Some(path) => format!(
+                    "To make the server refuse other changes: git --git-dir={} quorum install --server",
+                    quote::shell_word(path)
+                ),
+                None => format!(
+                    "{} still accepts any push. On a server of your own, run `git --git-dir=. quorum \
+                     install --server`. On a forge, `git quorum verify` finds a push that nobody \
+                     approved.",
+                    quote::line(remote)
+                ),
+            });
+        }
+        Ok(lines)
+    }
+}
