@@ -181,6 +181,14 @@ impl Identity {
         Ok((key, signer))
     }
 
+    /// Fails if the member is an approver whose key may not be used in this working tree.
+    pub fn check_may_visit(&self, session: &Session, context: &Context) -> Result<()> {
+        if self.is_visiting {
+            session.key_of_visiting_approver(context, &self.member)?;
+        }
+        Ok(())
+    }
+
     /// Returns whether this is an approver whose key opens only if she types its passphrase. She has
     /// no duties, so only a command that she means to sign with should ask her.
     pub fn is_locked_approver(&self, session: &Session, context: &Context) -> Result<bool> {

@@ -32,8 +32,11 @@ impl Reviewer {
         if is_open && !has_say && !approvers(charter).is_empty() {
             options = session.find_approver(&context, options)?;
         }
+        let identity = Identity::resolve(&session.repo, &options)?;
+        // Now, and not after she has written her review.
+        identity.check_may_visit(session, &context)?;
         Ok(Self {
-            member: Identity::resolve(&session.repo, &options)?.member,
+            member: identity.member,
             options,
             context,
         })

@@ -35,6 +35,7 @@ pub fn directory_of(app: &Seat, member: &str) -> Seat {
 /// Follows the recipe in a plain clone, with its two commands.
 fn follow(app: &Seat) {
     let _stop = Stop(app);
+    app.git(&["config", "--global", "--unset", "quorum.skipTrial"]);
     app.commit("Makefile", ".PHONY: test\ntest:\n\ttest ! -e broken\n");
     let mut terminal = Terminal::start(app, &commands("ann")[0]);
     terminal.until("make test");
