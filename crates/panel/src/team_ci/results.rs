@@ -3,7 +3,7 @@
 use git_quorum_core::charter::{CiName, CiNames, RefName};
 use git_quorum_core::id::Oid;
 use git_quorum_forge::ci::{Blame, error_excerpt};
-use git_quorum_forge::{self as api, CheckState, Forge, Job, Run};
+use git_quorum_forge::{self as api, CheckState, Forge, Job, Run, Status};
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::Result;
 use git_quorum_team::ci_change::CiChange;
@@ -70,6 +70,21 @@ impl ForgeCi {
         read_workflows(&self.repo.objects()?, self.forge.address().kind, commit)
     }
 
+    /// A forge does not know a stand-in before its push. It says the same to a token that may not read,
+    /// so the proposed commit must tell the two apart.
+    fn statuses_of(&self, commit: Oid) -> Result<Vec<Status>> {
+        let result = self.forge.statuses(&commit.to_string());
+        if matches!(
+            result,
+            Err(api::Error::NotFound | api::Error::Refused { .. })
+        ) && let Some(proposed) = self.repo.objects()?.parents(commit)?.last()
+        {
+            self.checked(self.forge.statuses(&proposed.to_string()))?;
+            return Ok(Vec::new());
+        }
+        self.checked(result)
+    }
+
     /// Returns the results that exist. A run counts only if it is from a push to `branch`.
     fn latest<'a>(
         &self,
@@ -87,7 +102,7 @@ impl ForgeCi {
         }
         let mut statuses = Vec::new();
         if !names.iter().all(|it| is_workflow(it)) {
-            statuses = self.checked(self.forge.statuses(&id))?;
+            statuses = self.statuses_of(commit)?;
         }
         let workflows = self.workflows_of(commit)?;
         let mut found = Vec::new();

@@ -374,6 +374,11 @@ fn make_team(repo: Repo, args: NewArgs, layout: Layout) -> CommandResult {
             protection: &protection,
         };
         let at_work = newly_made.put_to_work(&context)?;
+        if !answer.view.team.checks {
+            answer
+                .notes
+                .extend(advice_on_tests(&answer.view.team, &session)?.map(Note::ToDo));
+        }
         let answer = answer
             .notes(at_work.notes)
             .next(Hint::command("git quorum review"));
