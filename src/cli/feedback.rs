@@ -42,6 +42,7 @@ pub(crate) fn lines(feedback: &Feedback) -> Vec<Text> {
 
 fn message_text(message: &Message) -> Text {
     let (role, verb) = match message.verdict {
+        None if message.comes_with_approval => (Role::Good, "approves, and comments on"),
         None => (Role::Heading, "comments on"),
         Some(Verdict::Approve) => (Role::Good, "approves"),
         Some(Verdict::Reject) => (Role::Bad, "rejects"),

@@ -168,7 +168,8 @@ pub(crate) const SETTINGS: &[Row] = &[
     ),
     (
         "quorum.maxUnreviewed",
-        "How many open proposals that nobody has reviewed a voting member may have. By default 200.",
+        "How many open proposals that nobody has reviewed a member of a team may have. For agents \
+         that share a key, it applies to each worktree. By default 200.",
     ),
     (
         "quorum.patience",

@@ -11,6 +11,7 @@ use git_quorum_team::changes::reviewing::remark::Place;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::state::proposal_step::waits_for_others;
+use git_quorum_team::changes::state::shared_key::check_speaks_for;
 use git_quorum_team::changes::state::status::Duty;
 use git_quorum_team::hints;
 use schemars::JsonSchema;
@@ -83,6 +84,7 @@ pub(crate) fn run(args: CommentArgs) -> CommandResult {
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
     let proposal = writer.session().change(&args.id)?;
+    check_speaks_for(&writer, proposal, "comment")?;
     let mut remarks = check_remarks(writer.session(), proposal, &typed)?;
     if let Some(place) = args.at {
         let words = std::mem::take(&mut text);

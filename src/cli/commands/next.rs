@@ -11,7 +11,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::analysis::absences::describe_absences;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::attention::{NeedKind, needs_in_ledger};
+use git_quorum_team::changes::attention::needs_in_ledger;
 use git_quorum_team::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::changes::reviewing::feedback::Feedback;
 use git_quorum_team::changes::reviewing::show::charter_difference;
@@ -273,11 +273,8 @@ impl Listed {
         if self.member == *owner {
             self.tasks = Bounded::first(Vec::new(), 0);
         }
-        // An author can still revise a change whose check she could waive.
-        for need in needs.iter().filter(|need| need.kind != NeedKind::Waive) {
-            let tasks = &mut self.tasks.shown;
-            tasks.retain(|listed| Some(listed.task.change_id) != need.change_id);
-        }
+        let tasks = &mut self.tasks.shown;
+        tasks.retain(|listed| !needs.iter().any(|need| need.repeats(&listed.task)));
         let listed = needs.into_iter().map(ListedNeed::from);
         self.for_owner = Some(Bounded::first(listed.collect(), limit));
         Ok(())
@@ -607,6 +604,8 @@ fn summary_with(listed: &ListedTask, longest_reason: usize, mut title: String) -
     if let Some(request) = &listed.task.request {
         title = format!("#{} {title}", request.number);
         author = request.real_author(&task.proposer);
+    } else if let Some(branch) = &task.branch {
+        author = format!("branch {} ({author})", quote::line(branch));
     }
     let what = match task.kind {
         TaskKind::Review => format!("review {title} by {author}"),
@@ -682,6 +681,7 @@ mod tests {
         let tasks = (0..count).map(|number| task(u8::try_from(number).unwrap()));
         Listed::of(
             Agenda {
+                untested: Default::default(),
                 member: "bob".parse().unwrap(),
                 tasks: Bounded::first(tasks.collect(), TASKS_SHOWN),
                 waiting,

@@ -389,7 +389,10 @@ fn run_and_wait(
     let result = reply(
         WithPanel::answer(answer, panel),
         |it| texts::progress::awaited(&it.view, it.panel.as_deref(), delivery),
-        |it| texts::progress::summary(&it.view.progress, it.panel.as_deref()),
+        |it| {
+            let stopped = it.view.stopped_above.as_ref().unwrap_or(&it.view.progress);
+            texts::progress::summary(stopped, it.panel.as_deref())
+        },
     );
     let result =
         with_hint(result, repair).map_err(|failure| failure.with_notes(notes).shown_as_result());

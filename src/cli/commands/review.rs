@@ -80,7 +80,7 @@ struct PageArgs {
     /// Keep the page open, and let the browser notify you of each new change.
     #[arg(long)]
     wait: bool,
-    /// The port of the page [default: a free one].
+    /// The port of the page [default: the same as before, or a free one].
     #[arg(long, value_name = "N")]
     port: Option<u16>,
     /// Only print the address of the page.

@@ -38,6 +38,13 @@ pub(crate) fn awaited(awaited: &Awaited, panel: Option<&dyn Panel>, delivery: Ve
     };
     let mut lines = vec![Text::of(role, summary(&awaited.progress, panel))];
     lines.extend(delivery);
+    if let Some(above) = &awaited.stopped_above {
+        let id = above.proposal.change_id.short();
+        let title = Untrusted(&above.proposal.title).quoted();
+        let words = format!("but {id} {title} is built on it, and needs you");
+        lines.push(Text::of(Role::Bad, words));
+        lines.push(summary(above, panel).into());
+    }
     lines.extend(feedback::lines(&awaited.feedback));
     if let Some(outage) = &awaited.outage {
         lines.push(format!("syncs fail: {}", quote::line(&outage.reason)).into());

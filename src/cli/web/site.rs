@@ -161,7 +161,8 @@ impl Site {
 }
 
 fn render(reader: &Reader, place: &Place<'_>, page: Page<'_>) -> Result<Document> {
-    match page {
+    let lacks_count = !matches!(page, Page::Waiting | Page::Change(..));
+    let mut document = match page {
         Page::Board => pages::board(reader, place),
         Page::History(number) => pages::history(reader, place, number),
         Page::Design(number) => Ok(pages::design(reader, place, number)),
@@ -174,7 +175,12 @@ fn render(reader: &Reader, place: &Place<'_>, page: Page<'_>) -> Result<Document
         Page::Transcript { change, name, kind } => {
             pages::transcript(reader, place, change, name, kind)
         }
+    }?;
+    // Each tab of a reviewer shows how much waits for her.
+    if lacks_count && let Some(desk) = place.desk {
+        document.needs = reader.waiting(&desk.member)?.count();
     }
+    Ok(document)
 }
 
 /// Returns the lines of a file as JSON. `None` if the version has no such file.

@@ -1,6 +1,7 @@
 //! The long stories that go with `tests/program/e2e/`.
 #![cfg(unix)]
 
+mod agenda;
 mod approval_rules;
 mod audit;
 mod authors;

@@ -108,6 +108,7 @@ impl Predecessor {
             loaded,
             pinned: later.pinned,
             notes: Vec::new(),
+            clock: later.clock.clone(),
         };
         Ok(Some(Self {
             session,

@@ -11,6 +11,7 @@ use crate::changes::reviewing::response::ProposalAnswer;
 use crate::changes::reviewing::review::withdraw;
 use crate::changes::state::former_members::{give_up_once, is_inherited};
 use crate::changes::state::proposal_step::next_hint;
+use crate::changes::state::shared_key::check_speaks_for;
 use crate::design::{Design, DesignState, REPEAL, is_repeal};
 use crate::{Answer, Code, Error, Result, Session, Writer};
 
@@ -34,6 +35,7 @@ pub fn withdraw_or_repeal(
         writer.finish(&[])?;
         return ProposalAnswer::of(writer, id);
     }
+    check_speaks_for(writer, id, "withdraw")?;
     withdraw(writer, id, reason)
 }
 

@@ -30,8 +30,8 @@ pub fn after_review(session: &Session, member: &MemberName) -> Result<Option<Aft
         return Ok(None);
     }
     let open = session.open_without_rivals()?;
-    let tasks = session.agenda(member, &open, usize::MAX)?.tasks.shown;
-    let shown_before = InboxMemory::read(session, member).seen();
+    let tasks = session.agenda(member, &open)?.tasks.shown;
+    let shown_before = InboxMemory::read(session, member)?.seen();
     let has_watcher = is_watching(&session.repo, member, Mark::Exchanges);
     let behind = session.reviews_behind_approved(member, &open)?;
     let mut seen = SeenTasks::default();

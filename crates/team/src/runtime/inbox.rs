@@ -22,6 +22,7 @@ use crate::answer::Answer;
 use crate::change_step::ChangeStep;
 use crate::changes::reviewing::feedback::Feedback;
 use crate::changes::state::next::{Agenda, Task, TaskKind};
+use crate::changes::state::origins::Origins;
 use crate::changes::state::outvotable::Outvotable;
 use crate::changes::state::pending::{Knowledge, Waits};
 use crate::changes::state::proposal::{ProposalState, ProposalView};
@@ -134,12 +135,13 @@ fn until_news(
     request: &AwaitTasks,
 ) -> Result<WaitResult> {
     let open_at_start = member.session.open_ids()?;
-    let mut memory = InboxMemory::read(&member.session, &name);
+    let mut memory = InboxMemory::read(&member.session, &name)?;
     let mut had_own = memory.track(&member.session, &open_at_start);
     let mut was_idle = open_at_start.is_empty() && !request.timeout.is_zero();
-    let mut held = BTreeMap::new();
+    // Time alone can end the hold on a review.
+    let mut is_holding = false;
     member.run(|step| {
-        if step.tick.is_skipped && !step.is_last && held.is_empty() {
+        if step.tick.is_skipped && !step.is_last && !is_holding {
             return Ok(ControlFlow::Continue(()));
         }
         let session = &step.member.session;
@@ -147,10 +149,12 @@ fn until_news(
         let open = session.open_proposals(usize::MAX)?.shown;
         let knowledge = Knowledge::after_sync(step.outage.is_none());
         Waits::record(session, &*context.clock, &open, knowledge);
-        held = held_reviews(session, &name, &open, context.clock.now())?;
+        let held = held_reviews(session, &name, &open, context.clock.now())?;
         step.member.plan.longest_pause = held.values().min().copied();
         let mut answer = new_tasks(&step, &name, &open, &held, request)?;
         let agenda = &answer.view.agenda;
+        is_holding = !held.is_empty() || !agenda.untested.is_empty();
+        memory.origins = Origins::of(session)?;
         let under_way = under_way(&open);
         let mut own = memory.own_changes(session, under_way.iter().copied());
         own.extend(agenda.stacked.iter().map(|it| it.id));
@@ -226,7 +230,7 @@ fn new_tasks(
     request: &AwaitTasks,
 ) -> Result<Answer<Inbox>> {
     let session = &step.member.session;
-    let mut all = session.agenda(member, open, usize::MAX)?;
+    let mut all = session.agenda(member, open)?;
 
     let mut seen = SeenTasks::default();
     let mut tasks = Bounded::default();

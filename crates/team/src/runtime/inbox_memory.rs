@@ -10,13 +10,16 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use serde::{Deserialize, Serialize};
 
-use crate::SeenTasks;
+use crate::changes::state::origins::Origins;
 use crate::list::SHOWN;
 use crate::session::Session;
+use crate::{Result, SeenTasks};
 
 pub(super) struct InboxMemory {
     member: MemberName,
     stored: Stored,
+    /// Tells which of the member's changes belong to other working trees.
+    pub origins: Origins,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -30,15 +33,18 @@ struct Stored {
 }
 
 impl InboxMemory {
-    pub(crate) fn read(session: &Session, member: &MemberName) -> Self {
+    pub(crate) fn read(session: &Session, member: &MemberName) -> Result<Self> {
         let bytes = fs::read(path(session, member)).unwrap_or_default();
         let stored = serde_json::from_slice(&bytes).unwrap_or_else(|_| Stored {
             seen: String::new(),
             open: BTreeSet::new(),
             next_seq: session.loaded.tally.dag().next_seq(member),
         });
-        let member = member.clone();
-        Self { member, stored }
+        Ok(Self {
+            member: member.clone(),
+            stored,
+            origins: Origins::of(session)?,
+        })
     }
 
     /// Returns the tasks that the last wait knew as shown.
@@ -85,7 +91,8 @@ impl InboxMemory {
         ended.split_off(ended.len().saturating_sub(SHOWN))
     }
 
-    /// Returns the first versions of the proposals that the member wrote. A batch is nobody's work.
+    /// Returns the first versions of the proposals that the member wrote, unless another working tree
+    /// has them. A batch is nobody's work.
     pub(crate) fn own_changes(
         &self,
         session: &Session,
@@ -96,11 +103,19 @@ impl InboxMemory {
             .filter_map(|id| tally.proposal(id))
             .filter(|it| it.author == self.member && tally.parts(it.id).is_empty())
             .map(|it| tally.first_version(it.id))
+            .filter(|it| !self.origins.is_elsewhere(*it))
             .collect()
     }
 }
 
 fn path(session: &Session, member: &MemberName) -> PathBuf {
-    let name = format!("inbox-{member}");
-    session.repo.quorum_dir().join(name)
+    let repo = &session.repo;
+    // The agents in several worktrees can be one member, and each has an inbox of its own.
+    let name = match repo.worktree_git_dir().file_name() {
+        Some(worktree) if repo.is_linked_worktree() => {
+            format!("inbox-{member}@{}", worktree.display())
+        }
+        _ => format!("inbox-{member}"),
+    };
+    repo.quorum_dir().join(name)
 }

@@ -26,6 +26,7 @@ mod own_watcher;
 pub mod propose_wait;
 pub(crate) mod seen_tasks;
 pub mod shared_polls;
+mod stopped_above;
 pub mod subscription;
 pub mod sync;
 pub mod tick;

@@ -11,6 +11,7 @@ use serde::Serialize;
 
 use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions, Outage, SHORTEST_DEADLINE};
+use super::stopped_above::stopped_above;
 use super::wait::INTERVAL;
 use super::waiting::following_new_key;
 use crate::change_step::ChangeStep;
@@ -39,6 +40,9 @@ const SHORTEST_PROPOSAL: Duration = Duration::from_secs(30);
 /// How often one run proposes a change again, after a lost race or if the rules cannot renew it.
 const REPETITIONS: usize = 3;
 
+/// How long a wait goes on after a comment, in case that is the beginning of a review.
+const TIME_FOR_VERDICT: Duration = Duration::from_millis(500);
+
 /// What to propose, and how long to wait for it.
 pub struct ProposeWait {
     pub request: Propose,
@@ -56,6 +60,9 @@ pub struct Awaited {
     pub progress: Progress,
     #[serde(flatten)]
     pub feedback: Feedback,
+    /// The lowest change above a landed one that needs its author. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped_above: Option<Progress>,
     /// The paths of the working tree that are in no commit, and so in no change.
     pub uncommitted: Bounded<String>,
     /// The commits that the branch got while the command waited, the newest first. They are not in
@@ -181,11 +188,17 @@ pub fn propose_and_wait(
         Some(_) if has_landed => Some(ChangeStep::ProposeAndWait),
         _ => step,
     };
-    let next = match on_branch {
+    let mut next = match on_branch {
         Some(step) if !is_checked_out => Some(away_from_head(step, head.as_ref())),
         step => step,
     };
-    let answer = match view.progress.stage.code() {
+    let mut stage = view.progress.stage;
+    if has_landed && let Some(stopped) = stopped_above(&session, &view.progress.proposal)? {
+        stage = stopped.progress.stage;
+        next = next.or(Some(stopped.step));
+        view.stopped_above = Some(stopped.progress);
+    }
+    let answer = match stage.code() {
         Some(code) => Answer::no(code, view),
         None => Answer::yes(view),
     };
@@ -313,6 +326,7 @@ fn follow(
     let report_interval = report_interval(&member.session);
     let mut known = None;
     let mut was_ending = false;
+    let mut last_comment = None;
     member.run_and_confirm(|step| {
         let session = &step.member.session;
         let progress = match known.take() {
@@ -333,7 +347,11 @@ fn follow(
             _ => false,
         };
         let mut feedback = Feedback::on(session, &progress.proposal.proposer, &[id])?;
-        let goes_on = (progress.stage == Stage::Pending && feedback.interruption().is_none())
+        let comment = feedback.interruption().map(|it| it.entry);
+        // A reviewer in the same clone appends her remarks a moment before her verdict.
+        let may_get_verdict = comment.is_some() && comment != last_comment;
+        last_comment = comment;
+        let goes_on = (progress.stage == Stage::Pending && (comment.is_none() || may_get_verdict))
             || progress.may_get_findings
             || progress.waits_for_other_agent()
             || lacks_merge;
@@ -350,7 +368,11 @@ fn follow(
             if !(is_ending && was_ending) {
                 was_ending = is_ending;
                 step.member.plan.ticks_at_once = is_ending;
-                step.member.plan.longest_pause = Some(report_interval);
+                step.member.plan.longest_pause = Some(if may_get_verdict {
+                    TIME_FOR_VERDICT
+                } else {
+                    report_interval
+                });
                 step.member.await_change(progress.proposal.id)?;
                 known = Some(progress);
                 return Ok(ControlFlow::Continue(()));
@@ -370,6 +392,7 @@ fn follow(
             feedback,
             id: progress.proposal.change_id,
             progress,
+            stopped_above: None,
             uncommitted: Bounded::default(),
             newer_commits: None,
             not_moved: None,

@@ -107,7 +107,7 @@ pub fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced>> {
         Some(member) => {
             let views = Origins::of(session)?.lost_here(session, member, SHOWN, Dormant::Hidden)?;
             let lost = session.explain_lost(views);
-            let agenda = session.agenda(member, &proposals.shown, usize::MAX)?;
+            let agenda = session.agenda(member, &proposals.shown)?;
             (lost, agenda.tasks.shown)
         }
         None => Default::default(),

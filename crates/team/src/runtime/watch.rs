@@ -220,7 +220,7 @@ pub fn watch_in_full(
     }
     let mut marked = moment.bookmark.clone();
     let addressee = signer.as_ref().zip(on_task);
-    let mut known_tasks = BTreeSet::new();
+    let mut known_tasks = KnownTasks::default();
     if let Some((name, _)) = addressee {
         new_tasks(&member.session, name, &moment, &mut known_tasks);
     }
@@ -248,7 +248,8 @@ pub fn watch_in_full(
         let mut tasks = Vec::new();
         let mut waits = Vec::new();
         let mut in_ledger = Vec::new();
-        if (step.ticker.events.is_some() || !step.tick.is_skipped) && step.outage.is_none() {
+        let may_have_news = step.ticker.events.is_some() || !step.tick.is_skipped;
+        if (may_have_news || known_tasks.has_untested) && step.outage.is_none() {
             match moment.advance(session, step.member.name.as_ref()) {
                 Ok(news) => {
                     step.ticker.record_success(Stage::Events, &mut step.tick);
@@ -315,23 +316,32 @@ pub fn watch_in_full(
     })
 }
 
+/// What the member was last told of.
+#[derive(Default)]
+struct KnownTasks {
+    digests: BTreeSet<Digest>,
+    /// Whether a review waits for tests. Time alone can end that.
+    has_untested: bool,
+}
+
 /// Returns the tasks that need the member's judgement and are not `known`, and updates `known`.
 fn new_tasks(
     session: &Session,
     member: &MemberName,
     moment: &Moment,
-    known: &mut BTreeSet<Digest>,
+    known: &mut KnownTasks,
 ) -> Vec<Task> {
     let open = Vec::from_iter(moment.open.values().cloned());
     // Votes must go on. The tasks stay new until they can be read, and `next` reports the cause.
-    let Ok(agenda) = session.agenda(member, &open, usize::MAX) else {
+    let Ok(agenda) = session.agenda(member, &open) else {
         return Vec::new();
     };
-    let before = std::mem::take(known);
+    known.has_untested = !agenda.untested.is_empty();
+    let before = std::mem::take(&mut known.digests);
     let mut tasks = Vec::new();
     for task in agenda.tasks.shown {
         if let Some(digest) = identify(session, member, &task)
-            && known.insert(digest)
+            && known.digests.insert(digest)
             && !before.contains(&digest)
         {
             tasks.push(task);

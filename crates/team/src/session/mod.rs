@@ -38,6 +38,7 @@ pub(crate) mod workspace;
 pub(crate) mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use git_quorum_audit::{known_values, missing_entry};
 use git_quorum_core::charter::{Charter, MemberName, RefName};
@@ -56,6 +57,7 @@ use git_quorum_repository::store::{
 use git_quorum_repository::wording::with_commas;
 
 use crate::Code;
+use crate::clock::Clock;
 use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::hints;
@@ -78,6 +80,7 @@ pub struct Session {
     pub pinned: bool,
     /// What the caller should know beside the result.
     pub notes: Vec<Note>,
+    pub(crate) clock: Arc<dyn Clock>,
 }
 
 /// The setting in which `team new` records the directory of its keys.
@@ -233,6 +236,7 @@ impl Session {
             loaded,
             pinned: pin.is_some(),
             notes,
+            clock: context.clock.clone(),
         })
     }
 

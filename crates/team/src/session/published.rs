@@ -4,6 +4,7 @@
 //! Such a remote has no gate, so any ref there can hold anything.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{GenesisPayload, LedgerRefs, parse};
@@ -12,6 +13,7 @@ use git_quorum_repository::repo::{ObjectKind, RefEdit, Repo};
 use git_quorum_repository::store::{Loaded, Trust, exchange, is_genesis_name, load};
 
 use super::{Session, check_whole, find_id};
+use crate::clock::SystemClock;
 use crate::hints;
 use crate::{Code, Context, Error, Note, Result};
 
@@ -111,6 +113,7 @@ impl Geneses {
                 loaded,
                 pinned: false,
                 notes: Vec::new(),
+                clock: Arc::new(SystemClock::default()),
             };
             // A ledger cannot explain what its successor has decided.
             let found = if self.successors(id).is_empty() {

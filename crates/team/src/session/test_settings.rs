@@ -48,7 +48,7 @@ pub struct WatcherTests {
     pub environment: Vec<String>,
     /// How many seconds a command may run.
     pub timeout: u64,
-    /// Whether it runs them in a confinement that also blocks sockets.
+    /// Whether it runs them in a confinement that also keeps them from sockets and local services.
     pub blocks_sockets: bool,
     /// Whether its machine cannot confine them, and nobody has accepted that.
     #[serde(default)]
@@ -77,6 +77,11 @@ impl WatcherTests {
 
 fn path(repo: &Repo, member: &MemberName) -> PathBuf {
     file_of(repo, "tests", Some(member))
+}
+
+/// Returns whether a member's watcher has run in this clone, and may run code without approvals.
+pub(crate) fn tests_unapproved_here(repo: &Repo, member: &MemberName) -> bool {
+    WatcherTests::read(repo, member).is_some() && !watcher_refuses(repo, member, false, false)
 }
 
 /// Returns whether a member has a watcher, running or not, that would refuse to test a proposal.

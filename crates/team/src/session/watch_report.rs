@@ -63,6 +63,14 @@ pub(crate) fn is_failing(repo: &Repo, member: &MemberName) -> bool {
     WatchReport::read(repo, Some(member)).failure.is_some()
 }
 
+/// Returns the check that a member's watcher is running in this clone.
+pub(crate) fn running_check(repo: &Repo, member: &MemberName) -> Option<RunningCheck> {
+    if !is_watching(repo, member, Mark::Runs) {
+        return None;
+    }
+    WatchReport::read(repo, Some(member)).run
+}
+
 /// Returns whether a watcher of this clone keeps failing in a way that another ssh-agent may cure.
 pub(crate) fn may_need_agent(repo: &Repo) -> bool {
     running_watchers(repo).iter().any(|member| {

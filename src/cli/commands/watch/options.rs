@@ -138,7 +138,8 @@ impl WatchOptions {
             let tests = WatcherTests {
                 environment: environment.map(String::from).collect(),
                 timeout: self.check_timeout,
-                blocks_sockets: matches!(&protection, Protection::Confined(it) if it.holds().sockets),
+                blocks_sockets: matches!(protection, Protection::Confined(_))
+                    && launcher.runs_unapproved(&protection),
                 is_unprotected: matches!(protection, Protection::Unavailable(_)),
             };
             // A full disk must not keep the member from voting, and no protection rests on this file.

@@ -2,6 +2,7 @@
 
 mod browser;
 mod confirmation;
+mod port;
 mod reviewer;
 
 use std::collections::BTreeSet;
@@ -12,20 +13,23 @@ use std::time::Duration;
 use git_quorum_core::id::EntryId;
 use git_quorum_panel::http::Token;
 use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_panel::service::dashboard::waiting::Waiting;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::interrupt;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::reviewing::unchanged_levels::levels_of_stack;
 use git_quorum_team::changes::state::versions::successor;
 use git_quorum_team::hints;
 use git_quorum_team::{Code, Error, Session};
 
 use self::confirmation::confirm_and_sign;
+use self::port::listen;
 use self::reviewer::Reviewer;
 use crate::cli::output::print_line;
 use crate::cli::panel::interface::PageReview;
-use crate::cli::web::{Desk, Drafts, Links, Site, Source, Submission, Ticket, bind, headline};
+use crate::cli::web::{Desk, Drafts, Links, Site, Source, Submission, Ticket, headline};
 use crate::cli::{CommandResult, Failure, Reply, shell};
 
 /// The longest pause between two fetches.
@@ -64,14 +68,9 @@ pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
             let waiting =
                 Reader::open(repo.clone(), None, &shell::context())?.waiting(&reviewer.member)?;
             if waiting.changes.is_empty() && waiting.bypasses.is_empty() && !request.waits {
-                let step = match waiting.others.first() {
-                    Some(other) => format!("git quorum show {}", other.view.change_id.short()),
-                    None => "git quorum review --wait".to_owned(),
-                };
-                let next = Hint::command(step);
-                return Ok(Reply::new((), format!("{}.", headline(0)))?.with_next(Some(next)));
+                return nothing_to_read(&waiting);
             }
-            headline(waiting.changes.len())
+            headline(&waiting)
         }
     };
     drop(session);
@@ -87,7 +86,7 @@ pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
         drafts,
         terminal,
     ));
-    let server = bind(request.port, "git quorum review")?;
+    let server = listen(&repo, request.port)?;
     let port = server.port();
     let url = format!("http://127.0.0.1:{port}{path}");
     let ticket = Arc::new(Ticket::new(path)?);
@@ -106,6 +105,20 @@ pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
     print_line(format!("{advice} Ctrl-C ends this, and keeps your drafts."))
         .map_err(|_| Failure::silent())?;
     sign_until_done(&repo, &reviewer, &desk, &submissions, asked)
+}
+
+/// Says what waits for her instead, or what will come.
+fn nothing_to_read(waiting: &Waiting) -> CommandResult {
+    let mut text = format!("{}.", headline(waiting));
+    if !waiting.untested.is_empty() {
+        let changes = counted(waiting.untested.len(), "change");
+        text += &format!(" You get {changes} once the tests have passed.");
+    }
+    let next = match waiting.tasks.first() {
+        Some(task) => task.hint(),
+        None => Hint::command("git quorum review --wait"),
+    };
+    Ok(Reply::new((), text)?.with_next(Some(next)))
 }
 
 fn sign_until_done(

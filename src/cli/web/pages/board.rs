@@ -28,8 +28,10 @@ const REQUESTS: usize = 50;
 const LANDED: usize = 8;
 
 pub(crate) fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
-    let (board, history) = (reader.board()?, reader.history(0, LANDED)?);
-    let (changes, cards) = (&board.changes, cards(&board));
+    let board = reader.board(place.desk.map(|it| &it.member))?;
+    let history = reader.history(0, LANDED)?;
+    let changes = &board.changes;
+    let cards = cards(&board);
     let mut rows = Vec::from_iter(&changes.shown);
     rows.retain(|change| !waits_for_owner(change, &board.needs));
     let defects = reader.known_defects()?;

@@ -72,6 +72,7 @@ pub(crate) fn change(
         (content(&change, place))
     };
     let mut document = Document::new(&view.title, main);
+    document.needs = waiting.as_ref().map_or(0, |it| it.count());
     // She judges a charter or an answer in her terminal.
     if let Some(desk) = place.desk
         && view.subject.ref_name().is_some()

@@ -13,7 +13,7 @@ use crate::cli::web::source::Source;
 pub(crate) fn index(base: &str, sources: &[Source]) -> Document {
     let (mut rows, mut needs) = (Vec::new(), 0);
     for source in sources {
-        let (tone, words) = match source.read(|reader| reader.board()) {
+        let (tone, words) = match source.read(|reader| reader.board(None)) {
             Ok(board) => {
                 let (own, changes) = (count(&board), &board.changes);
                 needs += own;

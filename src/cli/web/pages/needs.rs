@@ -1,10 +1,11 @@
 //! What needs the owner: one card each, with the command that settles it.
 
 use git_quorum_core::id::{Digest, EntryId};
-use git_quorum_panel::service::dashboard::board::{Board, OwnTurn};
+use git_quorum_panel::service::dashboard::board::Board;
 use git_quorum_panel::service::dashboard::progress::Progress;
 use git_quorum_repository::hint::Hint;
 use git_quorum_team::changes::attention::{Need, NeedKind};
+use git_quorum_team::changes::state::next::{Task, TaskKind};
 use maud::{Markup, html};
 
 use super::status::{STEPS, steps};
@@ -35,13 +36,13 @@ pub(crate) fn cards(board: &Board) -> Vec<Card<'_>> {
             ..Card::of_need(need)
         });
     }
-    cards.extend(board.turns.iter().map(Card::of_turn));
+    cards.extend(board.tasks.iter().map(Card::of_task));
     cards
 }
 
 /// Returns how many things need the owner. A notice needs nobody.
 pub(crate) fn count(board: &Board) -> usize {
-    board.needs.iter().filter(|it| !it.is_notice()).count() + board.turns.len()
+    board.needs.iter().filter(|it| !it.is_notice()).count() + board.tasks.len()
 }
 
 impl<'a> Card<'a> {
@@ -89,15 +90,17 @@ impl<'a> Card<'a> {
         }
     }
 
-    fn of_turn(turn: &'a OwnTurn) -> Self {
+    pub(crate) fn of_task(task: &'a Task) -> Self {
+        let is_question = matches!(task.kind, TaskKind::Answer | TaskKind::Question);
         Self {
             tone: Tone::Attention,
-            label: turn.duty.label(),
-            title: &turn.title,
-            change: Some(turn.change_id),
+            label: task.kind.label(),
+            title: &task.title,
+            // A question has no page.
+            change: (!is_question).then_some(task.change_id),
             progress: None,
-            body: html! {},
-            hints: vec![turn.step.clone()],
+            body: html! { @if !task.reason.is_empty() { p.meta { (line(&task.reason)) } } },
+            hints: vec![task.hint()],
         }
     }
 

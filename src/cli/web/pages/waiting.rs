@@ -2,60 +2,98 @@
 
 use git_quorum_panel::service::dashboard::Reader;
 use git_quorum_panel::service::dashboard::progress::Progress;
+use git_quorum_panel::service::dashboard::waiting::Waiting;
 use git_quorum_team::Result;
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::state::status::Blocker;
 use maud::{Markup, html};
 
 use super::controls::{bypasses, list_bar, live_state};
+use super::needs::Card;
 use super::status::{STEPS, label, steps};
+use crate::cli::texts;
 use crate::cli::web::desk::Desk;
 use crate::cli::web::frame::{Document, Place};
-use crate::cli::web::parts::{ago, author, command, line};
+use crate::cli::web::parts::{Tone, ago, author, line};
 
 pub(crate) fn waiting(reader: &Reader, place: &Place<'_>, desk: &Desk) -> Result<Document> {
     let waiting = reader.waiting(&desk.member)?;
-    let count = waiting.changes.len();
     let main = html! {
         header.heading {
-            h1 { (headline(count)) }
+            h1 { (headline(&waiting)) }
             p.meta { "You are " (desk.member) ". This page signs nothing: you confirm in your terminal." }
         }
         (bypasses(&waiting))
-        @if count > 0 {
-            section #waiting { ul.card.rows { @for change in &waiting.changes { (row(change, place, desk)) } } }
+        @if !waiting.changes.is_empty() {
+            section #waiting {
+                ul.card.rows { @for change in &waiting.changes { (row(change, &waiting, place, desk)) } }
+            }
         }
-        @if !waiting.others.is_empty() {
+        @if !waiting.tasks.is_empty() {
             section #in-terminal {
                 h2 { "In your terminal" }
-                ul.card.rows {
-                    @for other in &waiting.others {
-                        li.padded {
-                            span.title { (line(&other.view.title)) }
-                            (command(&format!("git quorum show {}", other.view.change_id.short())))
-                        }
-                    }
-                }
+                @for task in &waiting.tasks { (Card::of_task(task).render(place)) }
+            }
+        }
+        @if !waiting.others.is_empty() {
+            section #open {
+                h2 { "Other open changes" span.count { (waiting.others.len()) } }
+                ul.card.rows { @for change in &waiting.others { (other_row(change, &waiting, place)) } }
             }
         }
         p.more { a href=(place.links.board()) { "All open and landed changes" } }
         (live_state(&waiting, None, place, desk))
     };
     Ok(Document {
-        needs: count,
+        needs: waiting.count(),
         controls: list_bar(desk, place),
         ..Document::new("Reviews", main)
     })
 }
 
-/// Says how many changes wait for the reviewer.
-pub(crate) fn headline(count: usize) -> String {
-    match count {
+/// Says how much waits for the reviewer.
+pub(crate) fn headline(waiting: &Waiting) -> String {
+    let noun = if waiting.tasks.is_empty() {
+        "change"
+    } else {
+        "task"
+    };
+    match waiting.count() {
         0 => "No change waits for you".to_owned(),
-        1 => "1 change waits for you".to_owned(),
-        _ => format!("{count} changes wait for you"),
+        1 => format!("1 {noun} waits for you"),
+        count => format!("{count} {noun}s wait for you"),
     }
 }
 
-fn row(change: &Progress, place: &Place<'_>, desk: &Desk) -> Markup {
+/// Shows a change that is not hers to read now, with what it waits for.
+fn other_row(view: &ProposalView, waiting: &Waiting, place: &Place<'_>) -> Markup {
+    let is_tested = waiting.untested.contains(&view.change_id) && view.failures.is_empty();
+    let (tone, words) = if is_tested {
+        (Tone::Waiting, Blocker::Checks.label())
+    } else {
+        label(view)
+    };
+    let waits_for = if is_tested {
+        Some("comes to you when its tests have passed".to_owned())
+    } else {
+        texts::proposal::waits_for(view)
+    };
+    html! {
+        li.row id={ "open-" (view.change_id.short()) } {
+            div.what {
+                a.title href=(place.links.change(view.change_id)) { (line(&view.title)) }
+                p.meta {
+                    span.state.(tone.class()) { (words) }
+                    code { (view.change_id.short()) }
+                    span { (author(&view.proposer, view.status.request.as_ref(), view.branch.as_deref())) }
+                    @if let Some(words) = waits_for { span { (line(&words)) } }
+                }
+            }
+        }
+    }
+}
+
+fn row(change: &Progress, waiting: &Waiting, place: &Place<'_>, desk: &Desk) -> Markup {
     let view = &change.view;
     let (tone, words) = label(view);
     html! {
@@ -72,6 +110,7 @@ fn row(change: &Progress, place: &Place<'_>, desk: &Desk) -> Markup {
                 }
             }
             (steps(&change.steps, STEPS))
+            @if let Some(comment) = waiting.comments.get(&view.change_id) { p.reason { (line(comment)) } }
         }
     }
 }

@@ -27,7 +27,7 @@ fn an_update_keeps_the_focus_and_what_is_open_and_the_keyboard_copies_a_command(
     (0..4).for_each(|_| tab.tab_key());
     tab.eval("navigator.clipboard.writeText = async (text) => { window.copied = text }");
     tab.eval("window.button = document.activeElement");
-    ann.with("GIT_QUORUM_TIME", "4000000000").propose("Second");
+    ann.with("GIT_QUORUM_TIME", "1").propose("Second");
     tab.until("document.querySelector('.need h3').textContent == 'Second'");
     assert_eq!(tab.eval("document.activeElement == window.button"), true);
     tab.enter_key();

@@ -4,6 +4,7 @@ mod browser;
 mod her_key;
 mod her_ledger;
 mod her_passphrase;
+mod lists;
 mod review;
 mod service;
 mod tab;
@@ -82,8 +83,8 @@ fn findings_stand_at_their_lines_and_what_members_write_stays_text() {
     let board = site.until(&site.home, "Objection");
     assert!(text(&board).contains("One thing needs you"), "{board}");
     assert!(text(&board).contains("bob rejects"), "{board}");
-    // The card and the row have the title. The row also has the file and the words of the finding.
-    assert_quoted(&board, 4);
+    // The card and the row have the title and the file of the finding. The row also has its words.
+    assert_quoted(&board, 5);
 
     let page = site.until(&format!("{}/change/{change}", site.ledger()), "commented");
     // The list of findings has the file twice and the words once more. The commit, the list of

@@ -5,15 +5,12 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::hint::Hint;
 use git_quorum_team::changes::attention::Need;
 use git_quorum_team::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::changes::forge::roster::MachineRoster;
 use git_quorum_team::changes::state::dormant::Dormant;
+use git_quorum_team::changes::state::next::Task;
 use git_quorum_team::changes::state::pending::{Knowledge, Waits};
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::proposal_step::next_hint;
-use git_quorum_team::changes::state::status::Duty;
 use git_quorum_team::design::is_design_decision;
 use git_quorum_team::evidence::fault_view::{FaultView, first_faults};
 use git_quorum_team::{Bounded, Note, Result};
@@ -46,8 +43,8 @@ pub struct Board {
     pub needs: Vec<Need>,
     /// The branches that a forge merges.
     pub forge_branches: Vec<ForgeBranchView>,
-    /// What is due from the member of this clone. Empty in the clone of a panel.
-    pub turns: Vec<OwnTurn>,
+    /// The tasks of the member who reads it. Empty in the clone of a panel.
+    pub tasks: Vec<Task>,
     pub health: Option<PanelHealth>,
     /// How many questions have no answer.
     pub questions: usize,
@@ -57,16 +54,9 @@ pub struct Board {
     pub awaited: BTreeSet<Option<MemberName>>,
 }
 
-/// A duty that no sync does.
-pub struct OwnTurn {
-    pub change_id: EntryId,
-    pub title: String,
-    pub duty: Duty,
-    pub step: Hint,
-}
-
 impl Reader {
-    pub fn board(&self) -> Result<Board> {
+    /// `reviewer` takes the place of this clone's member.
+    pub fn board(&self, reviewer: Option<&MemberName>) -> Result<Board> {
         let session = &self.session;
         let (_, charter) = session.charter()?;
         let mut views = session.open_proposals(usize::MAX)?.shown;
@@ -79,6 +69,12 @@ impl Reader {
         }
         let mut needs = Vec::from_iter(self.takeover.clone());
         needs.extend(attention(session, &views, self.health.as_ref())?);
+        let mut tasks = Vec::new();
+        if self.panel_directory.is_none()
+            && let Some(member) = reviewer.cloned().or(session.member()?)
+        {
+            tasks = self.agenda_beside(&needs, &member, &views)?.tasks.shown;
+        }
         views.extend(
             session
                 .lost_changes(usize::MAX, Dormant::Hidden, |_| true)?
@@ -89,8 +85,6 @@ impl Reader {
             views.sort_by_cached_key(|it| health.work.line.position(it.change_id));
         }
         let Bounded { mut shown, more } = Bounded::first(views, CHANGES);
-        let mut turns = self.own_turns(&shown)?;
-        turns.retain(|turn| needs.iter().all(|it| it.change_id != Some(turn.change_id)));
         // Design decisions have a list of their own.
         shown.retain(|it| !is_design_decision(&session.loaded.tally, it.id));
         let shown = shown.into_iter().map(|view| self.progress(view));
@@ -105,7 +99,7 @@ impl Reader {
             changes: Bounded { shown, more },
             needs,
             forge_branches: session.forge_branches()?,
-            turns,
+            tasks,
             health: self.health.clone(),
             questions: session.unanswered_questions(),
             faults: first_faults(&session.loaded.tally.faults(), FEW),
@@ -124,26 +118,5 @@ impl Reader {
                 .into_iter()
                 .map(|(name, value)| (name.to_owned(), value)),
         ))
-    }
-
-    fn own_turns(&self, views: &[ProposalView]) -> Result<Vec<OwnTurn>> {
-        let (Some(member), None) = (self.session.member()?, &self.panel_directory) else {
-            return Ok(Vec::new());
-        };
-        let mut turns = Vec::new();
-        for view in views {
-            if let Some(duty) = view.status.duties_of(&member).next()
-                && !matches!(duty, Duty::Vote | Duty::Renew)
-                && let Some(step) = next_hint(&self.session, view, Some(&member))
-            {
-                turns.push(OwnTurn {
-                    change_id: view.change_id,
-                    title: view.title.clone(),
-                    duty: duty.clone(),
-                    step,
-                });
-            }
-        }
-        Ok(turns)
     }
 }

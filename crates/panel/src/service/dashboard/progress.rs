@@ -9,7 +9,6 @@ use git_quorum_team::Result;
 use git_quorum_team::changes::checks::test_result::{TestResult, TestedAs, test_results};
 use git_quorum_team::changes::forge::relayed::RelayedAct;
 use git_quorum_team::changes::landing::conflict_queue::QueuePlace;
-use git_quorum_team::changes::proposing::branch_claim::claimed_branch;
 use git_quorum_team::changes::reviewing::findings::SignedFinding;
 use git_quorum_team::changes::state::proposal::ProposalView;
 
@@ -98,7 +97,7 @@ impl Reader {
         }
         steps.sort_by_key(|step| step.kind);
         Ok(Progress {
-            branch: claimed_branch(&self.session.loaded.tally, view.id),
+            branch: view.branch.clone(),
             proposed: self.session.time_of(view.change_id),
             findings: self.session.findings(view.id),
             steps,

@@ -1,54 +1,112 @@
-//! What waits for one reviewer.
+//! The agenda of `next`, as the pages show it.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::changes::attention::{NeedKind, needs_in_ledger};
-use git_quorum_team::changes::state::next::{TaskKind, next};
-use git_quorum_team::{Bypass, Result, Session};
+use git_quorum_team::changes::attention::{Need, NeedKind, needs_in_ledger};
+use git_quorum_team::changes::state::dormant::Dormant;
+use git_quorum_team::changes::state::next::{Agenda, Task, TaskKind};
+use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::{Bypass, Result};
 
 use super::Reader;
 use super::progress::Progress;
 
+/// What waits for one reviewer.
 pub struct Waiting {
-    /// The changes of refs, in the order in which to review them.
+    /// The changes that she reads in the page, in the order in which to do that.
     pub changes: Vec<Progress>,
-    /// The changes of the charter and the answers, which she judges in her terminal.
-    pub others: Vec<Progress>,
+    /// What she does in her terminal.
+    pub tasks: Vec<Task>,
+    /// The last comment that she has not replied to, for each change that has one.
+    pub comments: BTreeMap<EntryId, String>,
+    /// All other changes that are open or wait for their authors, the oldest first.
+    pub others: Vec<ProposalView>,
+    /// Those of them that she is to review once their tests have passed.
+    pub untested: BTreeSet<EntryId>,
     pub bypasses: Vec<Bypass>,
+}
+
+impl Waiting {
+    /// Returns how many things wait for her.
+    pub fn count(&self) -> usize {
+        self.changes.len() + self.tasks.len()
+    }
 }
 
 impl Reader {
     pub fn waiting(&self, member: &MemberName) -> Result<Waiting> {
         let session = &self.session;
+        let open = session.open_without_rivals()?;
+        let mut needs = Vec::new();
+        if session.charter()?.1.is_owner(member) {
+            needs = needs_in_ledger(session, &open)?;
+            needs.retain(|it| !it.is_notice() && it.kind != NeedKind::Waive);
+        }
+        let agenda = self.agenda_beside(&needs, member, &open)?;
+        let lost = session.lost_changes(usize::MAX, Dormant::Hidden, |_| true)?;
+        let views = open.into_iter().chain(lost.shown);
+        let mut unlisted = BTreeMap::from_iter(views.map(|it| (it.change_id, it)));
         let mut waiting = Waiting {
             changes: Vec::new(),
+            tasks: Vec::new(),
+            comments: BTreeMap::new(),
             others: Vec::new(),
+            untested: agenda.untested,
             bypasses: session.bypasses()?,
         };
-        for id in due_reviews(session, member)? {
-            let view = session.view(session.latest_version(id))?;
-            let list = match view.subject.ref_name() {
-                Some(_) => &mut waiting.changes,
-                None => &mut waiting.others,
-            };
-            list.push(self.progress(view)?);
+        let judged = needs.iter().filter_map(|it| unlisted.get(&it.change_id?));
+        let mut tasks =
+            Vec::from_iter(judged.map(|it| Task::to_review(it.change_id, &it.title, &it.proposer)));
+        tasks.extend(agenda.tasks.shown);
+        let mut in_page = Vec::new();
+        for task in tasks {
+            if !unlisted
+                .get(&task.change_id)
+                .is_some_and(|it| is_done_in_page(&task, it, member))
+            {
+                waiting.tasks.push(task);
+                continue;
+            }
+            in_page.push(task.change_id);
+            if task.kind == TaskKind::Comment {
+                waiting.comments.insert(task.change_id, task.reason);
+            }
         }
+        // A change gets one row, however many tasks it has.
+        for view in in_page.iter().filter_map(|it| unlisted.remove(it)) {
+            waiting.changes.push(self.progress(view)?);
+        }
+        waiting.others.extend(unlisted.into_values());
+        waiting
+            .others
+            .sort_by_cached_key(|it| session.time_of(it.change_id));
         Ok(waiting)
+    }
+
+    /// Returns a member's agenda as `next` lists it beside these needs. The owner has only needs.
+    pub(super) fn agenda_beside(
+        &self,
+        needs: &[Need],
+        member: &MemberName,
+        open: &[ProposalView],
+    ) -> Result<Agenda> {
+        let mut agenda = self.session.agenda_by_hand(member, open)?;
+        let is_owner = self.session.charter()?.1.is_owner(member);
+        let tasks = &mut agenda.tasks.shown;
+        tasks.retain(|task| !is_owner && !needs.iter().any(|need| need.repeats(task)));
+        Ok(agenda)
     }
 }
 
-/// Returns the first versions of the proposals that a member is to review, as `next` lists them.
-fn due_reviews(session: &Session, member: &MemberName) -> Result<Vec<EntryId>> {
-    if session.charter()?.1.is_owner(member) {
-        let open = session.open_proposals(usize::MAX)?.shown;
-        let mut needs = needs_in_ledger(session, &open)?;
-        needs.retain(|it| !it.is_notice() && it.kind != NeedKind::Waive);
-        return Ok(Vec::from_iter(needs.iter().filter_map(|it| it.change_id)));
-    }
-    let mut tasks = next(session, Some(member.as_str()), usize::MAX)?
-        .view
-        .tasks
-        .shown;
-    tasks.retain(|it| it.kind == TaskKind::Review);
-    Ok(Vec::from_iter(tasks.iter().map(|it| it.change_id)))
+/// Returns whether a task is to read another member's change of a ref. She judges a charter or an
+/// answer in her terminal.
+fn is_done_in_page(task: &Task, change: &ProposalView, member: &MemberName) -> bool {
+    let is_to_read = match task.kind {
+        TaskKind::Review => true,
+        TaskKind::Comment => change.proposer != *member,
+        _ => false,
+    };
+    is_to_read && change.subject.ref_name().is_some()
 }

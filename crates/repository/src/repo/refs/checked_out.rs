@@ -58,7 +58,7 @@ impl Repo {
     }
 
     /// Returns the top directory of the working tree with this git directory.
-    fn top_of(&self, git_dir: &Path) -> PathBuf {
+    pub fn top_of(&self, git_dir: &Path) -> PathBuf {
         // In a linked working tree, this file names the file `.git` at the top.
         let named = fs::read_to_string(git_dir.join("gitdir")).unwrap_or_default();
         let inner = if git_dir == self.common_dir {

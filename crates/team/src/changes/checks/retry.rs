@@ -2,14 +2,14 @@
 
 use git_quorum_audit::evidence_line::EvidenceLine;
 use git_quorum_core::charter::MemberName;
-use git_quorum_core::consensus::{CheckResult, State, Tally};
+use git_quorum_core::consensus::{CheckResult, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::store::charter_in_force;
 
 use crate::changes::messages::notice_format::Notice;
 use crate::changes::state::objection::{failures, signed_report};
-use crate::changes::state::stacks::is_tested_in_stack;
+use crate::changes::state::stacks::is_tested_as_it_is;
 use crate::changes::state::versions::replaced_changes;
 use crate::session::Session;
 use crate::session::writer::Writer;
@@ -181,7 +181,7 @@ pub(super) fn failed_runs(tally: &Tally, change: EntryId) -> Vec<(EntryId, Check
     let version = tally.version_that_cannot_pass(change).or_else(|| {
         tally
             .versions(change)
-            .find(|it| tally.state(*it) == Some(State::Open) || is_tested_in_stack(tally, *it))
+            .find(|it| is_tested_as_it_is(tally, *it))
     });
     let Some(report) = version.and_then(|it| tally.report(it)) else {
         return Vec::new();

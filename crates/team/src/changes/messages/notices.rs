@@ -132,6 +132,20 @@ fn is_retracted(tally: &Tally, id: EntryId, call: &Entry) -> bool {
         })
 }
 
+/// Returns the branch that the author of a change has named first.
+pub fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
+    let first = tally.proposal(tally.first_version(id))?;
+    let mut comments = tally.comments(first.id);
+    comments.retain(|(entry, _)| entry.member == first.author);
+    comments.sort_by_key(|(entry, _)| (entry.seq, entry.id));
+    comments
+        .iter()
+        .find_map(|(_, comment)| match Notice::parse(&comment.text)? {
+            Notice::FromBranch(name) => Some(name.to_owned()),
+            _ => None,
+        })
+}
+
 /// Returns whether an author, or one of several machines, has signed a comment only for tools. The
 /// same words by another member are an ordinary comment.
 pub(crate) fn is_bookkeeping(tally: &Tally, entry: &Entry, comment: &Comment) -> bool {

@@ -255,6 +255,7 @@ impl Session {
             subject: Subject::Ref(record.intent.name.clone()),
             title: record.intent.title.clone(),
             proposer: record.member.clone(),
+            branch: None,
             state: status.state,
             status,
             from: Some(record.lower.commit),

@@ -16,6 +16,7 @@ use crate::change_step::ChangeStep;
 use crate::changes::reviewing::overruling::check_may_override;
 use crate::changes::reviewing::response::ProposalAnswer;
 use crate::changes::state::origins::Origins;
+use crate::changes::state::shared_key::check_speaks_for;
 use crate::error::{Error, Result};
 use crate::hints;
 use crate::session::writer::Writer;
@@ -109,6 +110,7 @@ pub fn withdraw_stacked(writer: &Writer, typed: &str) -> Result<Option<Answer<Pr
     let Some(record) = find_own(writer, typed)? else {
         return Ok(None);
     };
+    check_speaks_for(writer, record.id(), "withdraw")?;
     close(writer, record.id(), Stage::Withdrawn)?;
     let session = writer.session();
     let origins = Origins::of(session)?;

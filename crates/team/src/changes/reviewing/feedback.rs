@@ -71,6 +71,9 @@ pub struct Message {
     /// The verdict of a review. Absent for a comment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verdict: Option<Verdict>,
+    /// Whether it is a comment after which its member has approved. Absent otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub comes_with_approval: bool,
     /// The place at which it points. Absent if it is about the whole change.
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
@@ -138,11 +141,13 @@ impl Feedback {
     }
 
     /// Returns the last message that ends a wait early: a new comment, or a new rejection that has
-    /// crossed a revision. Any other rejection changes the state of its change.
+    /// crossed a revision. Any other rejection changes the state of its change, and the remarks of an
+    /// approval ask for no revision.
     pub fn interruption(&self) -> Option<&Message> {
         self.feedback.shown.iter().rfind(|it| {
             let has_crossed = it.verdict == Some(Verdict::Reject) && it.replaced_by.is_some();
-            it.is_new && (it.verdict.is_none() || has_crossed)
+            let is_comment = it.verdict.is_none() && !it.comes_with_approval;
+            it.is_new && (is_comment || has_crossed)
         })
     }
 
@@ -266,6 +271,7 @@ fn due_messages(
             entry: entry.id,
             member: entry.member.clone(),
             verdict,
+            comes_with_approval: verdict.is_none() && precedes_approval(tally, change, entry),
             source: lines.next(),
             further_lines: lines.collect(),
             place,
@@ -275,6 +281,14 @@ fn due_messages(
         });
     }
     Ok(messages)
+}
+
+/// Returns whether the member of an entry has approved a change after it, and still does.
+fn precedes_approval(tally: &Tally, change: EntryId, entry: &Entry) -> bool {
+    let reviews = reviews_of_version(tally, change).into_iter();
+    let own = reviews.filter(|it| it.entry.member == entry.member);
+    own.max_by_key(|it| it.entry.seq)
+        .is_some_and(|it| it.review.verdict == Verdict::Approve && it.entry.seq >= entry.seq)
 }
 
 /// Such a comment, as an owner's dismissal, is meant for the panel and asks nothing of the author.

@@ -1,6 +1,6 @@
 //! What waits for one member, in the order in which to do it; and how much waits for others.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ConditionKind, ConditionReport, Subject, Tally};
@@ -27,6 +27,7 @@ use super::status::{Blocker, Duty};
 use super::versions::{commented_before, judged_before, replaced_changes};
 use crate::Code;
 use crate::answer::Answer;
+use crate::approver::is_approver;
 use crate::change_step::ChangeStep;
 use crate::changes::checks::disputes::disputes;
 use crate::changes::forge::request::RequestView;
@@ -59,6 +60,9 @@ pub struct Agenda {
     pub waiting: usize,
     /// The member's changes that wait for the change that they are built on.
     pub stacked: Vec<ProposalView>,
+    /// The changes that the member is to review once their tests have passed. `waiting` counts them.
+    #[serde(skip)]
+    pub untested: BTreeSet<EntryId>,
 }
 
 /// Something that a member can do now.
@@ -74,6 +78,9 @@ pub struct Task {
     pub title: String,
     /// Who made it.
     pub proposer: MemberName,
+    /// The branch that its author has named. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub branch: Option<String>,
     /// Why it is due, in a few words. Empty if the kind says everything.
     pub reason: String,
     /// What reviewers found, if the task is to revise.
@@ -121,6 +128,23 @@ pub enum TaskKind {
     Propose,
 }
 
+impl TaskKind {
+    /// Returns the heading under which a page shows such a task.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Review => "Your review",
+            Self::Check => "Your check",
+            Self::Answer => "Your answer",
+            Self::Revise | Self::ProposeAgain => "Your revision",
+            Self::Vote | Self::Propose => "Your sync",
+            Self::Land => "Your landing",
+            Self::Comment => "New comment",
+            Self::Question => "Open question",
+            Self::SpotCheck => "Your spot check",
+        }
+    }
+}
+
 /// Reads what waits for a member: the one that is asked for, else the one of this clone. `limit`
 /// bounds the list.
 pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answer<Agenda>> {
@@ -129,10 +153,8 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
         None => own_name(session)?,
     };
     let open = session.open_proposals(usize::MAX)?.shown;
-    let mut agenda = session.agenda(&member, &open, usize::MAX)?;
-    let mut tasks = agenda.tasks.shown;
-    tasks.retain(|task| !session.is_left_to_watcher(&task.step, &member));
-    agenda.tasks = Bounded::first(tasks, limit);
+    let mut agenda = session.agenda_by_hand(&member, &open)?;
+    agenda.tasks = Bounded::first(agenda.tasks.shown, limit);
     session.describe_reviews(&member, &mut agenda.tasks.shown);
     let next = agenda.tasks.shown.first().map(Task::hint);
     let departure = match replacement(&session.loaded.tally, &member) {
@@ -163,13 +185,20 @@ pub(crate) fn own_name(session: &Session) -> Result<MemberName> {
 }
 
 impl Session {
+    /// Returns the agenda that every list shows: all tasks that no watcher does for the member.
+    pub fn agenda_by_hand(&self, member: &MemberName, open: &[ProposalView]) -> Result<Agenda> {
+        let mut agenda = self.agenda(member, open)?;
+        let tasks = &mut agenda.tasks.shown;
+        tasks.retain(|task| !self.is_left_to_watcher(&task.step, member));
+        // The voters land for an approver, who would otherwise be called for each decision.
+        if is_approver(self.charter()?.1, member) {
+            tasks.retain(|task| task.kind != TaskKind::Land);
+        }
+        Ok(agenda)
+    }
+
     /// What waits for a member: its turns in the `open` proposals, its own lost ones, and questions.
-    pub(crate) fn agenda(
-        &self,
-        member: &MemberName,
-        open: &[ProposalView],
-        limit: usize,
-    ) -> Result<Agenda> {
+    pub(crate) fn agenda(&self, member: &MemberName, open: &[ProposalView]) -> Result<Agenda> {
         let to_answer = self.questions_for(member).into_iter();
         let mut tasks = Vec::from_iter(to_answer.filter_map(|id| self.answer_task(id)));
         let origins = Origins::of(self)?;
@@ -184,9 +213,14 @@ impl Session {
         tasks.extend(stacked.iter().filter_map(|it| self.stacked_task(it)));
         let (mut to_review, mut to_vote, mut to_land) = (Vec::new(), Vec::new(), Vec::new());
         let mut waiting = 0;
+        let mut untested = BTreeSet::new();
+        let mut comments = self.answers_to_rejections(member)?;
+        let votes = self.charter()?.1.votes(member);
         for proposal in open {
-            // A voter has duties beyond those of an author.
-            if origins.is_elsewhere(proposal.change_id) && self.is_author_of_panel() {
+            if proposal.proposer != *member || !origins.is_elsewhere(proposal.change_id) {
+                comments.extend(self.comment_tasks(proposal, member));
+            } else if !votes {
+                // Only a voter has duties in the change of another working tree.
                 waiting += 1;
                 continue;
             }
@@ -198,6 +232,10 @@ impl Session {
                     continue;
                 };
                 if *duty == Duty::Review && !self.is_worth_a_review(proposal) {
+                    continue;
+                }
+                if *duty == Duty::Review && self.awaits_tests(proposal, member) {
+                    untested.insert(proposal.change_id);
                     continue;
                 }
                 is_own_turn = true;
@@ -253,10 +291,7 @@ impl Session {
             ChangeStep::Land(None),
             &to_land,
         ));
-        tasks.extend(
-            open.iter()
-                .flat_map(|open| self.comment_tasks(open, member)),
-        );
+        tasks.extend(comments);
         tasks.extend(self.question_tasks(member));
         tasks.extend(self.consent_tasks(member));
         // One at a time, so that spot checks never crowd out changes that wait.
@@ -280,8 +315,9 @@ impl Session {
         }
         Ok(Agenda {
             member: member.clone(),
-            tasks: Bounded::first(ordered, limit),
+            tasks: Bounded::first(ordered, usize::MAX),
             waiting,
+            untested,
             stacked,
         })
     }
@@ -384,6 +420,19 @@ impl Session {
             });
         }
         tasks
+    }
+
+    /// Returns the tasks to read what authors have answered, where the member's rejection has taken
+    /// their changes out of the open ones.
+    fn answers_to_rejections(&self, member: &MemberName) -> Result<Vec<Task>> {
+        let tally = &self.loaded.tally;
+        let rejected = self.lost_changes(usize::MAX, Dormant::Hidden, |it| {
+            it.author != *member && tally.opinion(member, it.id) == Some(Verdict::Reject)
+        })?;
+        let changes = rejected.shown.iter();
+        Ok(Vec::from_iter(
+            changes.flat_map(|it| self.comment_tasks(it, member)),
+        ))
     }
 
     fn comment_tasks(&self, proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
@@ -659,6 +708,7 @@ impl Task {
             change_id: id,
             title: title.to_owned(),
             proposer: by.clone(),
+            branch: None,
             reason: String::new(),
             findings: Vec::new(),
             request: None,
@@ -678,6 +728,7 @@ impl Task {
         Self {
             proposal: view.id,
             request: view.status.request.clone(),
+            branch: view.branch.clone(),
             reason,
             ..Self::new(kind, view.change_id, &view.title, &view.proposer, step)
         }

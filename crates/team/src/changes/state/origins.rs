@@ -2,6 +2,7 @@
 //! only the branch tells whose a change is.
 
 use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::id::EntryId;
@@ -32,17 +33,12 @@ impl Origins {
         if !is_panel && !has_other_worktrees {
             return Ok(origins);
         }
-        let head = repo.head()?;
-        let here = repo.worktree_git_dir().canonicalize().ok();
         let files = StackFiles::of(session);
         let mut records = files.branches()?;
         if !is_panel {
-            records = undecided_of_member(session, records)?;
+            records = records_of_member(session, records)?;
         }
-        let mut checked_out = BTreeMap::new();
-        if records.iter().any(|it| Some(&it.name) != head.as_ref()) {
-            checked_out.extend(repo.checked_out()?);
-        }
+        let worktrees = Worktrees::read(session, &records)?;
         // A change that was taken over has two records, and the last one here counts.
         records.sort_by_cached_key(|it| {
             (
@@ -56,24 +52,17 @@ impl Origins {
             .iter()
             .flat_map(|it| it.earlier.iter().map(move |id| (*id, it)));
         for (id, record) in earlier.chain(records.iter().map(|it| (it.change, it))) {
-            // A branch that nobody has checked out stays with the working tree that proposed it.
-            let is_other = match checked_out.get(&record.name) {
-                Some(top) if top.join(".git").exists() => true,
-                _ => {
-                    let worktree = record.worktree.as_ref();
-                    record.worktree != here && worktree.is_some_and(|it| repo.has_working_tree(it))
-                }
-            };
+            let present = files.present_id(id)?;
             let origin = Origin {
                 branch: RefName::shorten(&record.name).to_owned(),
-                is_elsewhere: is_other && head.as_ref() != Some(&record.name),
+                other_worktree: worktrees.other_owner(record, present)?,
             };
             // Any agent's sync can propose a stacked change, which gives it a new id.
-            origins.0.insert(files.present_id(id)?, origin.clone());
+            origins.0.insert(present, origin.clone());
             origins.0.insert(id, origin);
         }
         if !is_panel {
-            origins.0.retain(|_, it| it.is_elsewhere);
+            origins.0.retain(|_, it| it.other_worktree.is_some());
         }
         Ok(origins)
     }
@@ -93,7 +82,12 @@ impl Origins {
 
     /// Returns whether a change belongs to another working tree.
     pub fn is_elsewhere(&self, change: EntryId) -> bool {
-        self.0.get(&change).is_some_and(|it| it.is_elsewhere)
+        self.other_worktree(change).is_some()
+    }
+
+    /// Returns the top directory of that working tree.
+    pub(crate) fn other_worktree(&self, change: EntryId) -> Option<&Path> {
+        self.0.get(&change)?.other_worktree.as_deref()
     }
 
     /// Returns whether two changes both belong to this working tree, or both to others.
@@ -116,16 +110,93 @@ impl Origins {
     }
 }
 
-/// Returns the records of the branches from which the member has an undecided change.
-fn undecided_of_member(session: &Session, all: Vec<BranchRecord>) -> Result<Vec<BranchRecord>> {
-    let tally = &session.loaded.tally;
+/// The working trees of a clone, as one of them sees them.
+struct Worktrees<'a> {
+    session: &'a Session,
+    /// The branch of this one.
+    head: Option<String>,
+    /// The git directory of this one.
+    here: Option<PathBuf>,
+    /// The top directories of those that still exist, by their branches.
+    checked_out: BTreeMap<String, PathBuf>,
+}
+
+impl<'a> Worktrees<'a> {
+    /// Reads as much as these records need.
+    fn read(session: &'a Session, records: &[BranchRecord]) -> Result<Self> {
+        let repo = &session.repo;
+        let head = repo.head()?;
+        let mut checked_out = BTreeMap::new();
+        if records.iter().any(|it| Some(&it.name) != head.as_ref()) {
+            checked_out.extend(repo.checked_out()?);
+            checked_out.retain(|_, top| top.join(".git").exists());
+        }
+        Ok(Self {
+            session,
+            head,
+            here: repo.worktree_git_dir().canonicalize().ok(),
+            checked_out,
+        })
+    }
+
+    /// Returns the top directory of the other working tree to which a change of a record belongs.
+    /// `None` if it belongs to this one, or if any of them may go on with it.
+    fn other_owner(&self, record: &BranchRecord, change: EntryId) -> Result<Option<PathBuf>> {
+        // An agent that takes a change over has it before it proposes for the first time.
+        let taken_over = format!("refs/heads/{TAKEN_OVER}{}", change.short());
+        for branch in [&taken_over, &record.name] {
+            if self.head.as_ref() == Some(branch) {
+                return Ok(None);
+            }
+            if let Some(top) = self.checked_out.get(branch) {
+                return Ok(Some(top.clone()));
+            }
+        }
+        // A branch that nobody has checked out stays with the working tree that proposed it.
+        let repo = &self.session.repo;
+        let Some(git_dir) = &record.worktree else {
+            return Ok(None);
+        };
+        if record.worktree == self.here {
+            return Ok(None);
+        }
+        let top = repo.top_of(git_dir);
+        let tally = &self.session.loaded.tally;
+        // Nobody inherits finished work. A clearance can still be revoked.
+        if tally.was_decided(change) && !tally.is_for_forge(change) {
+            return Ok(Some(top));
+        }
+        let is_gone = !repo.has_working_tree(git_dir)
+            || (tally.is_unsettled(change) && self.is_deleted(&record.name, &top)?);
+        Ok((!is_gone).then_some(top))
+    }
+
+    /// Returns whether a branch is gone, and the working tree at `top` has not just renamed it.
+    fn is_deleted(&self, branch: &str, top: &Path) -> Result<bool> {
+        let repo = &self.session.repo;
+        if !branch.starts_with("refs/heads/") || repo.read(branch)?.is_some() {
+            return Ok(false);
+        }
+        for (present, _) in self.checked_out.iter().filter(|(_, it)| *it == top) {
+            // A branch without commits has no log.
+            if repo.read(present)?.is_some()
+                && repo.earlier_names(present)?.iter().any(|it| it == branch)
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}
+
+/// Returns the records of the branches from which this working tree's member has proposed.
+fn records_of_member(session: &Session, all: Vec<BranchRecord>) -> Result<Vec<BranchRecord>> {
     let files = StackFiles::of(session);
     let member = session.member()?;
     let mut own = Vec::new();
     for record in all {
         let id = files.present_id(record.change)?;
-        let author = match tally.proposal(id) {
-            Some(_) if tally.was_decided(id) && record.earlier.is_empty() => None,
+        let author = match session.loaded.tally.proposal(id) {
             Some(proposal) => Some(proposal.author.clone()),
             None => files.get(id)?.map(|it| it.member),
         };

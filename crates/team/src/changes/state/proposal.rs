@@ -21,6 +21,7 @@ pub use super::status::ProposalState;
 use super::status::{Origin, Status, rejecters};
 use crate::changes::forge::clearance::{forge_state, present_report};
 use crate::changes::landing::ref_standing::RefStanding;
+use crate::changes::messages::notices::claimed_branch;
 use crate::changes::proposing::stack_files::StackFiles;
 use crate::design::DesignText;
 use crate::error::{Error, Result};
@@ -41,6 +42,9 @@ pub struct ProposalView {
     pub title: String,
     /// Its author: who proposed its first version.
     pub proposer: MemberName,
+    /// The branch that its author has named, to tell the agents that share its key apart.
+    #[serde(skip)]
+    pub branch: Option<String>,
     /// How far it is.
     pub state: ProposalState,
     /// What blocks it, and whose turn it is.
@@ -97,7 +101,11 @@ impl ProposalView {
         match (&self.status.origin, &self.status.request) {
             (Some(origin), _) => format!("branch {}", quote::line(&origin.branch)),
             (None, Some(request)) => request.real_author(&self.proposer),
-            (None, None) => self.proposer.to_string(),
+            // Any member can name any branch, so the signer stays beside it.
+            (None, None) => match &self.branch {
+                Some(branch) => format!("branch {} ({})", quote::line(branch), self.proposer),
+                None => self.proposer.to_string(),
+            },
         }
     }
 
@@ -106,7 +114,7 @@ impl ProposalView {
         self.status
             .origin
             .as_ref()
-            .is_some_and(|it| it.is_elsewhere)
+            .is_some_and(|it| it.other_worktree.is_some())
     }
 
     /// Returns whether the change can still land without a new proposal, and needs more than `land`
@@ -213,6 +221,7 @@ impl Session {
             subject: proposal.slot.subject.clone(),
             title: content.title().to_owned(),
             proposer: proposal.author.clone(),
+            branch: claimed_branch(tally, id),
             state: status.state,
             from: change.and_then(|change| change.from),
             to: change.and_then(|change| change.to),
@@ -242,7 +251,7 @@ impl Session {
         let branch = DesignText::of(answer)?.branch?;
         self.is_author_of_panel().then(|| Origin {
             branch: branch.to_owned(),
-            is_elsewhere: false,
+            other_worktree: None,
         })
     }
 
@@ -277,7 +286,7 @@ impl Session {
     }
 
     /// Returns all open proposals as [`Session::view_without_rivals`] does.
-    pub(crate) fn open_without_rivals(&self) -> Result<Vec<ProposalView>> {
+    pub fn open_without_rivals(&self) -> Result<Vec<ProposalView>> {
         let standing = self.standing_of(self.loaded.tally.proposed_refs())?;
         self.open_ids_with(&standing)
             .into_iter()

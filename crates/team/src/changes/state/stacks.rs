@@ -12,6 +12,8 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::limits::RENEWAL_DISTANCE;
 use git_quorum_repository::store::charter_in_force;
 
+use crate::approver::approvers;
+
 /// Returns whether a proposal is stacked on a change that no decision brings yet.
 pub(crate) fn waits_for_lower(tally: &Tally, id: EntryId) -> bool {
     tally.undecided_below(id).next().is_some()
@@ -62,8 +64,7 @@ pub fn is_approved(tally: &Tally, id: EntryId) -> bool {
         .all(|it| tally.is_reviewed(it))
 }
 
-/// Returns whether a review of a proposal has to wait for an earlier step. Only then does a stacked
-/// proposal need checks of its own, because its renewal needs new ones anyway.
+/// Returns whether a review of a proposal has to wait for an earlier step.
 pub(crate) fn has_closed_review(tally: &Tally, report: &ProposalReport) -> bool {
     let Some(charter) = charter_in_force(tally) else {
         return false;
@@ -77,11 +78,24 @@ pub(crate) fn has_closed_review(tally: &Tally, report: &ProposalReport) -> bool 
 
 /// Returns whether checks are to run on a stacked proposal itself, so that its reviews can begin.
 pub(crate) fn is_tested_in_stack(tally: &Tally, id: EntryId) -> bool {
-    can_follow_lower(tally, id)
-        && !is_stopped_below(tally, id)
-        && tally
+    if !can_follow_lower(tally, id) || is_stopped_below(tally, id) {
+        return false;
+    }
+    let awaits_approver = has_approvers(tally) && !tally.is_reviewed(id);
+    awaits_approver
+        || tally
             .report(id)
             .is_some_and(|it| has_closed_review(tally, &it))
+}
+
+/// Returns whether checks can run on a proposal before its next renewal.
+pub(crate) fn is_tested_as_it_is(tally: &Tally, id: EntryId) -> bool {
+    tally.state(id) == Some(State::Open) || is_tested_in_stack(tally, id)
+}
+
+/// Returns whether the charter has approvers, who read a change after its tests.
+pub(crate) fn has_approvers(tally: &Tally) -> bool {
+    charter_in_force(tally).is_some_and(|it| !approvers(it).is_empty())
 }
 
 /// Returns the wanted proposals that wait for their lower changes, and that a renewal can still reach.

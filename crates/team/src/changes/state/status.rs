@@ -4,6 +4,7 @@
 //! projection of its result. The part that needs no Git is `Status::in_ledger`.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{
@@ -118,18 +119,6 @@ pub enum Duty {
     Renew,
 }
 
-impl Duty {
-    /// Returns the heading under which a member finds this duty.
-    pub fn label(&self) -> &'static str {
-        match self {
-            Self::Review => "Your review",
-            Self::Check { .. } => "Your check",
-            Self::Revise | Self::ProposeAgain => "Your revision",
-            Self::Vote | Self::Renew => "Your sync",
-        }
-    }
-}
-
 /// Something that a change waits for from one member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -228,8 +217,8 @@ pub struct Status {
 pub(crate) struct Origin {
     /// The short name of its branch, or a name for a detached `HEAD`.
     pub branch: String,
-    /// Whether that was in another working tree, and this one has not taken the branch.
-    pub is_elsewhere: bool,
+    /// The top directory of the working tree that has it. `None` if this one may go on with it.
+    pub other_worktree: Option<PathBuf>,
 }
 
 /// What a stacked change waits for.

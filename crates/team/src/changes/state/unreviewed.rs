@@ -7,6 +7,7 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{Proposal, State, Tally};
 use git_quorum_core::id::EntryId;
 
+use super::origins::Origins;
 use super::stacks::can_follow_lower;
 use crate::input::number_in_settings;
 use crate::{Code, Error, Result, Writer};
@@ -91,7 +92,13 @@ pub(crate) fn check_may_add_proposal(writer: &Writer) -> Result<()> {
         return Ok(());
     }
     let limit = number_in_settings(&session.repo, LIMIT_SETTING, DEFAULT_LIMIT)?;
-    let count = unreviewed_by(&session.loaded.tally, member).len();
+    let mut unreviewed = unreviewed_by(&session.loaded.tally, member);
+    if unreviewed.len() >= limit && !charter.votes(member) {
+        // One agent in a loop must not stop the others that share its key.
+        let origins = Origins::of(session)?;
+        unreviewed.retain(|it| !origins.is_elsewhere(it.id));
+    }
+    let count = unreviewed.len();
     if count < limit {
         return Ok(());
     }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use git_quorum_core::consensus::{Slot, State, Tally};
+use git_quorum_core::consensus::{Slot, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::backoff::Backoff;
@@ -35,7 +35,7 @@ use crate::changes::checks::no_result::{
 };
 use crate::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::changes::checks::unusual_passes::changes_setup_after_failure;
-use crate::changes::state::stacks::{has_closed_review, is_tested_in_stack};
+use crate::changes::state::stacks::{has_closed_review, is_tested_as_it_is};
 use crate::changes::state::status::can_go_on;
 use crate::error::{Error, Result};
 use crate::session::Session;
@@ -411,7 +411,7 @@ impl Checker {
     ) -> Result<Option<CheckOf>> {
         let session = writer.session();
         let tally = &session.loaded.tally;
-        let is_open = |id| tally.state(id) == Some(State::Open) || is_tested_in_stack(tally, id);
+        let is_open = |id| is_tested_as_it_is(tally, id);
         self.given_up
             .retain(|(id, _), _| is_open(*id) || !requested_runs(tally, *id).is_empty());
         self.postponed.retain(|id, _| can_go_on(tally, *id));

@@ -148,7 +148,7 @@ impl Launcher {
     }
 
     /// Returns whether a watcher may test code that lacks approvals.
-    pub(super) fn runs_unapproved(&self, protection: &Protection) -> bool {
+    pub fn runs_unapproved(&self, protection: &Protection) -> bool {
         match protection {
             _ if self.has_secrets => false,
             Protection::Runner(_) => true,

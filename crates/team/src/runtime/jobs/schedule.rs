@@ -18,7 +18,7 @@ use crate::changes::checks::retry::requested_runs;
 use crate::changes::landing::renew::{Merges, orders_steps};
 use crate::changes::state::former_members::is_closed_now;
 pub use crate::changes::state::stacks::is_approved;
-use crate::changes::state::stacks::{is_tested_in_stack, waiting_in_stacks};
+use crate::changes::state::stacks::{has_approvers, is_tested_in_stack, waiting_in_stacks};
 use crate::changes::state::status::{can_go_on, is_pending};
 use crate::changes::state::unreviewed::follows_unapproved_changes;
 use crate::error::Result;
@@ -245,7 +245,8 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
         let mut early = Vec::new();
         let mut spare = Vec::new();
         let mut reports = tally.order_of_checks(slot);
-        if orders_steps(tally) {
+        let has_reviews_last = orders_steps(tally) || has_approvers(tally);
+        if has_reviews_last {
             reports.extend(tested_in_stacks(tally, slot));
         }
         for report in reports {
@@ -253,7 +254,7 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
                 &mut approved
             } else if tester.runs_unapproved() && gets_early_test(tally, report.id) {
                 &mut early
-            } else if tester.runs_unapproved() && orders_steps(tally) {
+            } else if tester.runs_unapproved() && has_reviews_last {
                 &mut spare
             } else {
                 continue;
