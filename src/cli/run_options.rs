@@ -39,6 +39,16 @@ pub(crate) struct RunArgs<'a> {
 }
 
 impl RunArgs<'_> {
+    /// Returns those of a command line without options.
+    pub(crate) fn usual() -> Self {
+        Self {
+            variables: &[],
+            seconds: TIMEOUT,
+            confine: Confine::ByDefault,
+            key: None,
+        }
+    }
+
     /// Returns how code runs, with the variables for tests that `shell` has.
     pub(crate) fn launcher(self, shell: &Host, repo: &Repo) -> Result<Launcher> {
         let mut environment = test_variables(shell, repo)?;

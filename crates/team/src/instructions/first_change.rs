@@ -2,6 +2,7 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::repo::Repo;
 
 use super::files::{Guidance, commit};
@@ -10,16 +11,22 @@ use crate::changes::reviewing::review::review;
 use crate::changes::reviewing::review_request::ReviewRequest;
 use crate::setup::team::StartingPoint;
 use crate::{Answer, Context, Result, Session, WriteOptions, Writer};
-use git_quorum_core::ledger::Verdict;
 
-/// Proposes the line for agents as the implied author, and approves that as `approver`. Returns the
-/// change and the files that it edits. `None` if they have the line, or if changes are open already.
+/// The change that adds the line.
+pub struct FirstChange {
+    pub id: EntryId,
+    /// The paths that it edits.
+    pub files: Vec<String>,
+}
+
+/// Proposes the line for agents as the implied author, and approves that as `approver`. The result is
+/// `None` if the branch has the line, or if changes are open already.
 pub fn propose_line(
     repo: &Repo,
     context: &Context,
     start: &StartingPoint,
     approver: &MemberName,
-) -> Result<Answer<Option<(EntryId, Vec<String>)>>> {
+) -> Result<Answer<Option<FirstChange>>> {
     let session = Session::open(repo.clone(), context)?;
     if !session.open_proposals(1)?.shown.is_empty() {
         return Ok(Answer::yes(None));
@@ -53,5 +60,9 @@ pub fn propose_line(
         approval,
         None,
     )?;
-    Ok(Answer::yes(Some((id, instructed.files))).notes(instructed.notes))
+    Ok(Answer::yes(Some(FirstChange {
+        id,
+        files: instructed.files,
+    }))
+    .notes(instructed.notes))
 }

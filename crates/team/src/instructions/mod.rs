@@ -6,4 +6,4 @@ mod first_change;
 mod subject;
 
 pub use files::{Guidance, Instructed, commit, remove};
-pub use first_change::propose_line;
+pub use first_change::{FirstChange, propose_line};

@@ -59,7 +59,7 @@ pub(crate) fn speaker(repo: &Repo) -> Result<Option<String>> {
 }
 
 /// Returns the file of a key that `team new` has made in this clone, if that exists.
-pub(crate) fn team_key(repo: &Repo, member: &MemberName) -> Result<Option<PathBuf>> {
+pub fn team_key(repo: &Repo, member: &MemberName) -> Result<Option<PathBuf>> {
     let keys = repo.config(TEAM_KEYS)?.map(PathBuf::from);
     Ok(keys
         .map(|it| it.join(member.as_str()))
@@ -80,6 +80,18 @@ impl Session {
         configured_member(&self.repo)?
             .map(|name| parse_name(&name))
             .transpose()
+    }
+
+    /// The member for whom a page lists what waits. Agents read no pages, so where their author is
+    /// implied, that is the approver.
+    pub fn reader(&self) -> Result<Option<MemberName>> {
+        match (
+            implied_author(&self.repo)?,
+            approvers(self.charter()?.1).as_slice(),
+        ) {
+            (Some(_), [only]) => Ok(Some((*only).clone())),
+            _ => self.member(),
+        }
     }
 
     /// Returns the options for something that only an approver can do. In a working tree without a

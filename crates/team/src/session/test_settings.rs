@@ -79,7 +79,7 @@ fn path(repo: &Repo, member: &MemberName) -> PathBuf {
     file_of(repo, "tests", Some(member))
 }
 
-/// Returns whether a member's watcher has run in this clone, and may run code without approvals.
+/// Returns whether a member's watcher works in this clone, and may run code without approvals.
 pub(crate) fn tests_unapproved_here(repo: &Repo, member: &MemberName) -> bool {
     WatcherTests::read(repo, member).is_some() && !watcher_refuses(repo, member, false, false)
 }

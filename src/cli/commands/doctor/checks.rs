@@ -5,7 +5,6 @@ use std::ffi::OsString;
 use git_quorum_gate::doctor::{Finding, Status, Weight};
 use git_quorum_repository::quote;
 use git_quorum_team::branch_trial::{BranchTrial, FailedTrial, SKIP_TRIAL_KEY};
-use git_quorum_team::runtime::jobs::Confine;
 use git_quorum_team::session::test_settings::WatcherTests;
 use git_quorum_team::setup::team::member_directories;
 use git_quorum_team::{Result, Session};
@@ -30,8 +29,7 @@ pub(super) fn findings(session: &Session) -> Result<Vec<Finding>> {
         let run = RunArgs {
             variables: &Vec::from_iter(given.map(OsString::from)),
             seconds: watcher.as_ref().map_or(TIMEOUT, |it| it.timeout),
-            confine: Confine::ByDefault,
-            key: None,
+            ..RunArgs::usual()
         };
         let launcher = run.launcher(&host(false)?, &tree)?;
         for trial in

@@ -9,7 +9,7 @@ use git_quorum_team::runtime::jobs::{Confine, Protection};
 use git_quorum_team::setup::team::StartingPoint;
 use git_quorum_team::{Code, Error, Result, parse_name};
 
-use crate::cli::run_options::{RunArgs, TIMEOUT, host};
+use crate::cli::run_options::{RunArgs, host};
 use crate::cli::{branch_trial, shell, terminal};
 
 /// What is known about the tests of a new team.
@@ -69,13 +69,11 @@ pub(super) fn try_out(
         option: "--check".to_owned(),
     };
     let run = RunArgs {
-        variables: &[],
-        seconds: TIMEOUT,
         confine: match protection {
             Protection::Waived => Confine::Never,
             _ => Confine::ByDefault,
         },
-        key: None,
+        ..RunArgs::usual()
     };
     let launcher = run.launcher(&host(false)?, repo)?;
     // The same command again continues an interrupted run.

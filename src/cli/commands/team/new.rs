@@ -352,6 +352,9 @@ fn make_team(repo: Repo, args: NewArgs, layout: Layout) -> CommandResult {
     protection::record(&repo, &made.view, &protection)?;
     let session = Session::open(repo, &context)?;
     let (_, charter) = session.charter()?;
+    if charter.has_local_checks() {
+        protection::announce_tester(&session)?;
+    }
     let mut answer = made.map(|team| MadeTeam {
         elsewhere: request.elsewhere.into_iter().map(|it| it.name).collect(),
         may_be_away: may_be_away(charter),

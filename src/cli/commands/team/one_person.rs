@@ -6,7 +6,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::charter::workflow::parse_paths;
-use git_quorum_team::instructions::propose_line;
+use git_quorum_team::instructions::{FirstChange, propose_line};
 use git_quorum_team::runtime::jobs::Protection;
 use git_quorum_team::setup::team::{NewTeam, StartingPoint, Team};
 use git_quorum_team::{Answer, Code, Context, Error, Note, Result, parse_name};
@@ -134,7 +134,7 @@ impl NewlyMade<'_> {
         match first {
             Ok(answer) => {
                 notes.extend(answer.notes);
-                if let Some((id, files)) = answer.view {
+                if let Some(FirstChange { id, files }) = answer.view {
                     lines.push(format!(
                         "The change {} tells your agents how to propose, in {}. Start them once it has \
                          landed.",

@@ -2,11 +2,12 @@
 
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::runtime::jobs::{Confine, Protection, Protector, USE_RUNNER};
-use git_quorum_team::session::test_settings::UNCONFINED_KEY;
+use git_quorum_team::session::speaker::{team_author, team_key};
+use git_quorum_team::session::test_settings::{UNCONFINED_KEY, WatcherTests};
 use git_quorum_team::setup::team::Team;
-use git_quorum_team::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result, Session};
 
-use crate::cli::run_options::host;
+use crate::cli::run_options::{RunArgs, host};
 use crate::cli::{shell, terminal};
 
 /// Returns what will protect the keys from tests. If nothing can, and `needs_consent`, she must agree
@@ -47,6 +48,22 @@ pub(super) fn record(repo: &Repo, team: &Team, protection: &Protection) -> Resul
             && !tree.is_on(UNCONFINED_KEY)?
         {
             tree.set_config(UNCONFINED_KEY, "true")?;
+        }
+    }
+    Ok(())
+}
+
+/// Records how the box of one approver will test, so that her agenda waits for its first results too.
+pub(super) fn announce_tester(session: &Session) -> Result<()> {
+    let repo = &session.repo;
+    if team_author(repo)?.is_none() {
+        return Ok(());
+    }
+    let launcher = RunArgs::usual().launcher(&host(false)?, repo)?;
+    for voter in session.charter()?.1.voters() {
+        if team_key(repo, &voter.name)?.is_some() && WatcherTests::read(repo, &voter.name).is_none()
+        {
+            launcher.as_recorded(repo, &[])?.save(repo, &voter.name)?;
         }
     }
     Ok(())

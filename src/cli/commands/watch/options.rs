@@ -8,8 +8,8 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::{WatchCommand, WatcherOptions};
 use git_quorum_team::host::{Host, Notifier, Words};
-use git_quorum_team::runtime::jobs::{Checker, Confine, Launcher, Protection};
-use git_quorum_team::session::test_settings::{CONFINE_KEY, WatcherTests};
+use git_quorum_team::runtime::jobs::{Checker, Confine, Launcher};
+use git_quorum_team::session::test_settings::CONFINE_KEY;
 use git_quorum_team::session::watch_mark::{Mark, is_watching};
 use git_quorum_team::{Code, Result, WriteOptions};
 
@@ -140,17 +140,9 @@ impl WatchOptions {
         member: &MemberName,
     ) -> Result<Checker> {
         let launcher = self.launcher(shell, repo)?;
-        let protection = launcher.protector.protection(repo)?;
+        let tests = launcher.as_recorded(repo, &self.environment)?;
         // A single sync leaves the record to the watcher that runs beside it.
         if !(self.once && is_watching(repo, member, Mark::Checks)) {
-            let environment = self.environment.iter().map(|it| it.to_string_lossy());
-            let tests = WatcherTests {
-                environment: environment.map(String::from).collect(),
-                timeout: self.check_timeout,
-                blocks_sockets: matches!(protection, Protection::Confined(_))
-                    && launcher.runs_unapproved(&protection),
-                is_unprotected: matches!(protection, Protection::Unavailable(_)),
-            };
             // A full disk must not keep the member from voting, and no protection rests on this file.
             let _ = tests.save(repo, member);
         }

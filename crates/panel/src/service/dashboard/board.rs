@@ -71,7 +71,7 @@ impl Reader {
         needs.extend(attention(session, &views, self.health.as_ref())?);
         let mut tasks = Vec::new();
         if self.panel_directory.is_none()
-            && let Some(member) = reviewer.cloned().or(session.member()?)
+            && let Some(member) = reviewer.cloned().or(session.reader()?)
         {
             tasks = self.agenda_beside(&needs, &member, &views)?.tasks.shown;
         }

@@ -57,12 +57,15 @@ pub struct Finished {
     pub warm_hides_failure: bool,
 }
 
+/// Receives the pieces of a command's output.
+type Output<'a> = &'a mut dyn FnMut(&[u8]);
+
 /// A job at work.
 struct Running<'a> {
     job: &'a mut CheckRun,
     stop: &'a AtomicBool,
     /// Receives what the first run prints. `None` after that run.
-    output: Option<&'a mut dyn FnMut(&[u8])>,
+    output: Option<Output<'a>>,
     warm_hides_failure: bool,
 }
 

@@ -10,7 +10,7 @@ use git_quorum_audit::evidence_line::EvidenceLine;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_repository::confine::{Confinement, listening_ports};
-use git_quorum_repository::repo::{Checkout, Keeping};
+use git_quorum_repository::repo::{Checkout, Keeping, Repo};
 
 use super::checks_directory;
 use super::command::{CheckCommand, RunOptions, shell_command};
@@ -26,7 +26,7 @@ use crate::changes::state::stacks::is_approved;
 use crate::error::{Error, Result};
 use crate::file::{create_private_directory, replace};
 use crate::session::Session;
-use crate::session::test_settings::has_approvals_of_quorum;
+use crate::session::test_settings::{WatcherTests, has_approvals_of_quorum};
 
 /// The ports from which tests download their dependencies. Landlock knows no addresses, so closing a
 /// port of this machine closes that port of every host.
@@ -147,8 +147,21 @@ impl Launcher {
         Ok(command)
     }
 
+    /// Returns what a clone remembers of a watcher that tests in this way. `given` are the arguments
+    /// of its `--env`.
+    pub fn as_recorded(&self, repo: &Repo, given: &[OsString]) -> Result<WatcherTests> {
+        let protection = self.protector.protection(repo)?;
+        Ok(WatcherTests {
+            environment: Vec::from_iter(given.iter().map(|it| it.to_string_lossy().into_owned())),
+            timeout: self.options.time_limit.as_secs(),
+            blocks_sockets: matches!(protection, Protection::Confined(_))
+                && self.runs_unapproved(&protection),
+            is_unprotected: matches!(protection, Protection::Unavailable(_)),
+        })
+    }
+
     /// Returns whether a watcher may test code that lacks approvals.
-    pub fn runs_unapproved(&self, protection: &Protection) -> bool {
+    pub(super) fn runs_unapproved(&self, protection: &Protection) -> bool {
         match protection {
             _ if self.has_secrets => false,
             Protection::Runner(_) => true,
