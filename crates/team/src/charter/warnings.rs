@@ -13,7 +13,9 @@ pub(crate) fn charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
     let threshold = charter.threshold();
     let (n, f, q) = (threshold.n, threshold.f, threshold.q);
     let mut warnings = Vec::new();
-    if f == 0 {
+    // A box approves nothing, so it cannot land a change alone.
+    let is_box = n == 1 && !charter.approval_of_changes().is_quorum();
+    if f == 0 && !is_box {
         warnings.push(CharterWarning::ToleratesNone { n });
     }
     if f > 0 && n - f < q {

@@ -45,7 +45,7 @@ impl Setting {
             Self::UnknownServer => {
                 " The server was not tested. If it is your own, run `doctor` there too."
             }
-            Self::NoRemote => " It has no remote, so no server was tested.",
+            Self::NoRemote => "",
             Self::Panel => " The panel's gate was not tested, and no reviewer was run.",
             Self::PanelElsewhere => " The panel and the forge were not tested.",
         }

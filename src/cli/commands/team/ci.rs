@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
-use git_quorum_core::charter::{CiNames, RefPattern};
+use git_quorum_core::charter::CiNames;
+use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::Result;
 use git_quorum_team::error::path_setting;
 use git_quorum_team::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY};
 use git_quorum_team::session::remote_choice::remote_for_ci;
-use git_quorum_team::setup::team::{StartingPoint, Team};
+use git_quorum_team::setup::team::Team;
 
 use crate::cli::panel;
 
@@ -23,11 +24,10 @@ impl CiSetup {
     pub(crate) fn examine(
         repo: &Repo,
         names: &CiNames,
-        protect: &[RefPattern],
+        commit: Oid,
         token_file: Option<PathBuf>,
     ) -> Result<Self> {
         let remote = remote_for_ci(repo)?;
-        let commit = StartingPoint::of(repo, protect)?.commit;
         let warnings =
             panel::examine_workflows(repo, &remote, names, commit, "repeat this command with")?;
         let token_file = match token_file {
@@ -44,8 +44,8 @@ impl CiSetup {
     }
 
     /// Gives the token to the members on this machine. Returns what the team should know.
-    pub(crate) fn save(self, repo: &Repo, team: &Team) -> Result<Vec<String>> {
-        let mut notes = self.warnings;
+    pub(crate) fn save(&self, repo: &Repo, team: &Team) -> Result<Vec<String>> {
+        let mut notes = self.warnings.clone();
         notes.push(CI_EXPOSURE.to_owned());
         let Some(file) = &self.token_file else {
             notes.push(format!(

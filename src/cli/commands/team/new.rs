@@ -18,7 +18,7 @@ use git_quorum_team::session::own_key::OwnKey;
 use git_quorum_team::setup::team::{
     Layout, NewTeam, StartingPoint, Team, check_new_team, new_team,
 };
-use git_quorum_team::{Code, Note, Result, Session};
+use git_quorum_team::{Answer, Code, Context, Note, Result, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -213,7 +213,7 @@ pub(crate) fn run(mut args: NewArgs) -> CommandResult {
         add_one_person(&repo, &mut args)?;
     }
     check_format(&args)?;
-    make_team(repo, args, layout).map_err(blame_arguments)
+    make_team(repo, &args, layout).map_err(blame_arguments)
 }
 
 /// Fills in the members of a team without names.
@@ -258,9 +258,62 @@ fn check_format(args: &NewArgs) -> std::result::Result<(), Failure> {
     Err(Failure::of_code(Code::Usage, message).hint(hint))
 }
 
-fn make_team(repo: Repo, args: NewArgs, layout: Layout) -> CommandResult {
+fn make_team(repo: Repo, args: &NewArgs, layout: Layout) -> CommandResult {
     let keys = ApproverKeys::new(&args.passphrase);
     let context = keys.context();
+    let mut request = request_of(&repo, args, layout, &keys)?;
+    let prepared = prepare(&repo, &context, args, &mut request)?;
+    let mut made = new_team(&repo, &context, &request)?;
+    if layout == Layout::OneClone {
+        made.notes.retain(one_person::is_news);
+    }
+    made.notes.extend(keys.notes());
+    protection::record(&repo, &made.view, &prepared.protection)?;
+    let session = Session::open(repo, &context)?;
+    let (_, charter) = session.charter()?;
+    if charter.has_local_checks() {
+        protection::announce_tester(&session)?;
+    }
+    if let Readiness::Red(text) = &prepared.readiness {
+        made.notes.push(Note::ToDo(text.clone()));
+    }
+    if let Some(ci) = &prepared.ci {
+        let notes = ci.save(&session.repo, &made.view)?;
+        made.notes.extend(notes.into_iter().map(Note::ToDo));
+    }
+    let mut answer = made.map(|team| MadeTeam {
+        elsewhere: request.elsewhere.into_iter().map(|it| it.name).collect(),
+        may_be_away: may_be_away(charter),
+        team,
+    });
+    let text = match (layout, request.approvers.as_slice()) {
+        (Layout::OneClone, [approver]) => {
+            let newly_made = NewlyMade {
+                session: &session,
+                team: &answer.view.team,
+                approver,
+                start: &prepared.start,
+                readiness: &prepared.readiness,
+                protection: &prepared.protection,
+            };
+            let at_work = newly_made.put_to_work(&context)?;
+            answer = answer
+                .notes(at_work.notes)
+                .next(Hint::command("git quorum review"));
+            at_work.view
+        }
+        _ => describe(&mut answer, &session, &prepared)?,
+    };
+    Ok(reply(answer, |_| text, never)?.showing_next(NextLine::InText))
+}
+
+/// Returns the request without its tests.
+fn request_of(
+    repo: &Repo,
+    args: &NewArgs,
+    layout: Layout,
+    keys: &ApproverKeys,
+) -> std::result::Result<NewTeam, Failure> {
     let mut members = Members::parse(&args.names)?;
     let approvers = members.include(&args.approver)?;
     let authors = members.include(&args.author)?;
@@ -269,34 +322,12 @@ fn make_team(repo: Repo, args: NewArgs, layout: Layout) -> CommandResult {
         let hint = "leave out --author: an approver can propose changes too";
         return Err(Failure::of_code(Code::Usage, message).hint(hint));
     }
-    members.find_own(OwnKey::requested(&repo)?.map(|it| it.public));
-    let humans = members.named(&args.human)?;
-    let ci_names = args.ci.names();
-    let has_voter_here = members
-        .here
-        .iter()
-        .any(|it| !approvers.contains(it) && !authors.contains(it));
-    let is_by_quorum = !matches!(args.approvals, Some(Approvals::Count(_)));
+    members.find_own(OwnKey::requested(repo)?.map(|it| it.public));
     let patterns = args.protect.iter().map(|it| parse_pattern(it));
-    let protect = patterns.collect::<Result<Vec<_>>>()?;
-    let mut command = args.check;
-    let is_one_person = layout == Layout::OneClone;
-    if command.is_none() && ci_names.is_none() {
-        if is_one_person {
-            command = find_tests(
-                &repo,
-                StartingPoint::of(&repo, &protect)?.commit,
-                &host(false)?,
-            )?;
-        } else if first_tests::may_offer(&repo)? {
-            command = first_tests::offer(&repo, &StartingPoint::of(&repo, &protect)?)?;
-        }
-    }
-    let needs_consent = command.is_some() && has_voter_here && !is_by_quorum;
-    let protection = protection::choose(&repo, args.unconfined, needs_consent)?;
-    let mut request = NewTeam {
+    Ok(NewTeam {
+        humans: members.named(&args.human)?,
         names: members.here,
-        check: command.clone().or(ci_names.as_ref().map(CiNames::run)),
+        check: None,
         lines: parse_paths(&args.lines)?,
         parent: args.dir.as_deref().map(shell::absolute).transpose()?,
         layout,
@@ -304,110 +335,96 @@ fn make_team(repo: Repo, args: NewArgs, layout: Layout) -> CommandResult {
         nonce: shell::new_nonce()?,
         elsewhere: members.elsewhere,
         kind: parse_kind(&args.kind),
-        humans,
         approvers,
         authors,
         approvals: args.approvals,
         format: args.format,
-        protect,
+        protect: patterns.collect::<Result<_>>()?,
         policy: args.policy.edits()?,
         program: Some(install::this_program()?),
         passphrases: Some(Box::new(keys.clone())),
-    };
+    })
+}
+
+/// What is known about a team before anything is created.
+struct Prepared {
+    start: StartingPoint,
+    protection: Protection,
+    readiness: Readiness,
+    ci: Option<CiSetup>,
+}
+
+/// Adds the tests to a request, tries them, and asks all questions.
+fn prepare(
+    repo: &Repo,
+    context: &Context,
+    args: &NewArgs,
+    request: &mut NewTeam,
+) -> std::result::Result<Prepared, Failure> {
+    let is_one_person = request.layout == Layout::OneClone;
+    let ci_names = args.ci.names();
+    request.check = args.check.clone().or(ci_names.as_ref().map(CiNames::run));
+    // No refusal may come after minutes of tests.
+    let start = check_new_team(repo, context, request)?;
+    if request.check.is_none() && is_one_person {
+        request.check = find_tests(repo, start.commit, &host(false)?)?;
+    } else if request.check.is_none() && first_tests::may_offer(repo)? {
+        request.check = first_tests::offer(repo, &start)?;
+    }
+    let command = request.check.as_deref().filter(|_| ci_names.is_none());
+    let has_voter_here = request.names.iter().any(|it| request.votes(it));
+    let is_by_quorum = !matches!(args.approvals, Some(Approvals::Count(_)));
+    let needs_consent = command.is_some() && has_voter_here && !is_by_quorum;
+    let protection = protection::choose(repo, args.unconfined, needs_consent)?;
     let mut ci = None;
     if let Some(names) = &ci_names {
-        let named = args.token_file.as_deref();
-        let token_file = named.map(shell::absolute).transpose()?;
-        ci = Some(CiSetup::examine(
-            &repo,
-            names,
-            &request.protect,
-            token_file,
-        )?);
+        let token_file = args
+            .token_file
+            .as_deref()
+            .map(shell::absolute)
+            .transpose()?;
+        ci = Some(CiSetup::examine(repo, names, start.commit, token_file)?);
     }
-    // No refusal may come after minutes of tests.
-    let start = check_new_team(&repo, &context, &request)?;
-    let readiness = match &command {
+    let readiness = match command {
         Some(_) if args.no_trial || !has_voter_here => Readiness::Untried,
-        Some(line) => first_tests::try_out(&repo, &start, line, &protection)?,
+        Some(line) => first_tests::try_out(repo, &start, line, &protection)?,
         None => Readiness::Ready,
     };
-    if is_one_person && request.check.is_some() && request.policy.is_empty() {
-        request.found_lists = one_person::find_lists(&repo, &start)?;
-    }
-    if is_one_person && !args.yes {
-        one_person::confirm_plan(&repo, &request, &start)?;
-    }
-    let mut made = new_team(&repo, &context, &request)?;
     if is_one_person {
-        // Her summary says what these mean for her.
-        made.notes.retain(|it| {
-            !matches!(
-                it,
-                Note::NeedsGate | Note::OneUser | Note::NoLines(_) | Note::Charter(_)
-            )
-        });
-    }
-    made.notes.extend(keys.notes());
-    protection::record(&repo, &made.view, &protection)?;
-    let session = Session::open(repo, &context)?;
-    let (_, charter) = session.charter()?;
-    if charter.has_local_checks() {
-        protection::announce_tester(&session)?;
-    }
-    let mut answer = made.map(|team| MadeTeam {
-        elsewhere: request.elsewhere.into_iter().map(|it| it.name).collect(),
-        may_be_away: may_be_away(charter),
-        team,
-    });
-    if let Readiness::Red(text) = &readiness {
-        answer.notes.push(Note::ToDo(text.clone()));
-    }
-    if let Some(ci) = ci {
-        let notes = ci.save(&session.repo, &answer.view.team)?;
-        answer.notes.extend(notes.into_iter().map(Note::ToDo));
-    }
-    if let (Layout::OneClone, [approver]) = (layout, request.approvers.as_slice()) {
-        let newly_made = NewlyMade {
-            repo: &session.repo,
-            team: &answer.view.team,
-            approver,
-            start: &start,
-            readiness: &readiness,
-            protection: &protection,
-        };
-        let at_work = newly_made.put_to_work(&context)?;
-        if !answer.view.team.checks {
-            answer
-                .notes
-                .extend(advice_on_tests(&answer.view.team, &session)?.map(Note::ToDo));
+        request.found_lists = one_person::find_lists(repo, request, &start)?;
+        if !args.yes {
+            one_person::confirm_plan(repo, request, &start)?;
         }
-        let answer = answer
-            .notes(at_work.notes)
-            .next(Hint::command("git quorum review"));
-        return Ok(reply(answer, |_| at_work.view, never)?.showing_next(NextLine::InText));
     }
-    let caveats = caveats(&answer.view.team, &session, &protection)?;
+    Ok(Prepared {
+        start,
+        protection,
+        readiness,
+        ci,
+    })
+}
+
+/// Returns the text for a team with names, and adds its caveats to the notes.
+fn describe(
+    answer: &mut Answer<MadeTeam>,
+    session: &Session,
+    prepared: &Prepared,
+) -> Result<String> {
+    let (_, charter) = session.charter()?;
+    let MadeTeam {
+        team, elsewhere, ..
+    } = &answer.view;
+    let caveats = caveats(team, session, &prepared.protection)?;
     answer.notes.extend(caveats.into_iter().map(Note::ToDo));
-    let steps = steps(
-        &answer.view.team,
-        &answer.view.elsewhere,
-        charter,
-        &session.repo,
-        answer.notes.contains(&Note::NeedsGate),
-    );
+    let needs_gate = answer.notes.contains(&Note::NeedsGate);
+    let steps = steps(team, elsewhere, charter, &session.repo, needs_gate);
     if !shell::is_json() {
         // The text lists the next steps itself, and the help has the optional rules.
         answer
             .notes
             .retain(|note| !matches!(note, Note::NeedsGate | Note::NoLines(_)));
     }
-    let reply = reply(
-        answer,
-        |made| summary(&made.team, charter, &readiness, &steps),
-        never,
-    )?;
-    Ok(reply.showing_next(NextLine::InText))
+    Ok(summary(team, charter, &prepared.readiness, &steps))
 }
 
 /// Replaces the usual advice for a bad charter, because there is no charter to show yet.
@@ -428,8 +445,7 @@ fn caveats(team: &Team, session: &Session, protection: &Protection) -> Result<Ve
         caveats.push(protection.describe());
     }
     if team.founded.pushed_to.is_none() {
-        let caveat = "There is no server. The hooks of this repository stop accidents, but not a \
-                      determined user. To add a server later, make it with `git clone --bare`.";
+        let caveat = "The hooks of this repository stop accidents, but not a determined user.";
         caveats.push(caveat.to_owned());
     }
     Ok(caveats)

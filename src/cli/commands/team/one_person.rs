@@ -5,13 +5,15 @@ use git_quorum_forge_types::GitAddress;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_and;
+use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::workflow::parse_paths;
 use git_quorum_team::instructions::{FirstChange, propose_line};
 use git_quorum_team::runtime::jobs::Protection;
 use git_quorum_team::setup::team::{NewTeam, StartingPoint, Team};
-use git_quorum_team::{Answer, Code, Context, Error, Note, Result, parse_name};
+use git_quorum_team::{Answer, Code, Context, Error, Note, Result, Session, parse_name};
 
 use super::first_tests::Readiness;
+use super::test_advice::advice_on_tests;
 use crate::cli::commands::watch::start_for_new_team;
 use crate::cli::{Failure, shell, terminal};
 
@@ -57,8 +59,23 @@ pub(super) fn check_can_ask(is_confirmed: bool) -> Result<()> {
     Err(Error::new(Code::NotConfirmed, message).hint(hint))
 }
 
-/// Returns the lists that the branch has at its top.
-pub(super) fn find_lists(repo: &Repo, start: &StartingPoint) -> Result<Vec<PathPattern>> {
+/// Returns whether her summary leaves a note unsaid. It says what the others mean for her.
+pub(super) fn is_news(note: &Note) -> bool {
+    !matches!(note, Note::NeedsGate | Note::OneUser | Note::NoLines(_))
+}
+
+/// Returns the lists that the branch has at its top, unless the options say which lines merge.
+pub(super) fn find_lists(
+    repo: &Repo,
+    request: &NewTeam,
+    start: &StartingPoint,
+) -> Result<Vec<PathPattern>> {
+    let mut policy = request.policy.iter();
+    if request.check.is_none()
+        || policy.any(|it| matches!(it, CharterEdit::Lists(_) | CharterEdit::LinesExcept(_)))
+    {
+        return Ok(Vec::new());
+    }
     let objects = repo.objects()?;
     let mut found = Vec::new();
     for name in LISTS {
@@ -109,7 +126,7 @@ pub(super) fn confirm_plan(repo: &Repo, request: &NewTeam, start: &StartingPoint
 
 /// A team that exists, with what its set-up has found.
 pub(super) struct NewlyMade<'a> {
-    pub repo: &'a Repo,
+    pub session: &'a Session,
     pub team: &'a Team,
     pub approver: &'a MemberName,
     pub start: &'a StartingPoint,
@@ -128,8 +145,8 @@ impl NewlyMade<'_> {
             terminal: None,
             ..context.clone()
         };
-        let first = propose_line(self.repo, &quiet, self.start, self.approver);
-        let mut notes = start_for_new_team(self.repo)?;
+        let first = propose_line(&self.session.repo, &quiet, self.start, self.approver);
+        let mut notes = start_for_new_team(&self.session.repo)?;
         let mut lines = vec![self.headline()];
         match first {
             Ok(answer) => {
@@ -148,6 +165,9 @@ impl NewlyMade<'_> {
                  again.",
                 error.message
             ))),
+        }
+        if !self.team.checks {
+            notes.extend(advice_on_tests(self.team, self.session)?.map(Note::ToDo));
         }
         lines.extend(self.what_holds(context)?);
         lines.push("To read what your agents propose: git quorum review".to_owned());
@@ -181,11 +201,11 @@ impl NewlyMade<'_> {
         }
         lines.push(format!(
             "An agent's sandbox must be able to write {} and {}.",
-            quote::path(self.repo.git_dir()),
+            quote::path(self.session.repo.git_dir()),
             quote::path(context.sign_state_root()?)
         ));
         if let Some(remote) = &self.start.remote {
-            let address = self.repo.fetch_address(remote)?;
+            let address = self.session.repo.fetch_address(remote)?;
             lines.push(match GitAddress::parse(&address).local_path() {
                 Some(path) => format!(
                     "To make the server refuse other changes: git --git-dir={} quorum install --server",

@@ -197,7 +197,7 @@ impl NewTeam {
         }
     }
 
-    fn votes(&self, name: &MemberName) -> bool {
+    pub fn votes(&self, name: &MemberName) -> bool {
         !self.approvers.contains(name) && !self.authors.contains(name)
     }
 }
@@ -292,6 +292,10 @@ pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Ans
 pub fn check_new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<StartingPoint> {
     let plan = TeamPlan::make(repo, context, request).map_err(needing_remote)?;
     plan.check_address()?;
+    // Without a ledger here, the clone may still take over a team of this user.
+    if !find_ledgers(repo)?.is_empty() {
+        plan.check_ledger()?;
+    }
     plan.check_can_choose()?;
     Ok(StartingPoint {
         remote: plan.remote,
