@@ -1,4 +1,9 @@
 const js = require("@eslint/js");
 const globals = require("globals");
 
-module.exports = [js.configs.recommended, { languageOptions: { sourceType: "script", globals: globals.browser } }];
+module.exports = [
+  js.configs.recommended,
+  { languageOptions: { globals: globals.browser } },
+  // The other files are modules.
+  { files: ["**/live.js", "**/report.js"], languageOptions: { sourceType: "script" } },
+];

@@ -28,6 +28,17 @@ pub(crate) struct WithFeedback<V> {
 pub(crate) fn lines(feedback: &Feedback) -> Vec<Text> {
     let messages = &feedback.feedback;
     let mut lines = Vec::from_iter(messages.shown.iter().map(message_text));
+    if messages
+        .shown
+        .iter()
+        .filter(|it| it.thread.is_some())
+        .count()
+        > 1
+    {
+        lines.push(Text::from(
+            "repeat --reply to answer several remarks with one command",
+        ));
+    }
     if messages.more > 0
         && let Some(last) = messages.shown.last()
     {
@@ -42,6 +53,7 @@ pub(crate) fn lines(feedback: &Feedback) -> Vec<Text> {
 
 fn message_text(message: &Message) -> Text {
     let (role, verb) = match message.verdict {
+        None if message.is_reply => (Role::Heading, "replies on"),
         None if message.comes_with_approval => (Role::Good, "approves, and comments on"),
         None => (Role::Heading, "comments on"),
         Some(Verdict::Approve) => (Role::Good, "approves"),
@@ -71,6 +83,12 @@ fn message_text(message: &Message) -> Text {
     }
     if let Some(log) = &message.log {
         text.push_str(&format!("\n{}", log.way(&message.member)));
+    }
+    if let Some(thread) = &message.thread {
+        let change = message.present_change().short();
+        text.push_str(&format!(
+            "\n    to reply: git quorum comment {change} --reply {thread} TEXT"
+        ));
     }
     text
 }

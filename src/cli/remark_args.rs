@@ -8,6 +8,7 @@ use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::reviewing::remark::{Place, Remark};
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::remark_list::{TypedRemark, parse_remarks};
+use git_quorum_team::changes::reviewing::thread_reply::ThreadReply;
 use git_quorum_team::{Code, Session};
 
 use super::Failure;
@@ -26,11 +27,32 @@ pub(crate) struct RemarkArgs {
     /// the remark before it. A bad line signs nothing.
     #[arg(long, value_name = "FILE")]
     remarks: Option<PathBuf>,
+    /// Reply to the remark with this id, which `show` and the author's wait print. Repeat for each.
+    #[arg(long, num_args = 2, value_names = ["REMARK", "TEXT"], allow_hyphen_values = true, value_parser = parse_text)]
+    reply: Vec<String>,
+    /// Mark a remark of yours as done. Repeat for each.
+    #[arg(long, value_name = "REMARK")]
+    done: Vec<String>,
 }
 
 impl RemarkArgs {
     pub(crate) fn are_given(&self) -> bool {
-        !self.remark.is_empty() || self.remarks.is_some()
+        !self.remark.is_empty() || self.remarks.is_some() || !self.replies().is_empty()
+    }
+
+    pub(crate) fn replies(&self) -> Vec<ThreadReply> {
+        let (pairs, _) = self.reply.as_chunks();
+        let replies = pairs.iter().map(|[thread, words]| ThreadReply {
+            thread: thread.clone(),
+            words: words.trim().to_owned(),
+            is_done: false,
+        });
+        let marks = self.done.iter().map(|thread| ThreadReply {
+            thread: thread.clone(),
+            words: String::new(),
+            is_done: true,
+        });
+        replies.chain(marks).collect()
     }
 
     /// Reads the remarks. `text_file` is where the command's other text comes from.

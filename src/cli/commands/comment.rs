@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use git_quorum_core::ledger::Comment;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_team::Writer;
 use git_quorum_team::approver::only_proposes;
@@ -10,6 +9,7 @@ use git_quorum_team::changes::reviewing::comment::comment;
 use git_quorum_team::changes::reviewing::remark::Place;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
 use git_quorum_team::changes::state::proposal_step::waits_for_others;
 use git_quorum_team::changes::state::shared_key::check_speaks_for;
 use git_quorum_team::changes::state::status::Duty;
@@ -31,7 +31,7 @@ use crate::cli::text_input::{parse_text, text_input};
 /// The comment ends the author's wait, and `git quorum next` shows it to her. A comment of the author
 /// goes to those who reviewed or commented. Needs a ledger of format version 2.
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("words").required(true).multiple(true).args(["text", "file", "remark", "remarks"]))]
+#[command(group = clap::ArgGroup::new("words").required(true).multiple(true).args(["text", "file", "remark", "remarks", "reply", "done"]))]
 pub(crate) struct CommentArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
@@ -63,6 +63,10 @@ pub(crate) const EXAMPLES: Examples = &[
         "git quorum comment 1f3a --remarks notes.txt",
         "Send all your remarks at once.",
     ),
+    (
+        "git quorum comment 1f3a --reply 9c41d07be2a6 'The caller checks that.'",
+        "Answer a remark.",
+    ),
 ];
 
 pub(crate) const DATA: Data = Data::of::<Commented>();
@@ -90,8 +94,12 @@ pub(crate) fn run(args: CommentArgs) -> CommandResult {
         let words = std::mem::take(&mut text);
         remarks.extend(check_text_at(writer.session(), proposal, place, words)?);
     }
-    let said = Comment { proposal, text };
-    let mut answer = comment(&mut writer, said, remarks.clone())?;
+    let request = ReviewRequest {
+        remarks: remarks.clone(),
+        replies: args.remarks.replies(),
+        ..ReviewRequest::new(proposal, text)
+    };
+    let mut answer = comment(&mut writer, request)?;
     let session = writer.session();
     let member = writer.member();
     let mut in_loop = NextInLoop::default();

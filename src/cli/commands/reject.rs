@@ -24,6 +24,10 @@ pub(crate) struct RejectArgs {
     /// Point the reasons at a place, which is written as for --remark.
     #[arg(long, value_name = "FILE:LINE")]
     at: Option<Place>,
+    /// Say that the change is not wanted, with the reason in -m. Its author is told to stop, and her
+    /// wait withdraws it. Only where your rejection stops the change.
+    #[arg(long, conflicts_with = "at")]
+    close: bool,
 }
 
 pub(crate) const EXAMPLES: Examples = &[
@@ -40,7 +44,7 @@ pub(crate) const EXAMPLES: Examples = &[
 pub(crate) fn run(args: RejectArgs) -> CommandResult {
     judge(
         &[args.id],
-        args.judgement.pointing_at(args.at),
+        args.judgement.pointing_at(args.at).closing(args.close),
         Verdict::Reject,
         ApprovalArgs::default(),
     )

@@ -4,6 +4,7 @@ use git_quorum_core::charter::limits::COMMAND_BYTES;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_team::changes::checks::unusual_passes::unusual_passes;
+use git_quorum_team::changes::reviewing::closing::closing_text;
 use git_quorum_team::changes::reviewing::earlier_changes::check_rejections_were_shown;
 use git_quorum_team::changes::reviewing::remark::Place;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
@@ -111,7 +112,7 @@ pub(crate) struct ApprovalArgs {
 
 /// The program that judges in the member's place.
 #[derive(Debug, clap::Args)]
-#[group(requires = "with", conflicts_with_all = ["verdict", "anyway", "overrule", "overrides", "run", "text", "file", "evidence", "seen", "remark", "remarks"])]
+#[group(requires = "with", conflicts_with_all = ["verdict", "anyway", "overrule", "overrides", "run", "text", "file", "evidence", "seen", "remark", "remarks", "reply", "done"])]
 struct ProgramArgs {
     /// Let a reviewer program judge, and sign its verdict: a preset such as claude, or NAME=COMMAND.
     #[arg(long, value_name = "REVIEWER")]
@@ -173,11 +174,18 @@ pub(crate) struct JudgementArgs {
     /// The place that the reasons are about.
     #[arg(skip)]
     place: Option<Place>,
+    /// Whether a rejection says that the change is not wanted.
+    #[arg(skip)]
+    closes: bool,
 }
 
 impl JudgementArgs {
     pub(crate) fn pointing_at(self, place: Option<Place>) -> Self {
         Self { place, ..self }
+    }
+
+    pub(crate) fn closing(self, closes: bool) -> Self {
+        Self { closes, ..self }
     }
 }
 
@@ -285,7 +293,7 @@ pub(crate) fn judge(
 ) -> CommandResult {
     let overrules = parse_names(&approval.overrule)?;
     let typed_remarks = args.remarks.read(args.file.as_ref())?;
-    if ids.len() > 1 && (args.run.is_some() || !typed_remarks.is_empty()) {
+    if ids.len() > 1 && (args.run.is_some() || args.remarks.are_given()) {
         let message = "Remarks and --run are about one change, and several were named.";
         let hint = "judge that change by itself, and then the others together";
         return Err(Failure::of_code(Code::Usage, message).hint(hint));
@@ -323,10 +331,14 @@ pub(crate) fn judge(
             summary: text.clone(),
             evidence: args.evidence.clone(),
             remarks: check_remarks(session, proposal, &typed_remarks)?,
+            replies: args.remarks.replies(),
             anyway: approval.anyway,
             overrules: overrules.clone(),
             overrides: approval.overrides,
         };
+        if args.closes {
+            review.summary = closing_text(&session.loaded.tally, proposal, &member, &text)?;
+        }
         remarks.clone_from(&review.remarks);
         if let Some(place) = &args.place {
             for pointing in check_text_at(session, proposal, place.clone(), text.clone())? {

@@ -70,6 +70,7 @@ pub(super) fn add_judgement(
             let on = if is_old { " on another version" } else { "" };
             (format!("reports that {} {result}{on}", check.name), words)
         }
+        Statement::Comment(comment) if page.has_reply(&comment.text) => return,
         Statement::Comment(comment) => ("comments".to_owned(), Untrusted(&comment.text).barred()),
         Statement::Override(_) => ("overrides the quorum".to_owned(), String::new()),
         Statement::Overrule(overrule) => (format!("overrules {}", overrule.member), String::new()),
@@ -91,8 +92,8 @@ pub(super) fn add_judgement(
     page.line(role_of(judgement), line);
     page.quoted(&words, limit);
     match &judgement.statement {
-        Statement::Review(review) => page.cited_line(judgement.entry, &review.text),
-        Statement::Comment(comment) => page.cited_line(judgement.entry, &comment.text),
+        Statement::Review(review) => page.thread(judgement.entry, &review.text),
+        Statement::Comment(comment) => page.thread(judgement.entry, &comment.text),
         _ => {}
     }
     if let Some(log) = &judgement.log {
@@ -137,6 +138,9 @@ pub(super) fn add_earlier_change(
         );
     }
     for text in earlier_texts(change, page.is_full) {
+        if text.verdict.is_none() && page.has_reply(&text.text) {
+            continue;
+        }
         let limit = match text.verdict {
             Some(Verdict::Reject) if change.applies => REASON_CHARS,
             Some(Verdict::Approve) => SUPPORT_CHARS,
@@ -145,7 +149,7 @@ pub(super) fn add_earlier_change(
         let (role, verb) = earlier_verb(change, text);
         page.line(role, format!("{}{verb}", text.member));
         page.quoted(&Untrusted(&text.text).barred(), limit);
-        page.cited_line(text.entry, &text.text);
+        page.thread(text.entry, &text.text);
     }
 }
 

@@ -3,8 +3,10 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::changes::reviewing::change_view::Extent;
+use git_quorum_team::changes::reviewing::change_view::{Extent, ReviewMaterial};
 use git_quorum_team::changes::reviewing::cited_lines::CitedLine;
+use git_quorum_team::changes::reviewing::thread_reply::{ThreadReply, thread_id};
+use git_quorum_team::changes::reviewing::threads::Thread;
 use git_quorum_team::logs::FailureLog;
 
 use super::patch;
@@ -27,15 +29,20 @@ pub(super) struct Page {
     /// Whether an empty line comes before the next one.
     needs_gap: bool,
     cited_lines: Vec<CitedLine>,
+    threads: Vec<Thread>,
+    /// The threads that are printed below their remarks.
+    shown_threads: Vec<String>,
 }
 
 impl Page {
-    pub(crate) fn new(start: Text, extent: Extent, cited_lines: &[CitedLine]) -> Self {
+    pub(crate) fn new(start: Text, extent: Extent, material: &ReviewMaterial) -> Self {
         Self {
             text: start,
             is_full: extent == Extent::Full,
             cuts: extent == Extent::Short,
-            cited_lines: cited_lines.to_vec(),
+            cited_lines: material.cited_lines.clone(),
+            threads: material.threads.clone(),
+            shown_threads: Vec::new(),
             is_cut: false,
             needs_gap: false,
         }
@@ -73,8 +80,34 @@ impl Page {
         }
     }
 
+    /// Adds what follows a text of an entry if it is a remark: its line, its id and its replies.
+    pub(crate) fn thread(&mut self, entry: EntryId, text: &str) {
+        self.cited_line(entry, text);
+        let id = thread_id(entry, text);
+        let Some(thread) = self.threads.iter().find(|it| it.id == id).cloned() else {
+            return;
+        };
+        let state = if thread.is_done { ", done" } else { "" };
+        self.line(Role::Faint, format!("remark {id}{state}"));
+        for reply in &thread.replies {
+            let verb = if reply.is_done {
+                "marks it as done"
+            } else {
+                "replies"
+            };
+            self.line(Role::Heading, format!("{} {verb}", reply.member));
+            self.quoted(&Untrusted(&reply.words).barred(), TEXT_CHARS);
+        }
+        self.shown_threads.push(id);
+    }
+
+    /// Returns whether a text is a reply that is printed below its remark already.
+    pub(crate) fn has_reply(&self, text: &str) -> bool {
+        ThreadReply::parse(text).is_some_and(|it| self.shown_threads.contains(&it.thread))
+    }
+
     /// Adds the line at which a text of an entry points, if there is one.
-    pub(crate) fn cited_line(&mut self, entry: EntryId, text: &str) {
+    fn cited_line(&mut self, entry: EntryId, text: &str) {
         if let Some(cited) = self
             .cited_lines
             .iter()

@@ -110,6 +110,12 @@ pub(crate) fn summary(progress: &Progress, panel: Option<&dyn Panel>) -> String 
     }
     match progress.stage {
         Stage::Landed => {}
+        _ if progress.proposal.status.closed_by.is_some() => {
+            let closed = progress.proposal.change_id.short();
+            lines.push(format!(
+                "{closed} is not wanted, so this command withdraws it"
+            ));
+        }
         Stage::Pending if view.status.waits_for_turn() => {
             lines.extend(
                 super::conflict_queue::place(view).map(|it| format!("{id} is pending: it {it}")),

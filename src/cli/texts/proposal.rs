@@ -183,6 +183,7 @@ pub(crate) fn objection_line(objection: &ObjectionView) -> String {
 /// The id and the state of a proposal, as the start of a line.
 pub(crate) fn heading(proposal: &ProposalView) -> Text {
     let state = match (proposal.state, proposal.status.blocker) {
+        _ if proposal.status.closed_by.is_some() => "closed",
         (ProposalState::Superseded, Some(Blocker::Conflict)) => "conflicts",
         (_, Some(Blocker::Conflict)) if proposal.status.is_for_forge => "conflicts",
         (_, Some(Blocker::Merge)) => "cleared",
@@ -210,6 +211,9 @@ pub(crate) fn waits_for(proposal: &ProposalView) -> Option<String> {
     let status = &proposal.status;
     if let Some(new) = status.replaced_by {
         return Some(format!("replaced by {}", new.short()));
+    }
+    if let Some(member) = &status.closed_by {
+        return Some(format!("closed by {member}; its author withdraws it"));
     }
     if let Some(why) = &status.needs_person {
         return Some(format!("needs the owner ({})", Untrusted(why).quoted()));

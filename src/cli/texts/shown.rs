@@ -43,7 +43,7 @@ pub(crate) fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: E
         .is_some_and(|it| it.rewrite);
 
     let start = proposal::lines_with(&about.proposal, "");
-    let mut page = Page::new(start, extent, &material.cited_lines);
+    let mut page = Page::new(start, extent, material);
     add_authors_words(&mut page, about, description);
     let said_above = format!("{}\n\n{description}", about.proposal.title);
     add_commits(&mut page, material, Some(&said_above));
@@ -85,7 +85,7 @@ pub(crate) fn shown_text(view: &ChangeView, patch: Option<&PatchView>, extent: E
 
 /// The same for a move that nobody proposed. Each line begins with a line break.
 pub(crate) fn move_text(name: &RefName, material: &ReviewMaterial, extent: Extent) -> Text {
-    let mut page = Page::new(Text::default(), extent, &[]);
+    let mut page = Page::new(Text::default(), extent, material);
     page.section();
     add_commits(&mut page, material, None);
     for change in &material.earlier.shown {

@@ -3,9 +3,8 @@
 //! A program with the token looks like her browser. So a request can only make the terminal ask, and
 //! the terminal gets its own copy of the drafts, which no later request changes.
 
-use std::collections::BTreeMap;
+use std::sync::Mutex;
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, EntryId};
@@ -14,23 +13,24 @@ use git_quorum_team::Result;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::drafts::{Draft, Drafts};
+use super::draft::{Draft, Edit};
+use super::drafts::Drafts;
 
-/// The size of the largest draft, in bytes.
-const DRAFT_BYTES: u64 = 1 << 20;
+/// The size of the largest edit, in bytes.
+const EDIT_BYTES: u64 = 1 << 20;
 
 pub(crate) struct Desk {
     pub member: MemberName,
     /// Whether the command goes on when nothing waits any more.
     pub stays_open: bool,
-    drafts: Mutex<Drafts>,
+    pub drafts: Drafts,
     /// Locked while the terminal asks.
     terminal: Mutex<Sender<Submission>>,
 }
 
-/// Finished drafts, as they were when the page asked for their signatures.
+/// All unsigned items, as they were when the page asked for signatures.
 pub(crate) struct Submission {
-    pub drafts: BTreeMap<EntryId, Draft>,
+    pub edits: Vec<Edit>,
     pub reply: Sender<Outcome>,
 }
 
@@ -64,44 +64,51 @@ impl Desk {
         Self {
             member,
             stays_open,
-            drafts: Mutex::new(drafts),
+            drafts,
             terminal: Mutex::new(terminal),
         }
-    }
-
-    pub(crate) fn drafts(&self) -> MutexGuard<'_, Drafts> {
-        self.drafts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     // A page also opens if the file cannot be read. Its first attempt to save then says why.
 
     pub(crate) fn draft(&self, change: EntryId) -> Option<Draft> {
-        self.drafts().all().ok()?.remove(&change)
+        let mut edits = self.unsigned().ok()?;
+        edits.retain(|it| it.change == change);
+        (!edits.is_empty()).then_some(Draft { edits })
+    }
+
+    /// Returns the edits on the pages of these changes, also those that delete an item.
+    pub(crate) fn edits_for(&self, changes: &[EntryId]) -> Vec<Edit> {
+        let mut edits = self.drafts.edits().unwrap_or_default();
+        edits.retain(|it| changes.contains(&it.change));
+        edits
     }
 
     pub(crate) fn read_files(&self) -> Vec<Digest> {
-        self.drafts().read_files().unwrap_or_default()
+        self.drafts.read_files().unwrap_or_default()
     }
 
     /// Returns the changes whose drafts have a verdict.
     pub(crate) fn finished_drafts(&self) -> Vec<EntryId> {
-        Vec::from_iter(self.finished().unwrap_or_default().into_keys())
+        let edits = self.unsigned().unwrap_or_default().into_iter();
+        Vec::from_iter(edits.filter(|it| it.choice().is_some()).map(|it| it.change))
     }
 
-    fn finished(&self) -> Result<BTreeMap<EntryId, Draft>> {
-        let mut drafts = self.drafts().all()?;
-        drafts.retain(|_, draft| draft.choice.is_some());
-        Ok(drafts)
+    fn unsigned(&self) -> Result<Vec<Edit>> {
+        let mut edits = self.drafts.edits()?;
+        edits.retain(|it| it.content.is_some());
+        Ok(edits)
     }
 
     /// Answers a POST request. `path` is what follows the address of the desk.
     pub(crate) fn respond(&self, path: &str, request: &mut Request) -> Response {
-        let done = match path.split_once('/') {
-            Some(("draft", change)) => parsed(change, request)
-                .and_then(|(change, draft)| saved(self.drafts().save(change, draft))),
-            Some(("read", file)) => parsed(file, request)
-                .and_then(|(file, is_read)| saved(self.drafts().mark(file, is_read))),
-            None if path == "sign" => self.submit(),
+        let done = match path {
+            "save" => parsed(request).and_then(|edit| saved(self.drafts.apply([edit]))),
+            "load" => parsed(request).map(|changes: Vec<_>| json(&self.edits_for(&changes))),
+            "read" => {
+                parsed(request).and_then(|(file, is_read)| saved(self.drafts.mark(file, is_read)))
+            }
+            "sign" => self.submit(),
             _ => Err(Response::text(404, "There is no such address.")),
         };
         done.unwrap_or_else(|refusal| refusal)
@@ -115,37 +122,35 @@ impl Desk {
                 "Your terminal is asking already. Answer it first.",
             ));
         };
-        let drafts = self
-            .finished()
+        let edits = self
+            .unsigned()
             .map_err(|error| Response::text(500, error.message))?;
-        if drafts.is_empty() {
+        if edits.iter().all(|it| it.choice().is_none()) {
             return Err(Response::text(409, "Choose a verdict first."));
         }
         let ended = || Response::text(503, "The command in your terminal has ended.");
         let (reply, outcome) = channel();
         terminal
-            .send(Submission { drafts, reply })
+            .send(Submission { edits, reply })
             .map_err(|_| ended())?;
         let outcome = outcome.recv().map_err(|_| ended())?;
-        Ok(Response::new(
-            200,
-            "application/json",
-            serde_json::json!(outcome).to_string(),
-        ))
+        Ok(json(&outcome))
     }
 }
 
-/// Parses the id in an address, and the JSON in the body of its request.
-fn parsed<K: std::str::FromStr, V: DeserializeOwned>(
-    id: &str,
-    request: &mut Request,
-) -> std::result::Result<(K, V), Response> {
+fn json(value: &impl Serialize) -> Response {
+    Response::new(
+        200,
+        "application/json",
+        serde_json::json!(value).to_string(),
+    )
+}
+
+/// Parses the JSON in the body of a request.
+fn parsed<T: DeserializeOwned>(request: &mut Request) -> std::result::Result<T, Response> {
     let mut body = Vec::new();
-    request.copy_body(DRAFT_BYTES, &mut body)?;
-    match (id.parse(), serde_json::from_slice(&body)) {
-        (Ok(id), Ok(value)) => Ok((id, value)),
-        _ => Err(Response::text(400, "The request is malformed.")),
-    }
+    request.copy_body(EDIT_BYTES, &mut body)?;
+    serde_json::from_slice(&body).map_err(|_| Response::text(400, "The request is malformed."))
 }
 
 fn saved(result: Result<()>) -> std::result::Result<Response, Response> {

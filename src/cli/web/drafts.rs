@@ -4,87 +4,56 @@
 //! confirmed it in her terminal.
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use git_quorum_core::id::{Digest, EntryId};
-use git_quorum_core::ledger::Verdict;
-use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::reviewing::remark::Remark;
 use git_quorum_team::{Code, Error, Result};
 use serde::{Deserialize, Serialize};
 
-/// How many drafts, and how many marks of files, are kept.
-const DRAFTS: usize = 200;
+use super::draft::Edit;
+use super::whole_drafts::WholeDraft;
+
+/// How many unsigned items, and how many marks of files, are kept.
+const ITEMS: usize = 5000;
 const MARKS: usize = 2000;
 
-/// An unsigned review.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Draft {
-    /// The version that the page has shown. The review is about exactly that one.
-    pub version: EntryId,
-    /// `None` until she has finished.
-    pub choice: Option<Choice>,
-    pub summary: String,
-    pub remarks: Vec<DraftRemark>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Choice {
-    Approve,
-    Reject,
-    Comment,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct DraftRemark {
-    #[serde(flatten)]
-    pub remark: Remark,
-    /// Its first line as the page has shown it. The page finds it by that after a renewal.
-    #[serde(default)]
-    pub source: String,
-}
-
-impl Choice {
-    pub(crate) fn verdict(self) -> Option<Verdict> {
-        match self {
-            Self::Approve => Some(Verdict::Approve),
-            Self::Reject => Some(Verdict::Reject),
-            Self::Comment => None,
-        }
-    }
-
-    pub(crate) fn verb(self) -> &'static str {
-        match self {
-            Self::Approve => "Approve",
-            Self::Reject => "Reject",
-            Self::Comment => "Comment on",
-        }
-    }
-}
-
-impl Draft {
-    fn is_empty(&self) -> bool {
-        self.choice.is_none() && self.summary.is_empty() && self.remarks.is_empty()
-    }
-
-    /// Describes it in a list of changes.
-    pub(crate) fn in_short(&self) -> String {
-        let remarks = counted(self.remarks.len(), "remark");
-        match self.choice {
-            Some(choice) => format!("Not signed: {} it, {remarks}", choice.verb().to_lowercase()),
-            None => format!("Draft with {remarks}"),
-        }
-    }
-}
+/// How many deleted or signed items are remembered, so that a late edit does not bring them back.
+const DELETIONS: usize = 2000;
 
 #[derive(Default, Serialize, Deserialize)]
 struct Stored {
-    /// By the first versions of their changes.
-    drafts: BTreeMap<EntryId, Draft>,
+    /// The last edit of each item, by its id.
+    #[serde(default)]
+    edits: BTreeMap<String, Edit>,
+    /// What earlier releases have saved. Loading moves it to `edits`.
+    #[serde(default, skip_serializing)]
+    drafts: BTreeMap<EntryId, WholeDraft>,
     /// The patches of files that she has marked as read, the oldest first.
     read: Vec<Digest>,
+}
+
+impl Stored {
+    fn apply(&mut self, edit: Edit) {
+        if self
+            .edits
+            .get(&edit.id)
+            .is_none_or(|it| it.time < edit.time)
+        {
+            self.edits.insert(edit.id.clone(), edit);
+        }
+    }
+
+    fn forget_old_deletions(&mut self) {
+        let deletions = self.edits.values().filter(|it| it.content.is_none());
+        let mut times = Vec::from_iter(deletions.map(|it| it.time));
+        times.sort_unstable();
+        if let Some(&limit) = times.iter().rev().nth(DELETIONS) {
+            self.edits
+                .retain(|_, it| it.content.is_some() || it.time > limit);
+        }
+    }
 }
 
 /// The file. Each call reads it again, because she may run two commands at once.
@@ -100,37 +69,36 @@ impl Drafts {
         Ok(drafts)
     }
 
-    pub(crate) fn all(&self) -> Result<BTreeMap<EntryId, Draft>> {
-        Ok(self.load()?.drafts)
+    /// Returns the last edit of each item, also of deleted ones, in the order of their ids.
+    pub(crate) fn edits(&self) -> Result<Vec<Edit>> {
+        Ok(self.load()?.edits.into_values().collect())
     }
 
     pub(crate) fn read_files(&self) -> Result<Vec<Digest>> {
         Ok(self.load()?.read)
     }
 
-    pub(crate) fn save(&self, change: EntryId, draft: Draft) -> Result<()> {
+    /// Saves those of the edits that are later than the last one of their item.
+    pub(crate) fn apply(&self, edits: impl IntoIterator<Item = Edit>) -> Result<()> {
+        let _lock = self.lock()?;
         let mut stored = self.load()?;
-        stored.drafts.remove(&change);
-        if stored.drafts.len() >= DRAFTS {
-            let message = format!("There are {DRAFTS} unsigned drafts. Sign some of them first.");
+        edits.into_iter().for_each(|edit| stored.apply(edit));
+        if stored
+            .edits
+            .values()
+            .filter(|it| it.content.is_some())
+            .count()
+            > ITEMS
+        {
+            let message = format!("There are {ITEMS} unsigned remarks. Sign some of them first.");
             return Err(Error::new(Code::BadInput, message));
         }
-        if !draft.is_empty() {
-            stored.drafts.insert(change, draft);
-        }
-        self.store(&stored)
-    }
-
-    /// Removes a draft that was signed, unless she has gone on writing meanwhile.
-    pub(crate) fn remove(&self, change: EntryId, signed: &Draft) -> Result<()> {
-        let mut stored = self.load()?;
-        stored
-            .drafts
-            .retain(|id, draft| *id != change || draft != signed);
+        stored.forget_old_deletions();
         self.store(&stored)
     }
 
     pub(crate) fn mark(&self, file: Digest, is_read: bool) -> Result<()> {
+        let _lock = self.lock()?;
         let mut stored = self.load()?;
         stored.read.retain(|it| *it != file);
         if is_read {
@@ -140,7 +108,24 @@ impl Drafts {
         self.store(&stored)
     }
 
+    /// Keeps other threads and commands from writing until the result is dropped.
+    fn lock(&self) -> Result<File> {
+        let path = self.path.with_extension("lock");
+        lock(&path).map_err(|error| Error::file(&path, error))
+    }
+
     fn load(&self) -> Result<Stored> {
+        let mut stored = self.parse()?;
+        for (change, whole) in std::mem::take(&mut stored.drafts) {
+            whole
+                .into_edits(change)
+                .into_iter()
+                .for_each(|edit| stored.apply(edit));
+        }
+        Ok(stored)
+    }
+
+    fn parse(&self) -> Result<Stored> {
         match std::fs::read(&self.path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Stored::default()),
             Err(error) => Err(Error::file(&self.path, error)),
@@ -159,10 +144,16 @@ impl Drafts {
     }
 }
 
+fn lock(path: &Path) -> io::Result<File> {
+    std::fs::create_dir_all(path.parent().unwrap_or(path))?;
+    let file = File::create(path)?;
+    file.lock()?;
+    Ok(file)
+}
+
 /// Replaces a file at once, so that a kill leaves the old or the new drafts.
 fn replace(path: &Path, stored: &Stored) -> io::Result<()> {
     let directory = path.parent().unwrap_or(path);
-    std::fs::create_dir_all(directory)?;
     let mut new = tempfile::NamedTempFile::new_in(directory)?;
     new.write_all(&serde_json::to_vec(stored)?)?;
     new.as_file().sync_data()?;

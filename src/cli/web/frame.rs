@@ -8,33 +8,20 @@ use super::desk::Desk;
 use super::parts::{line, notice};
 use super::route::Links;
 
+macro_rules! assets {
+    ($($content_type:literal: $($name:literal)*;)*) => {
+        &[$($(($name, $content_type, include_str!(concat!("assets/", $name))),)*)*]
+    };
+}
+
 /// The name, type and content of each file that pages load.
-pub(crate) const ASSETS: [(&str, &str, &str); 8] = [
-    (
-        "syntax.js",
-        "text/javascript",
-        include_str!("assets/syntax.js"),
-    ),
-    ("review.css", "text/css", include_str!("assets/review.css")),
-    (
-        "review.js",
-        "text/javascript",
-        include_str!("assets/review.js"),
-    ),
-    (
-        "patch.js",
-        "text/javascript",
-        include_str!("assets/patch.js"),
-    ),
-    ("style.css", "text/css", include_str!("assets/style.css")),
-    ("live.js", "text/javascript", include_str!("assets/live.js")),
-    ("calm.svg", "image/svg+xml", include_str!("assets/calm.svg")),
-    (
-        "needs.svg",
-        "image/svg+xml",
-        include_str!("assets/needs.svg"),
-    ),
-];
+pub(crate) const ASSETS: &[(&str, &str, &str)] = assets! {
+    "text/css": "style.css" "review.css";
+    "image/svg+xml": "calm.svg" "needs.svg";
+    "text/javascript": "live.js" "dom.js" "patch.js" "layout.js" "syntax.js";
+    "text/javascript": "review.js" "bar.js" "desk.js" "drafts.js" "editors.js" "files.js";
+    "text/javascript": "input.js" "lines.js" "outbox.js" "threads.js";
+};
 
 /// The part of a page that is its own.
 pub(crate) struct Document {
@@ -100,11 +87,12 @@ impl Frame<'_> {
                     link rel="icon" href={ (base) "/assets/" (icon) ".svg" };
                     link rel="stylesheet" href={ (base) "/assets/style.css" };
                     script defer src={ (base) "/assets/live.js" } {}
-                    script defer src={ (base) "/assets/patch.js" } {}
-                    script defer src={ (base) "/assets/syntax.js" } {}
+                    script type="module" src={ (base) "/assets/patch.js" } {}
+                    script type="module" src={ (base) "/assets/layout.js" } {}
+                    script type="module" src={ (base) "/assets/syntax.js" } {}
                     @if !document.controls.0.is_empty() {
                         link rel="stylesheet" href={ (base) "/assets/review.css" };
-                        script defer src={ (base) "/assets/review.js" } {}
+                        script type="module" src={ (base) "/assets/review.js" } {}
                     }
                 }
                 body data-events=(events) {

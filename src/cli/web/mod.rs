@@ -7,18 +7,23 @@
 //! controls for a review, and requests can save its drafts.
 
 mod desk;
+mod draft;
 mod drafts;
 mod frame;
 mod live;
+mod markdown;
 mod pages;
 mod parts;
+mod pictures;
 mod route;
 mod site;
 mod source;
 mod ticket;
+mod whole_drafts;
 
 pub(super) use desk::{Desk, Handover, Outcome, Submission};
-pub(super) use drafts::{Choice, Draft, Drafts};
+pub(super) use draft::{Choice, Content, Draft, Edit};
+pub(super) use drafts::Drafts;
 pub(super) use pages::headline;
 pub(super) use route::Links;
 pub(crate) use site::{Site, bind};

@@ -123,24 +123,6 @@ pub(crate) fn prose(text: &str) -> Markup {
     html! { @if !text.trim().is_empty() { p.prose { (clean(text.trim())) } } }
 }
 
-/// The same as [`prose`], and sets as code what stands between backticks, or between lines of three.
-pub(crate) fn paragraphs(text: &str) -> Markup {
-    let cleaned = clean(text.trim());
-    let lines = Vec::from_iter(cleaned.lines());
-    let blocks = Vec::from_iter(lines.split(|it| *it == "```"));
-    let has_pairs = blocks.len() % 2 == 1;
-    let blocks = if has_pairs { blocks } else { vec![&lines[..]] };
-    html! {
-        @for (index, block) in blocks.iter().enumerate().filter(|(_, it)| !it.is_empty()) {
-            @if index % 2 == 1 {
-                pre.output { (block.join("\n")) }
-            } @else {
-                p.prose { (with_code(&block.join("\n"))) }
-            }
-        }
-    }
-}
-
 /// Shows what a program printed.
 pub(crate) fn output(text: &str) -> Markup {
     html! { pre.output { (clean(&text.replace("\r\n", "\n"))) } }

@@ -2,8 +2,9 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_panel::service::dashboard::change::Comparison;
+use git_quorum_panel::service::dashboard::change::{Comparison, Side};
 use git_quorum_panel::service::dashboard::transcript::Kind;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 /// The first segment of the paths that take POST requests.
 pub(crate) const DESK: &str = "desk";
@@ -19,6 +20,8 @@ pub(crate) enum Route<'a> {
     Page(&'a str, Page<'a>),
     /// The lines of a file in this version. The query has its path.
     File(&'a str, EntryId),
+    /// A picture before or after this version. The query has its path.
+    Picture(&'a str, EntryId, Side),
 }
 
 /// A page about one ledger.
@@ -60,6 +63,8 @@ impl<'a> Route<'a> {
                 Self::Page(key, Page::Change(id, Comparison::SinceRead))
             }
             [key, "files", version] => Self::File(key, version.parse().ok()?),
+            [key, "before", version] => Self::Picture(key, version.parse().ok()?, Side::Old),
+            [key, "after", version] => Self::Picture(key, version.parse().ok()?, Side::New),
             [key, "change", change, name, file] => {
                 let kind = Kind::ALL.into_iter().find(|it| it.as_str() == file)?;
                 Self::Page(key, Page::Transcript { change, name, kind })
@@ -72,6 +77,7 @@ impl<'a> Route<'a> {
 /// Makes the addresses of one ledger's pages.
 pub(crate) struct Links {
     base: String,
+    key: String,
     board: String,
 }
 
@@ -79,6 +85,7 @@ impl Links {
     pub(crate) fn new(base: &str, key: &str) -> Self {
         Self {
             base: base.to_owned(),
+            key: key.to_owned(),
             board: format!("{base}/{key}"),
         }
     }
@@ -90,6 +97,20 @@ impl Links {
 
     pub(crate) fn files(&self, version: EntryId) -> String {
         format!("{}/files/{version}", self.board)
+    }
+
+    pub(crate) fn picture(&self, version: EntryId, side: Side, path: &str) -> String {
+        let when = match side {
+            Side::Old => "before",
+            Side::New => "after",
+        };
+        let encoded = utf8_percent_encode(path, NON_ALPHANUMERIC);
+        format!("{}/{when}/{version}?path={encoded}", self.board)
+    }
+
+    /// Returns the part of an address that names the ledger. It stays the same between starts.
+    pub(crate) fn key(&self) -> &str {
+        &self.key
     }
 
     pub(crate) fn board(&self) -> &str {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use git_quorum_core::id::EntryId;
 use git_quorum_panel::http::{Request, Response, Server, Token};
 use git_quorum_panel::service::dashboard::Reader;
+use git_quorum_panel::service::dashboard::change::Side;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::interrupt;
 use git_quorum_repository::repo::Repo;
@@ -19,6 +20,7 @@ use super::desk::Desk;
 use super::frame::{ASSETS, Document, Frame, Place};
 use super::live::Live;
 use super::pages;
+use super::pictures::picture;
 use super::route::{DESK, Links, Page, Route};
 use super::source::Source;
 use super::ticket::Ticket;
@@ -125,9 +127,15 @@ impl Site {
             (Route::File(key, version), _) => {
                 file(sources.iter().find(|it| it.key() == key)?, version, request)?
             }
+            (Route::Picture(key, version, side), _) => picture(
+                sources.iter().find(|it| it.key() == key)?,
+                version,
+                side,
+                request,
+            )?,
             (Route::Events(key), _) => self.events(key.map(str::to_owned)),
             (Route::Asset(name), _) => {
-                let (_, content_type, text) = ASSETS.into_iter().find(|it| it.0 == name)?;
+                let &(_, content_type, text) = ASSETS.iter().find(|it| it.0 == name)?;
                 Response::new(200, content_type, text)
             }
         })
@@ -187,7 +195,7 @@ fn render(reader: &Reader, place: &Place<'_>, page: Page<'_>) -> Result<Document
 fn file(source: &Source, version: EntryId, request: &Request) -> Option<Response> {
     let path = request.decoded_parameter("path")?;
     Some(
-        match source.read(|reader| reader.proposed_file(version, &path)) {
+        match source.read(|reader| reader.file(version, Side::New, &path)) {
             Ok(bytes) => {
                 let text = String::from_utf8(bytes?).ok()?;
                 let lines = Vec::from_iter(text.split_terminator('\n').map(visible));

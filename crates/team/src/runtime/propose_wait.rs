@@ -23,6 +23,7 @@ use crate::changes::proposing::plan_view::PlanView;
 use crate::changes::proposing::propose::{Propose, submit};
 use crate::changes::proposing::propose_branch::{NewCommits, propose_branch};
 use crate::changes::reviewing::feedback::Feedback;
+use crate::changes::reviewing::review::withdraw;
 use crate::changes::state::pending::{Knowledge, Waits};
 use crate::changes::state::progress::{Progress, Stage};
 use crate::changes::state::status::{Blocker, open_changes};
@@ -170,6 +171,11 @@ pub fn propose_and_wait(
         repetitions += 1;
     };
     view.warnings = all_warnings;
+    if view.progress.proposal.status.closed_by.is_some() {
+        let id = view.progress.proposal.id;
+        let session = Session::open(repo.clone(), context)?;
+        with_proposer(session, context, write, |writer| withdraw(writer, id, ""))?;
+    }
     let session = Session::open(repo.clone(), context)?;
     if let Some(head) = &head {
         view.newer_commits = newer_commits(&session, head, view.id)?;
@@ -352,7 +358,7 @@ fn follow(
         let may_get_verdict = comment.is_some() && comment != last_comment;
         last_comment = comment;
         let goes_on = (progress.stage == Stage::Pending && (comment.is_none() || may_get_verdict))
-            || progress.may_get_findings
+            || (progress.may_get_findings && progress.proposal.status.closed_by.is_none())
             || progress.waits_for_other_agent()
             || lacks_merge;
         if goes_on && !step.is_last {

@@ -2,6 +2,7 @@
 
 mod browser;
 mod confirmation;
+mod finished;
 mod port;
 mod reviewer;
 
@@ -129,8 +130,8 @@ fn sign_until_done(
     asked: Option<EntryId>,
 ) -> CommandResult {
     let mut signed = BTreeSet::new();
-    for Submission { drafts, reply } in submissions {
-        let mut outcome = confirm_and_sign(repo, reviewer, desk, drafts)?;
+    for Submission { edits, reply } in submissions {
+        let mut outcome = confirm_and_sign(repo, reviewer, desk, edits)?;
         signed.extend(&outcome.signed);
         let is_last = !desk.stays_open
             && !outcome.signed.is_empty()

@@ -64,7 +64,7 @@ function show(text) {
   document.title = fresh.title;
   // An element that moves loses the focus.
   if (focused instanceof HTMLElement && focused !== document.activeElement) focused.focus({ preventScroll: true });
-  document.dispatchEvent(new Event("refreshed"));
+  document.dispatchEvent(new CustomEvent("refreshed", { detail: fresh }));
 }
 
 /** @param {boolean} isConnected */

@@ -3,13 +3,16 @@
 /** The elements that `pages/` gives these classes and ids. */
 interface Selectors {
   ".file": HTMLDetailsElement;
+  ".files": HTMLElement;
   ".files .file": HTMLDetailsElement;
   ".read input": HTMLInputElement;
   ".tree a": HTMLAnchorElement;
+  "[data-thread]": HTMLElement;
   "[data-verdict]": HTMLButtonElement;
   "#keys": HTMLDialogElement;
   "#next": HTMLAnchorElement;
   "#patch": HTMLElement;
+  "#side-by-side": HTMLInputElement;
   "#sign": HTMLButtonElement;
   "#summary": HTMLTextAreaElement;
   "a[href^='#']": HTMLAnchorElement;
@@ -32,25 +35,41 @@ interface Lines {
 }
 
 interface Remark {
+  kind: "remark";
   file: string;
   lines?: Lines;
   words: string;
-  /** The text of its first line, by which it follows a renewal. */
+  /** The text of its first line, by which a later version finds it. */
   source?: string;
 }
 
-interface Draft {
+type Written = Remark | { kind: "summary"; words: string } | { kind: "reply"; thread: string; words: string; is_done: boolean };
+
+type Content = Written | { kind: "verdict"; choice: string; hidden: string };
+
+/** As in `draft.rs`. */
+interface Edit {
+  id: string;
+  time: number;
+  change: string;
   version: string;
-  choice: string | null;
-  summary: string;
-  remarks: Remark[];
+  content: Content | null;
+}
+
+interface ThreadPlace {
+  file?: string;
+  number?: number;
+  is_removed?: boolean;
+  source?: string;
 }
 
 interface Start {
   /** Absent on the list of changes. */
   change?: string;
   version: string;
-  draft?: Draft;
+  /** This change, and those that it replaces. */
+  lineage?: string[];
+  edits?: Edit[];
   /** The digests of the files that are marked as read. */
   read: string[];
 }

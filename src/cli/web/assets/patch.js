@@ -1,5 +1,6 @@
 // Helps to read a patch: shows the rest of a file, and which file is on the screen.
-"use strict";
+
+import { pathOf } from "./dom.js";
 
 /**
  * @param {number} old
@@ -18,7 +19,7 @@ function keptRow(old, number, text) {
 /** @param {HTMLButtonElement} button */
 async function expand(button) {
   const file = button.closest(".file");
-  const path = encodeURIComponent(JSON.parse(file.dataset.path));
+  const path = encodeURIComponent(pathOf(file));
   button.disabled = true;
   const response = await fetch(`${file.closest("#patch").dataset.files}?path=${path}`).catch(Response.error);
   if (!response.ok) {
@@ -26,7 +27,8 @@ async function expand(button) {
     return;
   }
   /** @type {string[]} */
-  const lines = await response.json();
+  const received = await response.json();
+  const lines = "crlf" in file.dataset ? received.map((it) => it.replace(/\\u\{d\}$/, "")) : received;
   const table = file.querySelector("table");
   const body = table.tBodies[0] ?? table.createTBody();
   const firstChange = file.querySelector(".added, .removed");

@@ -2,7 +2,8 @@
 //
 // A patch has only parts of a file, so each line is read by itself. The colours are highlights, which
 // change no element of the page, and every one of them is as legible as plain text.
-"use strict";
+
+import { pathOf } from "./dom.js";
 
 const KEYWORDS = `as async await break case catch class const continue def default defer del do done elif else
   end enum esac except export extends false False fi finally fn for from func function go if impl implements
@@ -71,7 +72,7 @@ const coloured = new Map();
 function colour(file, isNear) {
   for (const { kind, range } of coloured.get(file) ?? []) CSS.highlights.get(kind).delete(range);
   coloured.delete(file);
-  const language = LANGUAGES.find(({ names }) => names.test(JSON.parse(file.getAttribute("data-path"))));
+  const language = LANGUAGES.find(({ names }) => names.test(pathOf(file)));
   const cells = isNear && language ? [...file.querySelectorAll(":is(.kept, .added, .removed) > td")] : [];
   if (cells.length === 0 || cells.length > MOST_LINES) return;
   coloured.set(file, cells.flatMap((cell) => tokensOf(cell, language.token)));
@@ -85,6 +86,8 @@ if (CSS.highlights) {
   });
   const watch = () => document.querySelectorAll(".files .file").forEach((file) => near.observe(file));
   document.addEventListener("refreshed", watch);
-  document.addEventListener("expanded", ({ target }) => target instanceof Element && colour(target, true));
+  for (const event of ["expanded", "arranged"]) {
+    document.addEventListener(event, ({ target }) => target instanceof Element && colour(target, true));
+  }
   watch();
 }

@@ -13,11 +13,12 @@ use maud::{Markup, html};
 
 use super::controls::{bypasses, change_bar, live_state};
 use super::findings::findings;
-use super::material::{authors_words, cautions};
+use super::latest_words::latest_words;
+use super::material::{authors_words, cautions, commits};
 use super::needs::Card;
 use super::patch::content;
 use super::remarks::remarks;
-use super::status::{label, step_words};
+use super::status::{self, label, step_words};
 use crate::cli::panel;
 use crate::cli::texts::{self, decision_record};
 use crate::cli::web::frame::{Document, Place};
@@ -34,7 +35,7 @@ pub(crate) fn change(
         .desk
         .map(|it| reader.waiting(&it.member))
         .transpose()?;
-    let (view, record) = (&change.progress.view, &change.record);
+    let view = &change.progress.view;
     let (tone, words) = label(view);
     let main = html! {
         header.heading {
@@ -49,8 +50,10 @@ pub(crate) fn change(
                 }
                 @if let Some(time) = change.progress.proposed { (ago(time, place.now)) }
                 @if let Some(usage) = &change.usage { span { (panel::texts::usage(usage, "of reviewers")) } }
+                @if place.desk.is_some() && !change.levels.is_empty() { a href="#stack" { "in a stack of " (change.levels.len()) } }
                 @if let Some(words) = texts::proposal::waits_for(view) { (line(&words)) }
             }
+            @if place.desk.is_some() { (status::steps(&change.progress.steps, status::STEPS)) }
         }
         @if let Some(sentence) = &change.needs_no_review { (notice(sentence)) }
         @if let (Some(desk), Some(waiting)) = (place.desk, &waiting) {
@@ -59,17 +62,15 @@ pub(crate) fn change(
         }
         @if view.subject.ref_name().is_some() && view.to.is_none() { (notice("This change DELETES its ref.")) }
         (cautions(&change))
-        div.columns {
-            div {
-                @if let Some(need) = &change.need { section #needs { (Card::of_need(need).render(place)) } }
-                @if let Some(decision) = &record.decision { (why(&change, decision, place)) }
-                (authors_words(&change, place))
-                (findings("Findings", &change.tracked, place))
-                (remarks(&change, place))
-            }
-            aside { (stack(&change, place)) (steps(&change, place)) (relatives(&change, place)) }
+        // A reviewer has come for the code, so that begins on the first screen.
+        @if place.desk.is_some() && change.patch.is_some() {
+            div.lead { (authors_words(&change)) (latest_words(&change)) }
+            (content(&change, place))
+            (discussion(&change, &html! {}, place))
+        } @else {
+            (discussion(&change, &authors_words(&change), place))
+            (content(&change, place))
         }
-        (content(&change, place))
     };
     let mut document = Document::new(&view.title, main);
     document.needs = waiting.as_ref().map_or(0, |it| it.count());
@@ -77,9 +78,26 @@ pub(crate) fn change(
     if let Some(desk) = place.desk
         && view.subject.ref_name().is_some()
     {
-        document.controls = change_bar(view, desk, place);
+        document.controls = change_bar(&change, desk, place);
     }
     Ok(document)
+}
+
+/// Shows all but the patch. `description` is empty if it stands elsewhere.
+fn discussion(change: &Change, description: &Markup, place: &Place<'_>) -> Markup {
+    html! {
+        div #discussion.columns {
+            div {
+                @if let Some(need) = &change.need { section #needs { (Card::of_need(need).render(place)) } }
+                @if let Some(decision) = &change.record.decision { (why(change, decision, place)) }
+                (description)
+                (commits(change, place))
+                (findings("Findings", &change.tracked, place))
+                (remarks(change, place))
+            }
+            aside { (stack(change, place)) (steps(change, place)) (relatives(change, place)) }
+        }
+    }
 }
 
 /// Lists the levels of the change's stack, from the top down.

@@ -12,23 +12,42 @@ const LINE_BYTES: usize = 500;
 /// How many added lines are tried as the partner of a removed one.
 const LOOKAHEAD: usize = 4;
 
+/// The changed lines between two unchanged ones, each with its index in the patch of its file.
+#[derive(Default)]
+pub(super) struct Block<'a> {
+    pub removed: Vec<(usize, &'a NumberedLine)>,
+    pub added: Vec<(usize, &'a NumberedLine)>,
+}
+
+/// Returns the blocks that both remove and add lines.
+pub(super) fn blocks(lines: &[NumberedLine]) -> Vec<Block<'_>> {
+    let mut all = Vec::new();
+    let mut block = Block::default();
+    for (index, line) in lines.iter().enumerate() {
+        match line.kind {
+            LineKind::Removed { .. } => block.removed.push((index, line)),
+            LineKind::Added { .. } => block.added.push((index, line)),
+            // The note about a missing line break stands inside of a block.
+            LineKind::Remark if line.text.starts_with('\\') => {}
+            LineKind::Remark | LineKind::Kept { .. } => all.push(std::mem::take(&mut block)),
+        }
+    }
+    all.push(block);
+    all.retain(|it| !it.removed.is_empty() && !it.added.is_empty());
+    all
+}
+
 /// Returns the changed bytes of lines, by the indexes of those lines. The bytes are those of the text
 /// after [`visible`].
 pub(crate) fn changed_words(lines: &[NumberedLine]) -> BTreeMap<usize, Vec<Range<usize>>> {
     let mut marks = BTreeMap::new();
-    let indexed = Vec::from_iter(lines.iter().enumerate());
-    let is_changed = |line: &NumberedLine| !matches!(line.kind, LineKind::Kept { .. });
-    for block in indexed.split(|(_, line)| !is_changed(line) || line.text.starts_with("@@ -")) {
-        let of_kind = |is_wanted: fn(LineKind) -> bool| {
-            Vec::from_iter(block.iter().filter(|(_, line)| is_wanted(line.kind)))
-        };
-        let added = of_kind(|kind| matches!(kind, LineKind::Added { .. }));
+    for Block { removed, added } in blocks(lines) {
         let mut next = 0;
-        for (old_index, old) in of_kind(|kind| matches!(kind, LineKind::Removed { .. })) {
+        for (old_index, old) in removed {
             for (position, (new_index, new)) in added.iter().enumerate().skip(next).take(LOOKAHEAD)
             {
                 if let Some([in_old, in_new]) = difference(&old.text, &new.text) {
-                    marks.insert(*old_index, in_old);
+                    marks.insert(old_index, in_old);
                     marks.insert(*new_index, in_new);
                     next = position + 1;
                     break;

@@ -1,5 +1,6 @@
 //! What a reviewer's pages have beyond those of the dashboard. `review.js` brings it to life.
 
+use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_panel::service::dashboard::waiting::Waiting;
 use git_quorum_team::Bypass;
 use git_quorum_team::changes::state::proposal::ProposalView;
@@ -10,33 +11,42 @@ use crate::cli::web::desk::Desk;
 use crate::cli::web::frame::Place;
 use crate::cli::web::parts::notice;
 
-const KEYS: [(&str, &str); 11] = [
+const KEYS: [(&str, &str); 16] = [
     ("j  k", "Next or previous line"),
     ("J  K", "Extend the selection"),
     ("n  p", "Next or previous file"),
     ("c", "Remark on the selected lines"),
+    ("t  T", "Next or previous signed remark"),
+    ("e  d", "Reply to that remark, or mark it as done"),
     ("Esc", "Leave a text, which is saved as you type"),
     ("v", "Mark the file as read, and go on"),
+    ("f", "Fold or unfold the file"),
+    ("b  w", "Side by side, hide white space"),
     ("m", "Write the summary"),
     ("a  r  o", "Approve, reject, or only comment"),
+    ("x", "Close the change, because it is not wanted"),
     ("]", "Next change"),
     ("s", "Confirm in the terminal"),
     ("?", "These keys"),
 ];
 
 /// The bar of a change's page. It is outside of what updates replace, so it keeps its version.
-pub(crate) fn change_bar(change: &ProposalView, desk: &Desk, place: &Place<'_>) -> Markup {
+pub(crate) fn change_bar(change: &Change, desk: &Desk, place: &Place<'_>) -> Markup {
     let start = json!({
-        "change": change.change_id,
-        "version": change.id,
-        "draft": desk.draft(change.change_id),
+        "change": change.progress.view.change_id,
+        "version": change.progress.view.id,
+        "lineage": change.lineage,
+        "edits": desk.edits_for(&change.lineage),
         "read": desk.read_files(),
     });
     let fields = html! {
-        textarea #summary rows="1" placeholder="Summary for the author" aria-label="Summary" {}
+        textarea #summary rows="1" autocomplete="off" placeholder="Summary for the author" aria-label="Summary" {}
         div.verdicts role="group" aria-label="Verdict" {
             button.good type="button" data-verdict="approve" aria-pressed="false" { "Approve" }
             button.bad type="button" data-verdict="reject" aria-pressed="false" title="Ask the author for a revision" { "Reject" }
+            @if change.may_close {
+                button.bad type="button" data-verdict="close" aria-pressed="false" title="The change is not wanted" { "Close" }
+            }
             button.busy type="button" data-verdict="comment" aria-pressed="false" { "Comment" }
         }
     };
@@ -50,7 +60,8 @@ pub(crate) fn list_bar(desk: &Desk, place: &Place<'_>) -> Markup {
 
 fn bar(start: &serde_json::Value, fields: &Markup, desk: &Desk, place: &Place<'_>) -> Markup {
     html! {
-        footer #desk data-start=(start) data-address=(place.links.desk()) data-stays[desk.stays_open] {
+        footer #desk data-start=(start) data-address=(place.links.desk()) data-stays[desk.stays_open]
+            data-owner={ (place.links.key()) "/" (desk.member) } {
             div #outcome role="status" hidden {}
             div.bar {
                 span #progress {}

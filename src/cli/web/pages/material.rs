@@ -10,7 +10,8 @@ use maud::{Markup, html};
 use crate::cli::texts::cautions::{Quotation, all_cautions};
 use crate::cli::texts::question;
 use crate::cli::web::frame::Place;
-use crate::cli::web::parts::{Tone, line, paragraphs, prose};
+use crate::cli::web::markdown::markdown;
+use crate::cli::web::parts::{Tone, line, prose};
 
 /// Shows each warning and each computed fact, in the words of `show`.
 pub(crate) fn cautions(change: &Change) -> Markup {
@@ -34,15 +35,18 @@ pub(crate) fn cautions(change: &Change) -> Markup {
     }
 }
 
-/// Shows the description, the commits, and whatever else the author has proposed beside files.
-pub(crate) fn authors_words(change: &Change, place: &Place<'_>) -> Markup {
+fn description_of(change: &Change) -> &str {
+    let statements = &change.view.shown.entry.statements;
+    let content = statements.iter().find_map(Statement::content);
+    content.map_or("", |it| it.text())
+}
+
+/// Shows the description, and what the author has proposed beside files.
+pub(crate) fn authors_words(change: &Change) -> Markup {
     let Some(about) = &change.view.shown.about else {
         return html! {};
     };
-    let statements = &change.view.shown.entry.statements;
-    let content = statements.iter().find_map(Statement::content);
-    let description = content.map_or("", |it| it.text());
-    let said_above = format!("{}\n\n{description}", about.proposal.title);
+    let description = description_of(change);
     html! {
         @if !about.charter_changes.is_empty() {
             section #rules {
@@ -51,8 +55,19 @@ pub(crate) fn authors_words(change: &Change, place: &Place<'_>) -> Markup {
             }
         }
         @if !description.trim().is_empty() || !about.because.is_empty() {
-            section #description { div.card.padded { (paragraphs(description)) (prose(&question::cited(&about.because))) } }
+            section #description { div.card.padded { (markdown(description)) (prose(&question::cited(&about.because))) } }
         }
+    }
+}
+
+/// Shows the messages of the commits and of a tag.
+pub(crate) fn commits(change: &Change, place: &Place<'_>) -> Markup {
+    let said_above = format!(
+        "{}\n\n{}",
+        change.progress.view.title,
+        description_of(change)
+    );
+    html! {
         @if let Some(material) = &change.view.material {
             @if let Some(message) = &material.tag_message {
                 section #tag { h2 { "The tag's message" } div.card.padded { (prose(message)) } }
@@ -79,7 +94,7 @@ fn commit(commit: &CommitMessage, said_above: &str) -> Markup {
     html! {
         li.commit {
             p { b { (line(subject)) } }
-            @if message != said_above.trim_end() { (paragraphs(body)) }
+            @if message != said_above.trim_end() { (markdown(body)) }
             p.meta {
                 code { (commit.commit.short()) }
                 @if commit.is_merge { span { "merge" } }

@@ -1,14 +1,17 @@
 //! The pages, one a file. The files that export nothing here are parts of pages.
 
+mod annotation;
 mod board;
 mod change;
 mod changed_words;
 mod controls;
 mod design;
 mod failure;
+mod file;
 mod findings;
 mod history;
 mod index;
+mod latest_words;
 mod material;
 mod needs;
 mod patch;
@@ -17,6 +20,7 @@ mod sidebar;
 mod status;
 mod transcript;
 mod waiting;
+mod white_space;
 
 pub(crate) use board::board;
 pub(crate) use change::change;

@@ -1,41 +1,37 @@
-//! What a change changes: its files, and their patches with each remark below its line.
+//! What a change changes: the list of its files, and their patches.
 
-use std::ops::Range;
-
-use git_quorum_core::id::Digest;
-use git_quorum_panel::service::dashboard::annotations::Annotation;
 use git_quorum_panel::service::dashboard::change::Change;
-use git_quorum_repository::repo::objects::patch::{
-    FileStat, LineKind, NumberedFile, NumberedLine, visible,
-};
+use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, visible};
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::reviewing::change_view::PatchView;
-use git_quorum_team::changes::reviewing::remark::{Lines, Remark};
 use maud::{Markup, html};
+use serde_json::json;
 
-use super::changed_words::changed_words;
-use crate::cli::texts::patch::file_facts;
+use super::annotation::{Placed, Spot};
+use super::file::{ShownFile, name, table};
 use crate::cli::web::frame::Place;
-use crate::cli::web::parts::{line, paragraphs};
+use crate::cli::web::parts::line;
 
 /// Returns what the section of the patch depends on. A page that has this key need not load it again.
 ///
 /// A reviewer keeps the version that she is reading, whatever happens, until she reloads the page.
-pub(crate) fn key(change: &Change, place: &Place<'_>) -> String {
-    match place.desk {
-        Some(_) => "pinned".to_owned(),
-        None => format!(
-            "{}-{}",
-            change.progress.view.id.short(),
-            change.annotations.len()
-        ),
+fn key(change: &Change, place: &Place<'_>) -> String {
+    if place.desk.is_some() {
+        return "pinned".to_owned();
     }
+    let threads = change
+        .annotations
+        .iter()
+        .filter_map(|it| it.thread.as_ref());
+    let replies: usize = threads.map(|it| it.replies.len()).sum();
+    let version = change.progress.view.id.short();
+    format!("{version}-{}-{replies}", change.annotations.len())
 }
 
 pub(crate) fn content(change: &Change, place: &Place<'_>) -> Markup {
     let key = key(change, place);
     if place.known_patch == Some(&key) {
-        return html! { section #patch data-key=(key) data-kept {} };
+        return html! { section #patch data-key=(key) data-kept { (fresh_threads(change, place)) } };
     }
     let material = change.view.material.as_ref();
     html! {
@@ -44,37 +40,85 @@ pub(crate) fn content(change: &Change, place: &Place<'_>) -> Markup {
             @if let Some(patch) = material.and_then(|it| it.patch_from_ref.as_ref()) {
                 h2 { "The whole patch from the value that it expects the ref to have" }
                 @for file in NumberedFile::all_in(&patch.text, &patch.stat) {
-                    details.card.file open { summary { (name(&file.stat)) } (table(&file, &[])) }
+                    details.card.file open { summary { (name(&file.stat)) } (table(&file, &[], place)) }
                 }
             }
         }
     }
 }
 
-/// Returns the id of the element that shows a remark in the patch. `None` if there is none.
-pub(crate) fn anchor(change: &Change, remark: &Remark) -> Option<String> {
-    let mut annotations = change.annotations.iter();
-    let index = annotations.position(|it| it.remark == *remark)?;
-    let path = remark.place.file.trim_start_matches("./");
-    let mut files = change.patch.iter().flat_map(|it| &it.stat);
+/// Returns the files of the patch, the folded ones last.
+fn shown_files(change: &Change) -> Vec<ShownFile<'_>> {
+    let patches = change
+        .patch
+        .iter()
+        .flat_map(|it| NumberedFile::all_in(&it.text, &it.stat));
+    let mut files = Vec::from_iter(patches.map(|it| ShownFile::of(it, change)));
+    files.sort_by_key(|it| it.fold.is_some());
     files
-        .any(|it| it.path == path)
-        .then(|| annotation_id(index))
 }
 
-fn annotation_id(index: usize) -> String {
-    format!("finding-{index}")
+/// Returns the threads about files that the patch lacks, such as those that a revision has not touched.
+fn threads_elsewhere<'a>(change: &'a Change, files: &[ShownFile<'_>]) -> Vec<Placed<'a>> {
+    let mut elsewhere = Vec::new();
+    for (index, annotation) in change.annotations.iter().enumerate() {
+        if annotation.thread.is_some() && files.iter().all(|it| !annotation.is_about(&it.patch)) {
+            elsewhere.push(Placed {
+                annotation,
+                index,
+                spot: Spot::Elsewhere,
+            });
+        }
+    }
+    elsewhere
+}
+
+/// Lists the threads with their places, so that a script can update them in a pinned patch.
+fn fresh_threads(change: &Change, place: &Place<'_>) -> Markup {
+    if place.desk.is_none() || change.annotations.is_empty() {
+        return html! {};
+    }
+    let files = shown_files(change);
+    html! {
+        @for file in &files {
+            @for placed in &file.annotations {
+                div data-place=(place_of(placed, &file.patch)) { (placed.render(place)) }
+            }
+        }
+        @for placed in threads_elsewhere(change, &files) { div data-place="{}" { (placed.render(place)) } }
+    }
+}
+
+fn place_of(placed: &Placed<'_>, file: &NumberedFile) -> serde_json::Value {
+    let line = match placed.spot {
+        Spot::Line(index) => file.lines.get(index),
+        Spot::TopOfFile | Spot::Elsewhere => None,
+    };
+    let number = line.and_then(|it| match it.kind {
+        LineKind::Removed { old } => Some(old),
+        kind => kind.new_number(),
+    });
+    json!({
+        "file": file.stat.path,
+        "number": number,
+        "is_removed": line.is_some_and(|it| it.kind.new_number().is_none()),
+        "source": line.map(|it| visible(&it.text)),
+    })
 }
 
 fn files(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup {
-    let files = NumberedFile::all_in(&patch.text, &patch.stat);
+    let files = shown_files(change);
     let added: usize = patch.stat.iter().map(|it| it.added).sum();
     let removed: usize = patch.stat.iter().map(|it| it.removed).sum();
     html! {
         header.toolbar {
             h2 { "Patch" span.count { (counted(files.len(), "file")) " " (size(added, removed)) } }
+            span #hidden.fact {}
+            label.option { input #side-by-side type="checkbox"; " Side by side" }
+            label.option { input #hide-space type="checkbox" autocomplete="off"; " Hide white space" }
             (comparisons(change, patch, place))
         }
+        div #elsewhere { @for placed in threads_elsewhere(change, &files) { (placed.render(place)) } }
         @if files.is_empty() {
             p.card.empty {
                 @match patch.since {
@@ -84,12 +128,10 @@ fn files(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup {
                 }
             }
         } @else {
-            div.files data-whole[patch.since.is_none()] {
+            div.files data-since=[patch.since] data-merged[patch.merged_with.is_some()] {
                 nav.tree aria-label="Files" { (tree(&files)) }
                 div {
-                    @for (index, file) in files.iter().enumerate() {
-                        (file_patch(index, file, change, place))
-                    }
+                    @for (index, file) in files.iter().enumerate() { (file.render(index, change, place)) }
                 }
             }
         }
@@ -113,12 +155,12 @@ fn comparisons(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup 
 }
 
 /// Lists the files below the names of their directories.
-fn tree(files: &[NumberedFile]) -> Markup {
+fn tree(files: &[ShownFile<'_>]) -> Markup {
     fn split(file: &NumberedFile) -> (&str, &str) {
         let path = file.stat.path.as_str();
         path.rsplit_once('/').unwrap_or((".", path))
     }
-    let indexed = Vec::from_iter(files.iter().enumerate());
+    let indexed = Vec::from_iter(files.iter().map(|it| &it.patch).enumerate());
     html! {
         @for group in indexed.chunk_by(|a, b| split(a.1).0 == split(b.1).0) {
             @if let Some((_, first)) = group.first() { p { (line(&format!("{}/", split(first).0))) } }
@@ -136,131 +178,6 @@ fn size(added: usize, removed: usize) -> Markup {
         span.size {
             @if added > 0 { span.good { "+" (added) } } " "
             @if removed > 0 { span.bad { "−" (removed) } }
-        }
-    }
-}
-
-fn name(stat: &FileStat) -> Markup {
-    html! { code { (line(&stat.label)) } " " span.fact { (file_facts(stat)) } }
-}
-
-/// An annotation, its index among those of the change, and the index of the line above it.
-struct Placed<'a> {
-    annotation: &'a Annotation,
-    index: usize,
-    position: Option<usize>,
-}
-
-/// Every file starts open, so that no saved state can hide a line.
-fn file_patch(index: usize, file: &NumberedFile, change: &Change, place: &Place<'_>) -> Markup {
-    let is_whole = change.patch.as_ref().is_some_and(|it| it.since.is_none());
-    let mut own = Vec::new();
-    for (index, annotation) in change.annotations.iter().enumerate() {
-        if annotation.is_about(file) {
-            own.push(Placed {
-                annotation,
-                index,
-                position: annotation.position_in(file, is_whole),
-            });
-        }
-    }
-    let stat = &file.stat;
-    let has_other_lines = stat.old_mode.is_some() && stat.new_mode.is_some() && !stat.is_binary;
-    html! {
-        // An attribute would change a carriage return in a path, unless JSON has escaped it.
-        details.card.file id={ "file-" (index) } open
-            data-path=(serde_json::Value::from(stat.path.as_str())) data-lines=(file.lines.len()) {
-            summary {
-                (name(stat))
-                span.meta {
-                    @if !own.is_empty() { span { (counted(own.len(), "remark")) } }
-                    @if has_other_lines { button.expand type="button" { "Whole file" } }
-                    @if place.desk.is_some() {
-                        button.on-file type="button" { "Remark" }
-                        label.read { input type="checkbox" data-digest=(digest(file)); " Read" }
-                    }
-                }
-            }
-            @for placed in own.iter().filter(|it| it.position.is_none()) { (annotation(placed)) }
-            (table(file, &own))
-        }
-    }
-}
-
-/// Names what a reader has marked as read. A file that a revision changes loses its mark.
-fn digest(file: &NumberedFile) -> String {
-    let mut text = format!("{} {}", file.stat.label, file_facts(&file.stat));
-    for line in &file.lines {
-        text.extend(["\n", sign(line.kind), &line.text]);
-    }
-    Digest::of(text.as_bytes()).to_string()
-}
-
-fn table(file: &NumberedFile, annotations: &[Placed<'_>]) -> Markup {
-    let marks = changed_words(&file.lines);
-    html! {
-        table.diff {
-            @for (position, line) in file.lines.iter().enumerate() {
-                (row(line, marks.get(&position).map_or(&[], Vec::as_slice)))
-                @for placed in annotations.iter().filter(|it| it.position == Some(position)) {
-                    tr.said { td colspan="3" { (annotation(placed)) } }
-                }
-            }
-        }
-    }
-}
-
-fn sign(kind: LineKind) -> &'static str {
-    match kind {
-        LineKind::Remark => "",
-        LineKind::Kept { .. } => " ",
-        LineKind::Removed { .. } => "-",
-        LineKind::Added { .. } => "+",
-    }
-}
-
-fn row(line: &NumberedLine, marks: &[Range<usize>]) -> Markup {
-    let (class, old) = match line.kind {
-        LineKind::Remark => ("hunk", None),
-        LineKind::Kept { old, .. } => ("kept", Some(old)),
-        LineKind::Removed { old } => ("removed", Some(old)),
-        LineKind::Added { .. } => ("added", None),
-    };
-    let text = visible(&line.text);
-    let mut end = 0;
-    html! {
-        tr.(class) {
-            @for number in [old, line.kind.new_number()] { th { @if let Some(number) = number { (number) } } }
-            td {
-                span.sign { (sign(line.kind)) }
-                @for mark in marks {
-                    (text.get(std::mem::replace(&mut end, mark.end)..mark.start).unwrap_or_default())
-                    mark { (text.get(mark.clone()).unwrap_or_default()) }
-                }
-                (text.get(end..).unwrap_or_default())
-            }
-        }
-    }
-}
-
-fn annotation(placed: &Placed<'_>) -> Markup {
-    let Annotation {
-        member,
-        remark,
-        is_blocking,
-        earlier_version,
-        ..
-    } = placed.annotation;
-    let is_evident = |it: &Lines| placed.position.is_some() && it.first == it.last;
-    html! {
-        div.finding.blocking[*is_blocking].earlier[earlier_version.is_some()] id=(annotation_id(placed.index)) {
-            p {
-                b { (member) @if *is_blocking { " objects" } @else { " notes" } }
-                @if let Some(lines) = remark.place.lines.filter(|it| !is_evident(it)) { " at " (lines) }
-                @if let Some(old) = earlier_version { " on the earlier version " code { (old.short()) } }
-                ":"
-            }
-            (paragraphs(&remark.words))
         }
     }
 }

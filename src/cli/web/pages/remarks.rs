@@ -11,13 +11,15 @@ use git_quorum_team::changes::reviewing::earlier_changes::EarlierChange;
 use git_quorum_team::changes::reviewing::findings::Finding;
 use git_quorum_team::changes::reviewing::remark::Remark;
 use git_quorum_team::changes::reviewing::show::JudgementView;
+use git_quorum_team::changes::reviewing::thread_reply::ThreadReply;
 use maud::{Markup, html};
 
-use super::patch::anchor;
+use super::annotation::{anchor, thread_anchor};
 use crate::cli::texts::entry::check_result;
 use crate::cli::texts::judgements::{earlier_texts, earlier_verb, relation};
 use crate::cli::web::frame::Place;
-use crate::cli::web::parts::{Tone, ago, line, output, paragraphs, prose, seconds};
+use crate::cli::web::markdown::markdown;
+use crate::cli::web::parts::{Tone, ago, line, output, prose, seconds};
 
 /// What a row says about a statement.
 struct Row<'a> {
@@ -184,11 +186,26 @@ fn review_row<'a>(judgement: &JudgementView, review: &'a Review, change: &Change
     }
 }
 
-/// Shows a signed text. That of a remark gets a link to its place.
+/// Shows a signed text. That of a remark or a reply gets a link to its place.
 fn words(text: &str, change: &Change) -> Markup {
+    let mut threads = change
+        .annotations
+        .iter()
+        .filter_map(|it| it.thread.as_ref());
+    if let Some(reply) = ThreadReply::parse(text)
+        && let Some(thread) = threads.find(|it| it.id == reply.thread)
+    {
+        return html! {
+            div.finding {
+                @if reply.is_done { "Done with " } @else { "In reply to " } (thread.member) " at "
+                a href={ "#" (thread_anchor(&thread.id)) } { code { (line(&format!("{:#}", thread.remark.place))) } }
+                (markdown(&reply.words))
+            }
+        };
+    }
     match Remark::parse(text) {
         Some(remark) => at_place(&remark, false, change),
-        None => paragraphs(text),
+        None => markdown(text),
     }
 }
 
@@ -207,7 +224,7 @@ fn at_place(remark: &Remark, is_blocking: bool, change: &Change) -> Markup {
                 None => (name),
             }
             @if let Some(source) = source { pre.output.source { (visible(source)) } }
-            (paragraphs(&remark.words))
+            (markdown(&remark.words))
         }
     }
 }

@@ -15,6 +15,7 @@ pub(crate) const STEPS: usize = 6;
 /// Returns the status in a word or two.
 pub(crate) fn label(view: &ProposalView) -> (Tone, &'static str) {
     match view.status.blocker {
+        _ if view.status.closed_by.is_some() => (Tone::Quiet, "Closed"),
         _ if view.status.waits_for_turn() => (Tone::Waiting, "In the conflict queue"),
         _ if view.status.line.is_some() => (Tone::Busy, "Resolving"),
         Some(blocker) => (tone_of(blocker), blocker.label()),

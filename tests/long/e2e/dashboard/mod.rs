@@ -1,6 +1,8 @@
 //! The long stories that go with `tests/program/e2e/dashboard/`.
 
 mod browser;
+mod drafts;
+mod files;
 mod her_key;
 mod her_ledger;
 mod her_passphrase;
@@ -9,6 +11,7 @@ mod review;
 mod service;
 mod tab;
 mod terminal;
+mod threads;
 
 use std::time::Duration;
 

@@ -2,6 +2,7 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde_json::{Value, json};
 use testutils::fixtures::dashboard::client::{Dashboard, text};
@@ -15,14 +16,14 @@ use super::terminal::Terminal;
 pub const QUESTION: &str = "[y/N] ";
 
 /// Alice is on a branch, and each of her changes needs Bob.
-fn pair() -> (Team, Seat, Seat) {
+pub fn pair() -> (Team, Seat, Seat) {
     let team = Team::with_options(&["alice", "bob"], &["--format=5"]);
     let [alice, bob] = [0, 1].map(|it| team.seats[it].clone());
     alice.works("git switch -q --no-track -c work origin/main");
     (team, alice, bob)
 }
 
-fn go_on(seat: &Seat, file: &str, content: &str) -> String {
+pub fn go_on(seat: &Seat, file: &str, content: &str) -> String {
     seat.commit(file, content);
     id(&seat.ok(&["propose", "-m", file]))
 }
@@ -49,10 +50,25 @@ pub fn response(mut stream: TcpStream) -> String {
 }
 
 pub fn save(site: &Dashboard, change: &str, choice: &str, summary: &str, remarks: &Value) {
-    let draft =
-        json!({"version": change, "choice": choice, "summary": summary, "remarks": remarks});
-    let saved = response(send(site, &format!("draft/{change}"), "", &draft));
-    assert!(saved.ends_with("Saved.\n"), "{saved}");
+    static TIME: AtomicU64 = AtomicU64::new(1);
+    let mut contents = vec![json!({"kind": "verdict", "choice": choice})];
+    contents.push(json!({"kind": "summary", "words": summary}));
+    for mut remark in remarks.as_array().unwrap().clone() {
+        remark["kind"] = "remark".into();
+        contents.push(remark);
+    }
+    for content in contents {
+        let edit = json!({
+            "id": format!("{}-{change}", content["kind"].as_str().unwrap()),
+            // Later than the edit by which a signature has deleted the item.
+            "time": TIME.fetch_add(2, Ordering::Relaxed),
+            "change": change,
+            "version": change,
+            "content": content,
+        });
+        let saved = response(send(site, "save", "", &edit));
+        assert!(saved.ends_with("Saved.\n"), "{saved}");
+    }
 }
 
 /// Returns the verdicts and comments of Bob on a change, as the server has them.
@@ -168,13 +184,13 @@ fn the_dashboard_has_all_that_show_has() {
     }
 }
 
-fn drafts(tab: &mut Tab) -> Value {
+pub fn drafts(tab: &mut Tab) -> Value {
     tab.eval("[...document.querySelectorAll('.draft textarea')].map((it) => it.value)")
 }
 
 /// Waits until the server has all that she has typed.
 fn until_saved(tab: &mut Tab) {
-    tab.eval("save().then(() => requests)");
+    tab.until("!Object.keys(localStorage).some((key) => key.startsWith('edit '))");
 }
 
 #[test]
@@ -199,6 +215,8 @@ fn she_rejects_with_remarks_reads_the_revision_and_approves_the_stack() {
     tab.type_text("Drop these.");
     tab.escape_key();
     tab.keys("v");
+    let saved_mark = "&quot;read&quot;:[&quot;";
+    soon(|| site.page(&site.home).contains(saved_mark), String::new);
     until_saved(&mut tab);
 
     // The command is killed. A new one has her draft and her mark, which hides no line.
@@ -211,7 +229,7 @@ fn she_rejects_with_remarks_reads_the_revision_and_approves_the_stack() {
         drafts(&mut tab),
         json!(["It divides by zero.", "Drop these."])
     );
-    let is_marked_and_open = "files[0].open && markOf(files[0]).checked";
+    let is_marked_and_open = "document.querySelector('.file[open] .read input').checked";
     assert_eq!(tab.eval(is_marked_and_open), true);
     tab.keys("rm");
     tab.type_text("See my remarks.");
@@ -241,7 +259,10 @@ fn she_rejects_with_remarks_reads_the_revision_and_approves_the_stack() {
     alice.commit("sum.rs", "one\nlet x = 1 / 2;\n");
     let revision = id(&alice.ok(&["propose", "--replaces", &upper]));
     tab.until("outcome.textContent.includes('has replaced this version')");
-    assert_eq!(tab.eval("draft.choice"), Value::Null);
+    assert_eq!(
+        tab.eval("document.querySelector('[aria-pressed=true]') == null"),
+        true
+    );
     let link = tab.eval("outcome.querySelector('a').href");
     tab.open(link.as_str().unwrap());
     let marks = "[...document.querySelectorAll('mark')].map((it) => it.textContent)";
@@ -252,7 +273,7 @@ fn she_rejects_with_remarks_reads_the_revision_and_approves_the_stack() {
     until_saved(&mut tab);
     tab.keys("]");
     tab.until(&format!(
-        "start.change == '{lower}' && document.readyState == 'complete'"
+        "location.href.endsWith('{lower:.12}') && document.readyState == 'complete'"
     ));
     tab.keys("as");
     assert_eq!(terminal.until(QUESTION).matches("Approve ").count(), 2);

@@ -13,6 +13,8 @@ pub struct Tab {
     replies: BufReader<ChildStdout>,
     calls: u64,
     session: Option<Value>,
+    /// The sessions of all its tabs.
+    pages: Vec<Value>,
     /// What the browser has reported beside replies.
     events: Vec<Value>,
     _home: TestDir,
@@ -46,20 +48,34 @@ impl Tab {
             browser,
             calls: 0,
             session: None,
+            pages: Vec::new(),
             events: Vec::new(),
             _home: home,
         };
-        let target = tab.call("Target.createTarget", json!({"url": "about:blank"}));
+        tab.add_page();
+        tab
+    }
+
+    /// Opens another tab of the same browser, and turns to it.
+    pub fn add_page(&mut self) {
+        self.session = None;
+        let target = self.call("Target.createTarget", json!({"url": "about:blank"}));
         let attach = json!({"targetId": target["targetId"], "flatten": true});
-        tab.session = Some(tab.call("Target.attachToTarget", attach)["sessionId"].take());
+        let session = self.call("Target.attachToTarget", attach)["sessionId"].take();
+        self.pages.push(session.clone());
+        self.session = Some(session);
         for domain in ["Log", "Network", "Runtime"] {
-            tab.call(&format!("{domain}.enable"), json!({}));
+            self.call(&format!("{domain}.enable"), json!({}));
         }
-        tab.call(
+        self.call(
             "Emulation.setFocusEmulationEnabled",
             json!({"enabled": true}),
         );
-        tab
+    }
+
+    pub fn turn_to(&mut self, page: usize) {
+        self.session = Some(self.pages[page].clone());
+        self.call("Page.bringToFront", json!({}));
     }
 
     pub fn call(&mut self, method: &str, parameters: Value) -> Value {

@@ -7,15 +7,17 @@ use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, Number
 use git_quorum_team::Session;
 use git_quorum_team::changes::reviewing::change_view::ChangeView;
 use git_quorum_team::changes::reviewing::cited_lines::SOURCE_CHARS;
-use git_quorum_team::changes::reviewing::earlier_rejections::Link;
 use git_quorum_team::changes::reviewing::findings::Finding;
 use git_quorum_team::changes::reviewing::remark::Remark;
+use git_quorum_team::changes::reviewing::threads::Thread;
 use git_quorum_team::excerpt::start_of;
 
 /// A remark, or a finding in the text of a review.
 pub struct Annotation {
     pub member: MemberName,
     pub remark: Remark,
+    /// `None` for a finding.
+    pub thread: Option<Thread>,
     /// Whether it is a reason for a rejection.
     pub is_blocking: bool,
     /// The replaced version that it is about. `None` if it is about this one.
@@ -26,55 +28,44 @@ pub struct Annotation {
     is_about_shown_commit: bool,
 }
 
-/// Returns what a view says about places, the earliest first.
+/// Returns what a view says about places: its threads, and then the findings of its reviews.
 pub(super) fn annotations(session: &Session, view: &ChangeView) -> Vec<Annotation> {
-    let mut all = Vec::new();
-    let earlier = view.material.iter().flat_map(|it| &it.earlier.shown);
-    for change in earlier.filter(|it| it.link == Link::Replaced) {
-        let reasons = change.rejections.iter().map(|it| &it.reasons);
-        let mut texts = Vec::from_iter(reasons.chain(&change.discussion.shown));
-        texts.sort_by_key(|it| it.position);
-        for text in texts {
-            if let Some(remark) = Remark::parse(&text.text) {
-                all.push(Annotation {
-                    member: text.member.clone(),
-                    source: session.source_at(change.change_id, &remark.place),
-                    remark,
-                    is_blocking: false,
-                    earlier_version: Some(change.change_id),
-                    is_about_shown_commit: false,
-                });
-            }
+    let Some(about) = &view.shown.about else {
+        return Vec::new();
+    };
+    let mut reviews = Vec::new();
+    for judgement in about.judgements.shown.iter().filter(|it| !it.is_taken_back) {
+        if let Statement::Review(review) = &judgement.statement {
+            reviews.push((judgement, review));
         }
     }
-    let shown = view.shown.about.as_ref().map(|it| it.proposal.id);
-    let judgements = view.shown.about.iter().flat_map(|it| &it.judgements.shown);
-    for judgement in judgements.filter(|it| !it.is_taken_back) {
-        let mut add = |proposal, remark: Remark, is_blocking| {
+    let mut all = Vec::new();
+    for thread in view.material.iter().flat_map(|it| &it.threads) {
+        let is_earlier = thread.change_id != about.proposal.change_id;
+        all.push(Annotation {
+            member: thread.member.clone(),
+            remark: thread.remark.clone(),
+            thread: Some(thread.clone()),
+            is_blocking: reviews.iter().any(|(judgement, review)| {
+                judgement.entry == thread.entry && review.verdict == Verdict::Reject
+            }),
+            earlier_version: is_earlier.then_some(thread.change_id),
+            source: session.source_at(thread.proposal, &thread.remark.place),
+            is_about_shown_commit: thread.proposal == about.proposal.id,
+        });
+    }
+    for (judgement, review) in reviews {
+        for finding in review.text.lines().filter_map(Finding::parse) {
+            let remark = Remark::from(&finding);
             all.push(Annotation {
                 member: judgement.member.clone(),
-                source: session.source_at(proposal, &remark.place),
+                source: session.source_at(review.proposal, &remark.place),
                 remark,
-                is_blocking,
+                thread: None,
+                is_blocking: finding.blocking,
                 earlier_version: None,
-                is_about_shown_commit: Some(proposal) == shown,
+                is_about_shown_commit: review.proposal == about.proposal.id,
             });
-        };
-        match &judgement.statement {
-            Statement::Comment(comment) => {
-                if let Some(remark) = Remark::parse(&comment.text) {
-                    add(comment.proposal, remark, false);
-                }
-            }
-            Statement::Review(review) => {
-                if let Some(remark) = Remark::parse(&review.text) {
-                    add(review.proposal, remark, review.verdict == Verdict::Reject);
-                }
-                for finding in review.text.lines().filter_map(Finding::parse) {
-                    add(review.proposal, Remark::from(&finding), finding.blocking);
-                }
-            }
-            _ => {}
         }
     }
     all

@@ -1,6 +1,6 @@
 //! Everything about one change: the view that `show` prints, and what only a panel knows of it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
@@ -9,6 +9,8 @@ use git_quorum_team::changes::attention::{Need, need_of_change, owner_of};
 use git_quorum_team::changes::reviewing::change_view::{
     self, ChangeView, Extent, PatchView, change_view,
 };
+use git_quorum_team::changes::reviewing::closing::may_close;
+use git_quorum_team::changes::reviewing::diff::checked_span;
 use git_quorum_team::changes::reviewing::finding_likeness::latest_forms;
 use git_quorum_team::changes::reviewing::finding_state::{TrackedFinding, findings_of};
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
@@ -22,11 +24,12 @@ use git_quorum_team::{Error, Result};
 
 use super::Reader;
 use super::annotations::{Annotation, annotations};
+use super::folded::{Fold, folded_files};
 use super::progress::Progress;
 use super::transcript::Transcript;
 use crate::service::state::Usage;
 
-/// The largest file of which a page shows more lines than its patch has, in bytes.
+/// The largest file that a page shows whole or as a picture, in bytes.
 const FILE_BYTES: u64 = 4 << 20;
 
 pub struct Change {
@@ -37,6 +40,12 @@ pub struct Change {
     pub earlier: Option<LastRead>,
     /// What members have said about its lines.
     pub annotations: Vec<Annotation>,
+    /// The files of the patch that start folded, by their paths.
+    pub folded: BTreeMap<String, Fold>,
+    /// The first versions of this change and of those that it replaces.
+    pub lineage: Vec<EntryId>,
+    /// Whether the reviewer can close it.
+    pub may_close: bool,
     /// Says that it has landed, is rejected, or has its approvals.
     pub needs_no_review: Option<String>,
     /// The open levels of its stack, from the bottom up. Empty if it stands alone.
@@ -53,6 +62,13 @@ pub struct Change {
     /// What reviewers have used for all of these.
     pub usage: Option<Usage>,
     pub transcripts: Vec<Transcript>,
+}
+
+/// One of the two commits that a patch compares.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Side {
+    Old,
+    New,
 }
 
 /// Where the patch of a page starts.
@@ -105,12 +121,22 @@ impl Reader {
             }
             _ => None,
         };
-        let versions = [id].into_iter().chain(replaced_changes(tally, id));
+        let lineage = Vec::from_iter([id].into_iter().chain(replaced_changes(tally, id)));
         let mut ids = BTreeSet::new();
-        let mut tracked = Vec::from_iter(versions.flat_map(|it| findings_of(tally, charter, it)));
+        let mut tracked = Vec::from_iter(
+            lineage
+                .iter()
+                .flat_map(|it| findings_of(tally, charter, *it)),
+        );
         tracked.retain(|it| ids.insert(it.id.clone()));
         Ok(Change {
             annotations: annotations(session, &view),
+            folded: match &patch {
+                Some(patch) => folded_files(session, proposal.from, &patch.stat)?,
+                None => BTreeMap::new(),
+            },
+            lineage,
+            may_close: member.is_some_and(|it| may_close(tally, proposal.id, it)),
             view,
             patch,
             earlier,
@@ -130,13 +156,18 @@ impl Reader {
         })
     }
 
-    /// Returns a file of the commit that a version proposes. `None` if it is missing or too large.
-    pub fn proposed_file(&self, version: EntryId, path: &str) -> Result<Option<Vec<u8>>> {
-        let loaded = &self.session.loaded;
-        let Some(commit) = loaded.tally.ref_change(version).and_then(|it| it.to) else {
+    /// Returns a file before or after a version. `None` if it is missing or too large.
+    pub fn file(&self, version: EntryId, side: Side, path: &str) -> Result<Option<Vec<u8>>> {
+        let session = &self.session;
+        let commit = match (session.loaded.tally.ref_change(version), side) {
+            (None, _) => None,
+            (Some(change), Side::New) => change.to,
+            (Some(_), Side::Old) => checked_span(session, &session.view(version)?)?.from,
+        };
+        let Some(commit) = commit else {
             return Ok(None);
         };
-        let objects = loaded.objects();
+        let objects = session.loaded.objects();
         match objects.entry_at(commit, path.as_bytes())? {
             Some(file) if file.is_regular() && objects.size_of(file.oid)? <= FILE_BYTES => {
                 Ok(Some(objects.expect(file.oid, ObjectKind::Blob)?))

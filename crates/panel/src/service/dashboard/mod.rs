@@ -5,6 +5,7 @@ pub mod annotations;
 pub mod board;
 pub mod change;
 mod design;
+pub mod folded;
 pub mod history;
 pub mod progress;
 mod reader;

@@ -26,6 +26,7 @@ use super::history::{history_only, named_files};
 use super::show::{AboutProposal, Shown, show_to};
 use super::shown_commits::last_read;
 use super::shown_rejections::ShownRejections;
+use super::threads::{Thread, threads};
 use super::unchecked::Unchecked;
 use crate::Result;
 use crate::answer::Answer;
@@ -126,6 +127,9 @@ pub struct ReviewMaterial {
     /// The lines at which its reviews and comments point, and those of earlier versions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cited_lines: Vec<CitedLine>,
+    /// The remarks on it and on its earlier versions, each with its replies. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub threads: Vec<Thread>,
     /// The last commits that it brings in, the oldest first. Empty if they are not here.
     pub commits: Bounded<CommitMessage>,
     /// The message of the annotated tag that it proposes.
@@ -321,6 +325,7 @@ fn discussion(session: &Session, about: &AboutProposal, reader: Reader<'_>) -> R
     ReviewMaterial {
         cited_lines: Vec::from_iter(entries.into_iter().flat_map(|it| session.cited_lines(it))),
         revises: replaced_changes(&session.loaded.tally, proposal.id).next(),
+        threads: threads(&session.loaded.tally, proposal.id),
         earlier,
         warnings: unchecked.sentences().to_vec(),
         ..ReviewMaterial::default()

@@ -1,9 +1,6 @@
 //! Commenting on a proposal. Unlike a review, a comment has no verdict.
 
-use git_quorum_core::ledger::Comment;
-
 use super::finding_state::dismissed_findings;
-use super::remark_check::CheckedRemark;
 use super::response::ProposalAnswer;
 use super::review::review;
 use super::review_request::ReviewRequest;
@@ -12,24 +9,17 @@ use crate::answer::Answer;
 use crate::error::Result;
 use crate::session::writer::Writer;
 
-/// Adds remarks and a comment, and pushes. Repeating the last comment on a proposal adds nothing.
+/// Adds remarks, replies and a comment, and pushes. Repeating the last comment on a proposal adds nothing.
 ///
 /// # Errors
 /// [`WouldNotCount`](crate::Code::WouldNotCount) if the format version of the ledger has no comments, and
 /// [`BadInput`](crate::Code::BadInput) if the text is blank and there are no remarks.
-pub fn comment(
-    writer: &mut Writer,
-    comment: Comment,
-    remarks: Vec<CheckedRemark>,
-) -> Result<Answer<ProposalAnswer>> {
-    let request = ReviewRequest {
-        remarks,
-        ..ReviewRequest::new(comment.proposal, &comment.text)
-    };
+pub fn comment(writer: &mut Writer, request: ReviewRequest) -> Result<Answer<ProposalAnswer>> {
+    let text = request.summary.clone();
     let mut answer = review(writer, request, None)?;
     let session = writer.session();
     let mut asked = Vec::new();
-    for line in comment.text.lines() {
+    for line in text.lines() {
         // Looser than `Mark::parse`, which takes a line with a wrong id for plain text.
         let words = line.split(':').next().unwrap_or_default();
         if let Some(("dismiss" | "Dismiss", finding)) = words.trim_start().split_once(' ') {

@@ -8,6 +8,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Entry, Statement};
 
 use super::request_versions::rejections_of_version;
+use super::thread_reply::ThreadReply;
 use crate::changes::checks::giving_way::yields;
 use crate::changes::messages::notice_format::NoticeKind;
 use crate::changes::messages::notices::standing_comments;
@@ -78,6 +79,7 @@ impl Session {
                 Some(NoticeKind::HoldsApproval | NoticeKind::SawMerge)
             )
         });
+        comments.retain(|it| !ThreadReply::is_bare_mark(&it.start));
         if *member == proposal.proposer {
             comments.extend(self.crossed(proposal.change_id, member));
         }

@@ -11,7 +11,7 @@ use git_quorum_audit::provenance::Provenance;
 use git_quorum_core::charter::{MemberKind, MemberName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
-use git_quorum_core::ledger::{Entry, Verdict};
+use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -20,6 +20,8 @@ use super::finding_state::Mark;
 use super::findings::SignedFinding;
 use super::remark::{Place, Remark};
 use super::request_versions::{SignedReview, comments_of_version, reviews_of_version};
+use super::thread_reply::{ThreadReply, thread_id};
+use super::threads::threads;
 use crate::Result;
 use crate::changes::messages::notice_format::NoticeKind;
 use crate::changes::state::former_members::is_removed;
@@ -77,6 +79,12 @@ pub struct Message {
     /// The place at which it points. Absent if it is about the whole change.
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
+    /// The id of the remark that it is or that it replies to, for `comment --reply`. Absent otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub thread: Option<String>,
+    /// Whether it replies to that remark. Absent if it does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_reply: bool,
     /// The start of the first line of that place. Absent if it cannot be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
@@ -221,8 +229,9 @@ fn due_messages(
             continue;
         }
         if entry.member == *author {
-            replies.extend(dag.find(entry.id));
-        } else if !only_marks_findings(&comment.text) {
+            let thread = ThreadReply::parse(&comment.text).map(|it| it.thread);
+            replies.extend(dag.find(entry.id).map(|index| (index, thread)));
+        } else if !only_marks_findings(&comment.text) && !ThreadReply::is_bare_mark(&comment.text) {
             texts.push((entry, comment.proposal, None, &comment.text, None));
         }
     }
@@ -243,26 +252,43 @@ fn due_messages(
         return Ok(Vec::new());
     }
     let replaced_by = successor(tally, change).map(|it| tally.first_version(it));
-    let is_answered = |entry: &Entry| {
-        let said = dag.find(entry.id);
-        replaced_by.is_some()
-            || said.is_some_and(|said| replies.iter().any(|reply| dag.reaches(said, *reply)))
-    };
+    let all_threads = threads(tally, change);
     let mut messages = Vec::new();
     for (entry, proposal, verdict, text, log_name) in texts {
         let is_new = !shown.contains(&key_of(change, entry.id));
         let is_taken_back =
             verdict.is_some() && session.last_review(proposal, &entry.member) != Some(entry.id);
-        if is_removed(tally, &entry.member) || (!is_new && (is_taken_back || is_answered(entry))) {
+        let reply = ThreadReply::parse(text);
+        let id = reply
+            .as_ref()
+            .map_or_else(|| thread_id(entry.id, text), |it| it.thread.clone());
+        let thread = all_threads.iter().find(|it| it.id == id);
+        // A reply to one remark leaves the other remarks unanswered.
+        let is_answered = replies.iter().any(|(own, named)| {
+            let is_about_it = thread.is_none() || named.as_ref().is_none_or(|it| *it == id);
+            is_about_it
+                && dag
+                    .find(entry.id)
+                    .is_some_and(|said| dag.reaches(said, *own))
+        });
+        let is_settled = is_taken_back
+            || is_answered
+            || replaced_by.is_some()
+            || thread.is_some_and(|it| it.is_done);
+        if is_removed(tally, &entry.member) || (!is_new && is_settled) {
             continue;
         }
-        let (place, words) = match Remark::parse(text) {
-            Some(remark) => (Some(remark.place), remark.words),
-            None => (None, text.clone()),
+        let is_reply = thread.is_some() && reply.is_some();
+        let words = match (thread, reply) {
+            (Some(_), Some(reply)) => reply.words,
+            (Some(thread), None) => thread.remark.words.clone(),
+            (None, _) => text.clone(),
         };
         let log = log_name.map(|it| FailureLog::fetch(&session.repo, it));
-        let mut lines = match &place {
-            Some(place) => session.lines_at(proposal, place, QUOTED_LINES).into_iter(),
+        let mut lines = match thread {
+            Some(it) => session
+                .lines_at(it.proposal, &it.remark.place, QUOTED_LINES)
+                .into_iter(),
             None => Vec::new().into_iter(),
         };
         messages.push(Message {
@@ -274,7 +300,9 @@ fn due_messages(
             comes_with_approval: verdict.is_none() && precedes_approval(tally, change, entry),
             source: lines.next(),
             further_lines: lines.collect(),
-            place,
+            place: thread.map(|it| it.remark.place.clone()),
+            thread: thread.map(|it| it.id.clone()),
+            is_reply,
             text: FailureLog::after_text(log.as_ref(), &words),
             log,
             is_new,

@@ -28,6 +28,9 @@ pub struct CheckedRemark {
     pub remark: Remark,
     /// The first and the last of its lines. Empty for a whole file.
     pub source: Vec<SourceLine>,
+    /// The version that has the place.
+    #[serde(skip)]
+    pub proposal: EntryId,
     /// The text to sign.
     #[serde(skip)]
     pub text: String,
@@ -54,13 +57,7 @@ pub fn check_remarks(
     if remarks.is_empty() {
         return Ok(Vec::new());
     }
-    let view = session.view_without_rivals(proposal)?;
-    let change = ChangedFiles {
-        session,
-        id: view.change_id,
-        commit: view.to,
-        files: patch_of(session, &view, None, Pathspecs::default())?.numbered(usize::MAX)?,
-    };
+    let change = ChangedFiles::of(session, proposal)?;
     let mut checked = Vec::new();
     for typed in remarks {
         checked.push(change.check(&typed.remark).map_err(|mut error| {
@@ -71,16 +68,30 @@ pub fn check_remarks(
     Ok(checked)
 }
 
-struct ChangedFiles<'a> {
+/// The files of one version of a change.
+pub struct ChangedFiles<'a> {
     session: &'a Session,
     id: EntryId,
+    proposal: EntryId,
     /// `None` if the change deletes its ref.
     commit: Option<Oid>,
     files: Vec<NumberedFile>,
 }
 
-impl ChangedFiles<'_> {
-    fn check(&self, typed: &Remark) -> Result<CheckedRemark> {
+impl<'a> ChangedFiles<'a> {
+    pub fn of(session: &'a Session, proposal: EntryId) -> Result<Self> {
+        let view = session.view_without_rivals(proposal)?;
+        Ok(Self {
+            session,
+            id: view.change_id,
+            proposal,
+            commit: view.to,
+            files: patch_of(session, &view, None, Pathspecs::default())?.numbered(usize::MAX)?,
+        })
+    }
+
+    /// Finds the place of a remark. Fails as [`check_remarks`] does.
+    pub fn check(&self, typed: &Remark) -> Result<CheckedRemark> {
         if typed.words.trim().is_empty() {
             let hint = "say what is wrong with that place; after --at, give the text with -m";
             return Err(Error::new(Code::BadInput, "The remark has no text.").hint(hint));
@@ -109,6 +120,7 @@ impl ChangedFiles<'_> {
         Ok(CheckedRemark {
             remark,
             source,
+            proposal: self.proposal,
             text,
         })
     }

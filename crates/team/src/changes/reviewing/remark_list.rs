@@ -55,6 +55,14 @@ pub fn parse_remarks(text: &str, name: &str) -> Result<Vec<TypedRemark>> {
                         a remark";
             return Err(Error::new(Code::BadInput, message).hint(hint));
         };
+        if continues_place(words) {
+            let message = format!(
+                "{origin} would be a remark at {place}, but its text begins like more of a place. \
+                 Nothing was signed."
+            );
+            let hint = "write the place without spaces, as in FILE:12: or FILE:20-24:";
+            return Err(Error::new(Code::BadInput, message).hint(hint));
+        }
         let words = words.to_owned();
         let remark = Remark { place, words };
         remarks.push(TypedRemark { remark, origin });
@@ -110,6 +118,20 @@ fn split_place(line: &str) -> Option<(Place, &str)> {
         return Some((Place { file, lines }, words));
     }
     None
+}
+
+/// Returns whether words begin like the rest of a place, as `12: …` and `- 24 …` do.
+fn continues_place(words: &str) -> bool {
+    let start = words.trim_start();
+    let range_end = start
+        .strip_prefix(['-', '–'])
+        .and_then(|it| it.strip_prefix(' '));
+    if range_end.and_then(split_number).is_some() {
+        return true;
+    }
+    let rest = start.trim_start_matches(|c: char| c.is_ascii_digit() || " -–~,.L".contains(c));
+    let numbers = start.strip_suffix(rest).unwrap_or_default();
+    rest.starts_with(':') && numbers.contains(|c: char| c.is_ascii_digit())
 }
 
 fn closing_quote(line: &str) -> Option<usize> {
@@ -212,6 +234,23 @@ mod tests {
         assert_eq!(
             parsed(text),
             ["a:1 = Try:\n\nif x {\n    y\n}", "b:2 = Fine."]
+        );
+    }
+
+    #[test]
+    fn words_that_begin_like_the_rest_of_a_place_are_refused() {
+        for line in [
+            "a: 12: x",
+            "a: L2-L4: x",
+            "a:20 - 24: x",
+            "a:20 - 24 x",
+            "a:20 -24: x",
+        ] {
+            assert!(parse_remarks(line, "notes").is_err(), "{line}");
+        }
+        assert_eq!(
+            parsed("a:2: -1 is wrong: why?"),
+            ["a:2 = -1 is wrong: why?"]
         );
     }
 

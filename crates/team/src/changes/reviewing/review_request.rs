@@ -5,6 +5,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Verdict};
 
 use super::remark_check::CheckedRemark;
+use super::thread_reply::ThreadReply;
 
 /// All that a member says about one version of a change.
 #[derive(Debug, Clone)]
@@ -16,6 +17,7 @@ pub struct ReviewRequest {
     pub summary: String,
     pub evidence: Vec<String>,
     pub remarks: Vec<CheckedRemark>,
+    pub replies: Vec<ThreadReply>,
     /// Whether to approve although the author has withdrawn the proposal, or a member objects.
     pub anyway: bool,
     /// The members whose objections an approval answers.
@@ -33,6 +35,7 @@ impl ReviewRequest {
             summary: summary.into(),
             evidence: Vec::new(),
             remarks: Vec::new(),
+            replies: Vec::new(),
             anyway: false,
             overrules: Vec::new(),
             overrides: false,

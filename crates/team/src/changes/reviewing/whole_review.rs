@@ -10,6 +10,7 @@ use super::checked_verdict::CheckedVerdict;
 use super::comment_checks::{check_has_comments, is_repeated};
 use super::response::ProposalAnswer;
 use super::review_request::ReviewRequest;
+use super::threads::check_replies;
 use crate::answer::Answer;
 use crate::changes::forge::rejection::complete_rejection;
 use crate::session::writer::Writer;
@@ -43,7 +44,8 @@ pub fn sign_reviews(
     for review in reviews {
         let id = writer.session().change_id(review.proposal).short();
         // An entry checks itself when it is signed, which is too late for those before it.
-        let has_several_entries = has_several || !review.remarks.is_empty();
+        let has_several_entries =
+            has_several || !review.remarks.is_empty() || !review.replies.is_empty();
         match CheckedReview::of(writer, review, seen, has_several_entries) {
             Ok(checked) => all.push(checked),
             Err(mut error) if has_several => {
@@ -101,7 +103,16 @@ impl CheckedReview {
         if has_several_entries {
             check_lengths(&request)?;
         }
-        let mut texts = Vec::from_iter(request.remarks.iter().map(|it| it.text.clone()));
+        let tally = &writer.session().loaded.tally;
+        check_replies(tally, proposal, writer.member(), &request.replies)?;
+        let mut written = Vec::from_iter(request.remarks.iter().map(|it| Comment {
+            proposal: it.proposal,
+            text: it.text.clone(),
+        }));
+        written.extend(request.replies.iter().map(|it| Comment {
+            proposal,
+            text: it.signed_text(),
+        }));
         let mut verdict = None;
         match request.verdict {
             Some(judged) => {
@@ -117,8 +128,11 @@ impl CheckedReview {
                     checked.check_counts(writer)?;
                 }
             }
-            None if !request.summary.trim().is_empty() => texts.push(request.summary),
-            None if texts.is_empty() => {
+            None if !request.summary.trim().is_empty() => written.push(Comment {
+                proposal,
+                text: request.summary,
+            }),
+            None if written.is_empty() => {
                 check_has_comments(writer)?;
                 let next = "give the text with -m";
                 return Err(Error::new(Code::BadInput, "The comment is blank.").hint(next));
@@ -126,8 +140,8 @@ impl CheckedReview {
             None => {}
         }
         let mut comments = Vec::new();
-        for text in texts {
-            let comment = writer.masked(Comment { proposal, text });
+        for unmasked in written {
+            let comment = writer.masked(unmasked);
             if !is_repeated(writer, &comment) && !comments.contains(&comment) {
                 comments.push(comment);
             }

@@ -242,6 +242,9 @@ impl Progress {
         let lower = self.built_on.as_ref().map(|it| it.change_id);
         match (self.stage, lower) {
             (Stage::Landed, _) => None,
+            _ if view.status.closed_by.is_some() => Some(ChangeStep::words(
+                "stop working on this change, and do not propose it again",
+            )),
             (Stage::Pending, _) => Some(ChangeStep::ProposeAndWait),
             (Stage::NeedsPerson, _) if self.awaits_own_review() => {
                 Some(ChangeStep::Review(lower.unwrap_or(view.change_id)))

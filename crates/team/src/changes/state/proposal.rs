@@ -18,11 +18,12 @@ use super::open_steps::OpenSteps;
 use super::rivals::KnownRivals;
 use super::stacks::{can_follow_lower, waits_for_lower};
 pub use super::status::ProposalState;
-use super::status::{Origin, Status, rejecters};
+use super::status::{Blocker, Origin, Status, rejecters};
 use crate::changes::forge::clearance::{forge_state, present_report};
 use crate::changes::landing::ref_standing::RefStanding;
 use crate::changes::messages::notices::claimed_branch;
 use crate::changes::proposing::stack_files::StackFiles;
+use crate::changes::reviewing::closing::closed_by;
 use crate::design::DesignText;
 use crate::error::{Error, Result};
 use crate::list::Bounded;
@@ -190,6 +191,9 @@ impl Session {
         let change = content.as_ref_change();
         let mut status = self.status(proposal, &report, standing);
         status.origin = self.origin_of_design(id);
+        if let Some(Blocker::Objection | Blocker::FailedCheck) = status.blocker {
+            status.closed_by = closed_by(tally, id);
+        }
         status.approved_by = grounds(tally, judging_charter(tally, id), id).approved_by;
         for relayed in &status.relayed {
             status.approved_by.remove(&relayed.member);

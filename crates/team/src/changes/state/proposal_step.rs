@@ -28,6 +28,9 @@ impl Session {
         proposal: &ProposalView,
         member: Option<&MemberName>,
     ) -> Option<ChangeStep> {
+        if proposal.status.closed_by.is_some() && member == Some(&proposal.proposer) {
+            return Some(ChangeStep::Withdraw(proposal.change_id));
+        }
         let step = self.usual_step(proposal, member)?;
         if member.is_some_and(|it| self.is_left_to_watcher(&step, it)) {
             let wait = format!("git quorum wait {}", proposal.change_id.short());

@@ -151,6 +151,10 @@ pub struct Status {
     /// The objections that stop it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objections: Vec<ObjectionView>,
+    /// The member who has closed it, because it is not wanted. Absent once it is withdrawn. Only a
+    /// view of a proposal has this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub closed_by: Option<MemberName>,
     /// The members whose approvals stand and count, also if only for a requirement. Absent if there
     /// are none. Only a view of a proposal has this.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -254,6 +258,7 @@ impl Status {
             open_batch: None,
             replaced_by: None,
             objections: Vec::new(),
+            closed_by: None,
             approved_by: BTreeSet::new(),
             overridden_by: Vec::new(),
             relayed: Vec::new(),

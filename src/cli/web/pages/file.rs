@@ -1,0 +1,174 @@
+//! One file of a patch: its lines or its pictures, with each remark below its line.
+
+use std::ops::Range;
+
+use git_quorum_core::id::Digest;
+use git_quorum_panel::service::dashboard::change::{Change, Side};
+use git_quorum_panel::service::dashboard::folded::Fold;
+use git_quorum_repository::repo::objects::patch::{
+    FileStat, LineKind, NumberedFile, NumberedLine, visible,
+};
+use git_quorum_repository::wording::counted;
+use maud::{Markup, html};
+
+use super::annotation::{Placed, Spot};
+use super::changed_words::changed_words;
+use super::white_space::{respaced_lines, strip_uniform_crlf};
+use crate::cli::texts::patch::file_facts;
+use crate::cli::web::frame::Place;
+use crate::cli::web::parts::line;
+use crate::cli::web::pictures::picture_type;
+
+pub(super) struct ShownFile<'a> {
+    /// Its lines, without carriage returns if all of them have one.
+    pub patch: NumberedFile,
+    pub fold: Option<Fold>,
+    pub annotations: Vec<Placed<'a>>,
+    has_crlf: bool,
+}
+
+impl<'a> ShownFile<'a> {
+    pub(super) fn of(mut patch: NumberedFile, change: &'a Change) -> Self {
+        let is_whole = change.patch.as_ref().is_some_and(|it| it.since.is_none());
+        let mut annotations = Vec::new();
+        for (index, annotation) in change.annotations.iter().enumerate() {
+            if annotation.is_about(&patch) {
+                let position = annotation.position_in(&patch, is_whole);
+                annotations.push(Placed {
+                    annotation,
+                    index,
+                    spot: position.map_or(Spot::TopOfFile, Spot::Line),
+                });
+            }
+        }
+        Self {
+            has_crlf: strip_uniform_crlf(&mut patch.lines),
+            fold: change.folded.get(&patch.stat.path).copied(),
+            patch,
+            annotations,
+        }
+    }
+
+    /// Only its kind folds a file, so that no saved state can hide a line.
+    pub(super) fn render(&self, index: usize, change: &Change, place: &Place<'_>) -> Markup {
+        let stat = &self.patch.stat;
+        let has_other_lines = stat.old_mode.is_some() && stat.new_mode.is_some() && !stat.is_binary;
+        let remarks = self.annotations.len();
+        html! {
+            // An attribute would change a carriage return in a path, unless JSON has escaped it.
+            details.card.file id={ "file-" (index) } open[self.fold.is_none() || remarks > 0]
+                data-path=(serde_json::Value::from(stat.path.as_str())) data-lines=(self.patch.lines.len())
+                data-folded[self.fold.is_some()] data-crlf[self.has_crlf] data-removed[stat.new_mode.is_none()] {
+                summary {
+                    (name(stat))
+                    @match self.fold {
+                        Some(Fold::LockFile) => span.fact { "· lock file" },
+                        Some(Fold::Generated) => span.fact { "· generated" },
+                        None => {},
+                    }
+                    @if self.has_crlf { span.fact { "· lines end with CRLF" } }
+                    span.meta {
+                        @if remarks > 0 { span { (counted(remarks, "remark")) } }
+                        @if has_other_lines { button.expand type="button" { "Whole file" } }
+                        @if place.desk.is_some() {
+                            button.on-file type="button" { "Remark" }
+                            label.read { input type="checkbox" data-digest=(digest(&self.patch)); " Read" }
+                        }
+                    }
+                }
+                @for placed in self.annotations.iter().filter(|it| it.spot == Spot::TopOfFile) {
+                    (placed.render(place))
+                }
+                (pictures(stat, change, place))
+                (table(&self.patch, &self.annotations, place))
+            }
+        }
+    }
+}
+
+pub(super) fn name(stat: &FileStat) -> Markup {
+    html! { code { (line(&stat.label)) } " " span.fact { (file_facts(stat)) } }
+}
+
+/// Shows a picture before and after the change. Shows nothing for other files.
+fn pictures(stat: &FileStat, change: &Change, place: &Place<'_>) -> Markup {
+    let version = change.progress.view.id;
+    let old_path = stat.renamed_from.as_ref().unwrap_or(&stat.path);
+    let mut sides = Vec::new();
+    if stat.old_mode.is_some() && picture_type(old_path).is_some() {
+        let address = match change.patch.as_ref().and_then(|it| it.since) {
+            Some(earlier) => place.links.picture(earlier, Side::New, old_path),
+            None => place.links.picture(version, Side::Old, old_path),
+        };
+        sides.push(("Before", address));
+    }
+    if stat.new_mode.is_some() && picture_type(&stat.path).is_some() {
+        sides.push(("After", place.links.picture(version, Side::New, &stat.path)));
+    }
+    html! {
+        @if !sides.is_empty() {
+            div.pictures {
+                @for (when, address) in sides {
+                    figure { figcaption { (when) } img src=(address) alt="No picture, or one that is too large to show"; }
+                }
+            }
+        }
+    }
+}
+
+/// Names what a reader has marked as read. A file that a revision changes loses its mark.
+fn digest(file: &NumberedFile) -> String {
+    let mut text = format!("{} {}", file.stat.label, file_facts(&file.stat));
+    for line in &file.lines {
+        text.extend(["\n", sign(line.kind), &line.text]);
+    }
+    Digest::of(text.as_bytes()).to_string()
+}
+
+pub(super) fn table(file: &NumberedFile, annotations: &[Placed<'_>], place: &Place<'_>) -> Markup {
+    let marks = changed_words(&file.lines);
+    let respaced = respaced_lines(&file.lines);
+    html! {
+        table.diff {
+            @for (position, line) in file.lines.iter().enumerate() {
+                (row(line, marks.get(&position).map_or(&[], Vec::as_slice), respaced.contains(&position)))
+                @for placed in annotations.iter().filter(|it| it.spot == Spot::Line(position)) {
+                    tr.said { td colspan="3" { (placed.render(place)) } }
+                }
+            }
+        }
+    }
+}
+
+fn sign(kind: LineKind) -> &'static str {
+    match kind {
+        LineKind::Remark => "",
+        LineKind::Kept { .. } => " ",
+        LineKind::Removed { .. } => "-",
+        LineKind::Added { .. } => "+",
+    }
+}
+
+fn row(line: &NumberedLine, marks: &[Range<usize>], is_respaced: bool) -> Markup {
+    let (class, old) = match line.kind {
+        LineKind::Remark => ("hunk", None),
+        LineKind::Kept { old, .. } => ("kept", Some(old)),
+        LineKind::Removed { old } => ("removed", Some(old)),
+        LineKind::Added { .. } => ("added", None),
+    };
+    let text = visible(&line.text);
+    let mut end = 0;
+    html! {
+        tr.(class).respaced[is_respaced] {
+            @for number in [old, line.kind.new_number()] { th { @if let Some(number) = number { (number) } } }
+            td {
+                span.sign { (sign(line.kind)) }
+                @for mark in marks {
+                    (text.get(std::mem::replace(&mut end, mark.end)..mark.start).unwrap_or_default())
+                    mark { (text.get(mark.clone()).unwrap_or_default()) }
+                }
+                (text.get(end..).unwrap_or_default())
+            }
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! A review is a conversation: remarks get replies, and she can close a change.
+
+use serde_json::json;
+use testutils::world::{Team, id};
+
+use super::review::{QUESTION, go_on, pair};
+use super::tab::Tab;
+use super::terminal::Terminal;
+
+#[test]
+fn the_author_answers_each_remark_and_only_its_writer_marks_it_as_done() {
+    let (_team, alice, bob) = pair();
+    let change = go_on(&alice, "one", "1\n2\n");
+    bob.ok(&[
+        "comment",
+        &change,
+        "--remark=one:1: Why?",
+        "--remark=one:2: And this?",
+    ]);
+    let wait = ["propose", "--wait", "--timeout", "0"];
+    let waited = alice.run(&wait).out;
+    let threads = alice.ok(&["show", &change])["threads"].take();
+    let [first, second] = [0, 1].map(|it| threads[it]["id"].as_str().unwrap());
+    for thread in [first, second] {
+        let command = format!("git quorum comment {change:.12} --reply {thread} TEXT");
+        assert!(waited.contains(&command), "{waited}");
+    }
+    alice.no(2, "BAD_INPUT", &["comment", &change, "--done", first]);
+    alice.no(
+        2,
+        "BAD_INPUT",
+        &["comment", &change, "--reply", "0123456789ab", "So."],
+    );
+
+    alice.ok(&["comment", &change, "--reply", first, "- It is needed."]);
+    let waited = alice.run(&wait).out;
+    assert!(
+        !waited.contains("Why?") && waited.contains("And this?"),
+        "{waited}"
+    );
+
+    alice.commit("one", "0\n1\n2\n");
+    let revision = id(&alice.ok(&["propose", "--replaces", &change]));
+    alice.ok(&["comment", &revision, "--reply", second, "Fixed."]);
+    bob.sync();
+    bob.ok(&[
+        "comment", &revision, "--done", first, "--reply", second, "Not yet.",
+    ]);
+    let shown = bob.run(&["show", &revision]).out;
+    let order = [
+        "Why?",
+        "It is needed.",
+        "bob marks it as done",
+        "And this?",
+        "Fixed.",
+        "Not yet.",
+    ];
+    assert!(
+        order.map(|it| shown.find(it).expect(&shown)).is_sorted(),
+        "{shown}"
+    );
+    assert_eq!(shown.matches("Fixed.").count(), 1, "{shown}");
+    let threads = bob.ok(&["show", &revision])["threads"].take();
+    assert_eq!(
+        [&threads[0]["is_done"], &threads[1]["is_done"]],
+        [true, false]
+    );
+    let waited = alice.run(&wait).out;
+    assert!(
+        waited.contains("at one:2\n    | Not yet.") && !waited.contains("(done)"),
+        "{waited}"
+    );
+}
+
+#[test]
+fn the_wait_of_its_author_withdraws_a_closed_change_and_a_copy_shows_the_reason() {
+    let (_team, alice, bob) = pair();
+    let change = go_on(&alice, "one", "1\n");
+    bob.sync();
+    bob.ok(&["reject", &change, "--close", "-m", "We keep the old way."]);
+    assert!(bob.run(&["status", &change]).out.contains("closed by bob"));
+    let waited = alice.run(&["propose", "--wait", "--timeout", "0"]);
+    let printed = waited.out + &waited.err;
+    for words in ["We keep the old way.", "stop working on this change"] {
+        assert!(printed.contains(words), "{printed}");
+    }
+    bob.sync();
+    assert_eq!(bob.ok(&["show", &change])["proposal"]["state"], "withdrawn");
+
+    let again = id(&alice.ok(&["propose", "-m", "Again"]));
+    assert!(
+        bob.run(&["show", &again])
+            .out
+            .contains("We keep the old way.")
+    );
+}
+
+#[test]
+fn a_member_whom_the_others_can_outvote_closes_nothing() {
+    let team = Team::new(&["ann", "bob", "cat", "dan"]);
+    let change = team.seats[0].propose("One");
+    let bob = &team.seats[1];
+    bob.sync();
+    let refused = bob.run(&["reject", &change, "--close", "-m", "No."]);
+    assert!(
+        refused.err.contains("that your rejection stops"),
+        "{refused:?}"
+    );
+    bob.ok(&["reject", &change, "-m", "closes the change: No."]);
+    assert!(!bob.run(&["status", &change]).out.contains("closed"));
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_chromium, has_script)),
+    ignore = "needs chromium and script"
+)]
+fn her_open_page_gets_the_answers_and_she_replies_with_the_keyboard() {
+    let (_team, alice, bob) = pair();
+    let change = go_on(&alice, "one", "1\n2\n");
+    let mut terminal = Terminal::start(&bob, &format!("git quorum review {change} --wait"));
+    let site = terminal.page();
+    let mut tab = Tab::new();
+    tab.open(&site.url(&site.home));
+    tab.keys("jc");
+    tab.type_text("Why?");
+    tab.escape_key();
+    tab.keys("rs");
+    terminal.until(QUESTION);
+    terminal.type_line("y");
+    tab.until("document.querySelector('.added + .said [data-thread]') != null && !document.querySelector('.draft')");
+
+    alice.sync();
+    let thread = alice.ok(&["show", &change])["threads"][0]["id"].take();
+    alice.ok(&[
+        "comment",
+        &change,
+        "-m",
+        "See my reply.",
+        "--reply",
+        thread.as_str().unwrap(),
+        "It is **needed**.",
+    ]);
+    tab.until("document.querySelector('.said .reply strong')?.textContent == 'needed'");
+    tab.until("document.getElementById('latest').textContent.includes('See my reply.')");
+    tab.keys("te");
+    tab.type_text("I see.");
+    tab.escape_key();
+    tab.keys("das");
+    let listed = terminal.until(QUESTION);
+    assert!(
+        listed.contains("reply to the remark of bob at one:1\n    | I see."),
+        "{listed}"
+    );
+    terminal.type_line("y");
+    tab.until("document.querySelector('.said .finding.done') != null");
+    assert_eq!(
+        bob.ok(&["show", &change])["threads"][0]["is_done"],
+        json!(true)
+    );
+    assert!(tab.complaints().is_empty(), "{:?}", tab.complaints());
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_chromium, has_script)),
+    ignore = "needs chromium and script"
+)]
+fn a_remark_on_a_file_that_the_revision_drops_is_signed_at_its_line() {
+    let (_team, alice, bob) = pair();
+    alice.commit("test", "the test\n");
+    let first = go_on(&alice, "one", "1\n");
+    bob.ok(&["reject", &first, "-m", "The test fails."]);
+    alice.works("git rm -q test && git commit -qm Drop");
+    let revision = id(&alice.ok(&["propose", "--replaces", &first]));
+    let mut terminal = Terminal::start(&bob, &format!("git quorum review {revision}"));
+    let site = terminal.page();
+    let mut tab = Tab::new();
+    tab.open(&site.url(&site.home));
+    tab.keys("jc");
+    tab.type_text("Keep it.");
+    tab.escape_key();
+    tab.keys("x");
+    tab.type_text("Not without a test.");
+    tab.escape_key();
+    tab.keys("s");
+    let listed = terminal.until(QUESTION);
+    for words in [
+        "Close ",
+        "Not without a test.",
+        "1 | the test\n    | Keep it.",
+    ] {
+        assert!(listed.contains(words), "{listed}");
+    }
+    terminal.type_line("y");
+    assert_eq!(terminal.status(), 0);
+    let waited = alice.run(&["propose", "--wait", "--timeout", "0"]).out;
+    assert!(
+        waited.contains("Keep it.") && waited.contains("is not wanted"),
+        "{waited}"
+    );
+}
