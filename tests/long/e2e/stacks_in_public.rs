@@ -200,7 +200,10 @@ fn one_command_rebases_a_whole_stack_and_one_proposes_it_again() {
             let old = ["b", "c"].map(|file| go_on(&alice, file));
             bob.approve(&old[0]);
             alice.works(&format!("git switch -q first && echo 2 >a && {revise}"));
+            // `propose` does not carry along a branch that is checked out.
+            alice.works("git worktree add -q ../held work");
             let revision = id(&alice.ok(&["propose", "--replaces", &lower]));
+            alice.works("git worktree remove ../held");
             assert_eq!(to_review(&bob), [&*revision]);
 
             let reason = propose_again(&alice);

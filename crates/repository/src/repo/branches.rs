@@ -11,14 +11,6 @@ use super::{RefEdit, Repo, RepoError};
 /// Whether a branch has moved. The error has the cause, such as Git's words, or is empty.
 type Moved = Result<(), String>;
 
-/// Returns whether a line of a reflog moves to a commit that the earlier work does not name.
-fn begins_other_work(action: &str) -> bool {
-    match action.strip_prefix("reset: moving to ") {
-        Some(target) => !target.starts_with("HEAD") && !target.starts_with('@'),
-        None => action.starts_with("checkout: ") || action.starts_with("branch: "),
-    }
-}
-
 /// Which uncommitted changes a working tree may have when its branch moves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Edits {
@@ -293,30 +285,6 @@ impl Repo {
         Ok(moves
             .filter_map(|it| Some(it.split_once(' ')?.0.to_owned()))
             .collect())
-    }
-
-    /// Returns up to `most` values that a branch or `HEAD` had before `tip`, the latest first. The
-    /// list ends where the user began other work there, by a checkout or a reset to another ref.
-    pub fn earlier_tips(&self, name: &str, tip: Oid, most: usize) -> Result<Vec<Oid>, RepoError> {
-        let command =
-            self.git("log")
-                .args(["--walk-reflogs", "--no-show-signature", "--format=%H %gs"]);
-        let command = command.arg(format!("--max-count={most}"));
-        let text = command.args([name, "--"]).run()?.text();
-        let mut tips = Vec::new();
-        for (value, action) in text.lines().filter_map(|it| it.split_once(' ')) {
-            let value = parse_oid("log", value.as_bytes())?;
-            // The user may have gone on since `tip` was read.
-            if tips.is_empty() && value != tip {
-                continue;
-            }
-            tips.push(value);
-            if begins_other_work(action) {
-                break;
-            }
-        }
-        tips.retain(|it| *it != tip);
-        Ok(tips)
     }
 
     /// Returns the commits that `git commit` has made in this working tree, as far as the last `most`

@@ -26,7 +26,7 @@ pub use changes::carrier::Fit;
 pub use changes::changed_paths::ChangedPaths;
 pub use changes::dates::{is_dated_after, is_dated_too_late};
 pub use changes::decided_ancestor::DecidedAncestor;
-pub use changes::effect::{has_edits, has_effect, has_same_edits, lacks_edits};
+pub use changes::effect::{has_edits, has_effect, has_same_edits, lacks_edits, share_an_edit};
 pub use changes::file_plan::FileConflict;
 pub use changes::lineage::NamedCommit;
 pub use changes::overlap::{Overlap, overlap};

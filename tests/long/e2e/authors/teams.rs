@@ -220,7 +220,7 @@ fn the_open_proposals_of_an_old_key_are_closed_until_the_new_one_takes_them_up()
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
         panic!()
     };
-    let [dropped, kept] = ["dropped", "kept"].map(|it| carol.propose(it));
+    let [dropped, same, kept] = ["dropped", "same", "kept"].map(|it| carol.propose(it));
     let rules = id(&carol.ok(&["charter", "protect", "stable"]));
     let key = team.world.key("carol-2");
     let key = format!("{}.pub", key.display());
@@ -236,7 +236,7 @@ fn the_open_proposals_of_an_old_key_are_closed_until_the_new_one_takes_them_up()
     assert_eq!(tasks(bob), [].into());
     assert_eq!(
         tasks(carol),
-        [dropped.clone(), kept.clone(), rules.clone()].into()
+        [&dropped, &same, &kept, &rules].map(String::clone).into()
     );
     assert!(
         carol
@@ -248,8 +248,12 @@ fn the_open_proposals_of_an_old_key_are_closed_until_the_new_one_takes_them_up()
     carol.ok(&["withdraw", &rules]);
     carol.commit("kept", "fixed");
     let again = id(&carol.ok(&["propose", "--replaces", &kept]));
+    // Under her new name, even the same commit is another proposal.
+    let commit = carol.ok(&["status", &same])["proposal"]["to"].take();
+    let commit = commit.as_str().unwrap();
+    let repeated = id(&carol.ok(&["propose", commit, "--merge", "--replaces", &same]));
     assert_eq!(tasks(carol), [].into());
-    assert_eq!(tasks(bob), [again].into());
+    assert_eq!(tasks(bob), [again, repeated].into());
     assert!(bob.ok(&["status"])["waiting_for_authors"]["shown"][0].is_null());
 }
 

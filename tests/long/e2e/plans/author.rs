@@ -31,8 +31,10 @@ const KILLS: [&str; 6] = [
 
 pub struct Author {
     pub seat: Seat,
-    /// The branch on which she writes.
+    /// The branch on which she writes. Empty for a detached `HEAD`.
     branch: String,
+    /// The commit that she has last tried to propose.
+    tip: String,
     /// How the names of her files begin.
     prefix: char,
     /// The files that she wants to land, as she has left them.
@@ -53,6 +55,7 @@ impl Author {
     pub fn new(seat: Seat, prefix: char, is_hasty: bool) -> Self {
         Self {
             branch: seat.git(&["branch", "--show-current"]),
+            tip: String::new(),
             seat,
             prefix,
             wanted: Files::new(),
@@ -165,9 +168,16 @@ impl Author {
         self.must_propose_again = false;
         for _ in 0..4 {
             let signed = self.proposals();
+            self.tip = self.seat.git(&["rev-parse", "HEAD"]);
             let run = self.sh(&format!("git quorum propose --json {options}"));
             let reply: Value = serde_json::from_str(&run.out).unwrap();
             let data = &reply["data"];
+            let is_told = format!("{}{}", run.out, run.err).contains("but that change has landed");
+            if is_told || reply["code"] == "NOTHING_TO_PROPOSE" {
+                // She knows that it is too late to drop these.
+                let main = project.main();
+                self.taken_out.retain(|it| !main.contains_key(it));
+            }
             if data["id"].is_string() {
                 self.check_promise(project, data, &run);
                 return self.withdraw_what_she_took_out(data);
@@ -189,7 +199,11 @@ impl Author {
 
     /// Repeats the `propose` that had to wait for a lower change. Her tasks may have switched branches.
     pub fn propose_as_advised(&mut self, project: &Project) {
-        self.run_resolving(&format!("git switch -q {}", self.branch));
+        let place = match self.branch.as_str() {
+            "" => format!("--detach {}", self.tip),
+            branch => branch.to_owned(),
+        };
+        self.run_resolving(&format!("git switch -q {place}"));
         self.propose(project, "");
     }
 

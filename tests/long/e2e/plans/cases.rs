@@ -6,7 +6,7 @@ use testutils::world::{Seat, id};
 use super::project::{Kind, Project, tasks_of, text};
 
 /// Commits a file, and proposes it.
-fn go_on(seat: &Seat, file: &str, content: &str) -> String {
+pub fn go_on(seat: &Seat, file: &str, content: &str) -> String {
     seat.works(&format!(
         "echo {content} >>{file} && git add . && git commit -qm 'Add {content} to {file}'"
     ));
@@ -14,7 +14,7 @@ fn go_on(seat: &Seat, file: &str, content: &str) -> String {
 }
 
 /// Runs `git rebase -i` with one other command in a line of its list.
-fn rebase(seat: &Seat, line: usize, command: &str) {
+pub fn rebase(seat: &Seat, line: usize, command: &str) {
     seat.works(&format!(
         "GIT_SEQUENCE_EDITOR=\"perl -pi -e 's/^pick/{command}/ if $. == {line}'\" git rebase -qi origin/main"
     ));
@@ -25,7 +25,7 @@ fn actions(data: &Value) -> Vec<String> {
     levels.iter().map(|it| text(&it["action"])).collect()
 }
 
-fn land_all(project: &Project) -> Vec<String> {
+pub fn land_all(project: &Project) -> Vec<String> {
     for change in project.to_review() {
         project.judge(&change);
     }

@@ -2,5 +2,6 @@
 
 mod author;
 mod cases;
+mod landings;
 mod project;
 mod property;

@@ -1,7 +1,8 @@
 //! The promise of `propose`, in generated stories.
 //!
-//! Two authors rewrite their branches with real Git, and propose after each step. At the end they only
-//! run the commands of their tasks. All that they want must land, and nothing that they have taken out.
+//! Two authors rewrite their branches or detached heads with real Git, and propose after each step.
+//! Their changes land before, during and after those steps. At the end they only run the commands of
+//! their tasks. All that they want must land, and nothing that they have taken out may stay in silence.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -38,6 +39,10 @@ impl Story {
         let project = Project::new(kind, history);
         let is_hasty = rng.chance(25);
         let [first, second] = project.authors.clone();
+        if rng.chance(40) {
+            println!("detached");
+            first.git(&["switch", "-q", "--detach"]);
+        }
         Self {
             rng,
             project,
@@ -74,13 +79,14 @@ impl Story {
         let depth = 1 + self.rng.below(commits.len());
         let file = &commits[depth - 1][0];
         let more = format!("echo more >>{file}");
+        let less = format!("perl -ni -e 'print unless $. == 3' {file}");
         let at_depth = |line: &str| {
             format!(
                 "{} && {line} && git rebase --continue",
                 rebase(depth, "s/^pick/edit/ if $. == 1")
             )
         };
-        let line = match self.rng.below(9) {
+        let line = match self.rng.below(11) {
             0 => format!("{more} && git commit -qam 'Extend {file}'"),
             1 => at_depth(&format!("{more} && git commit -qa --amend --no-edit")),
             2 => at_depth(&format!(
@@ -97,6 +103,11 @@ impl Story {
                 "if ($. == 1) { \\$a = \\$_; \\$_ = q() } elsif ($. == 2) { \\$_ .= \\$a }",
             ),
             7 | 8 if commits.len() > 1 => rebase(depth, "s/^pick/drop/ if $. == 1"),
+            9 => at_depth(&format!("{less} && git commit -qa --amend --no-edit")),
+            10 if depth == 1 => format!(
+                "git reset -q --soft HEAD~ && {less} && \
+                 git commit -qam \"$(git log -1 --format=%s ORIG_HEAD)\""
+            ),
             _ => return self.commit(who),
         };
         self.authors[who].edit(&line);
@@ -106,6 +117,15 @@ impl Story {
     fn review_one(&mut self) {
         let changes = self.project.to_review();
         if !changes.is_empty() && self.project.judge(&self.rng.pick(&changes)) {
+            self.project.land();
+        }
+    }
+
+    /// The reviewer judges the lowest change, whose author may have gone on without telling her.
+    fn land_lowest(&mut self) {
+        if let Some(change) = self.project.to_review().first()
+            && self.project.judge(change)
+        {
             self.project.land();
         }
     }
@@ -126,7 +146,7 @@ impl Story {
 
     fn step(&mut self) {
         let who = usize::from(self.rng.chance(25));
-        match self.rng.below(12) {
+        match self.rng.below(15) {
             // A reset would throw away the commits that she has yet to propose.
             0 | 1 if self.authors[who].must_propose_again => {}
             0 => {
@@ -145,11 +165,18 @@ impl Story {
                     self.commit(who);
                 } else {
                     self.authors[who].run_resolving(&format!("git pull -q {how} origin main"));
+                    if self.rng.chance(50) {
+                        self.land_lowest();
+                    }
                 }
             }
             4 | 5 => {
                 self.review_one();
                 self.rewrite(who);
+            }
+            6..=10 => {
+                self.rewrite(who);
+                self.land_lowest();
             }
             _ => self.rewrite(who),
         }

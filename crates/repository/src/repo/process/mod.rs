@@ -8,6 +8,7 @@ pub(super) mod filter;
 pub mod git;
 pub(super) mod ignored;
 pub(super) mod isolated;
+mod jj;
 pub(super) mod launch;
 pub(super) mod removal;
 pub(super) mod reused;

@@ -1,5 +1,7 @@
 //! Whether a commit has the edits of a change, whichever commits have brought them. Stores nothing.
 
+use std::collections::BTreeMap;
+
 use git_quorum_core::id::Oid;
 use git_quorum_core::lines::{self, Merging};
 
@@ -61,6 +63,31 @@ pub fn has_same_edits(
         }
     }
     Ok(true)
+}
+
+/// Returns whether two changes make one and the same edit, whatever else they do.
+pub fn share_an_edit(objects: &Objects, one: Carried, other: Carried) -> Result<bool, RepoError> {
+    let others = objects.changed_files(Some(other.from), Some(other.to))?;
+    let others = BTreeMap::from_iter(others.iter().map(|it| (&it.path, it)));
+    for file in objects.changed_files(Some(one.from), Some(one.to))? {
+        let Some(other) = others.get(&file.path) else {
+            continue;
+        };
+        if file.new == other.new {
+            return Ok(true);
+        }
+        // Only the rule for equal edits lets them merge.
+        if file.old == other.old
+            && let Some(old) = text_of(objects, file.old)?
+            && let Some(new) = text_of(objects, file.new)?
+            && let Some(theirs) = text_of(objects, other.new)?
+            && lines::merge(&old, &new, &[&theirs]).is_err()
+            && lines::merge_as(Merging::EqualEdits, &old, &new, &[&theirs]).is_ok()
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns whether merging the change of one file into `now` would leave it as it is.

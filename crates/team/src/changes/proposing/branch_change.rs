@@ -35,11 +35,20 @@ pub(super) struct Remembered {
 }
 
 /// A branch or a detached `HEAD`, and its commit.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Eq)]
 pub struct Head {
     /// The full name of the branch. Without a branch, a name for the working tree.
     name: String,
     pub tip: Oid,
+    /// The revision from which the commit was counted back, such as `HEAD` for `HEAD~2`.
+    start: String,
+}
+
+/// It does not matter how she has named it.
+impl PartialEq for Head {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name && self.tip == other.tip
+    }
 }
 
 impl Head {
@@ -58,7 +67,42 @@ impl Head {
         } else {
             tip.to_string()
         };
-        Ok(Some(Self { name, tip }))
+        let start = revision.split(['~', '^']).next().unwrap_or(revision);
+        Ok(Some(Self {
+            name,
+            tip,
+            start: start.to_owned(),
+        }))
+    }
+
+    /// Returns a branch as it will be at a commit. `name` is its full name.
+    pub(super) fn of_branch(name: String, tip: Oid) -> Self {
+        Self {
+            start: name.clone(),
+            name,
+            tip,
+        }
+    }
+
+    /// Returns whether its commit depends on what is checked out.
+    pub(super) fn follows_head(&self) -> bool {
+        matches!(self.start.as_str(), "HEAD" | "@")
+    }
+
+    /// Returns the branch or the detached `HEAD` of which a commit such as `HEAD~` is the lower part.
+    pub(super) fn whole(&self, session: &Session) -> Result<Option<Self>> {
+        if self.is_branch_or_head() {
+            return Ok(None);
+        }
+        for revision in [self.start.as_str(), "HEAD"] {
+            if let Some(whole) = Self::read(&session.repo, revision)?
+                && whole.is_branch_or_head()
+                && session.has_ancestor(whole.tip, self.tip)?
+            {
+                return Ok(Some(whole));
+            }
+        }
+        Ok(None)
     }
 
     /// Reads what a request proposes. Returns `None` for a rewrite or a deletion too.

@@ -54,7 +54,7 @@ fn name_of_work(repo: &Repo, revision: &str) -> Result<Option<String>> {
 }
 
 /// Returns the full name of the local branch that a revision names, if it names one.
-pub(super) fn local_branch(repo: &Repo, revision: &str) -> Result<Option<String>> {
+fn local_branch(repo: &Repo, revision: &str) -> Result<Option<String>> {
     let named = format!("refs/heads/{}", RefName::shorten(revision));
     Ok(match revision {
         "HEAD" | "@" => repo.head()?,

@@ -1,13 +1,15 @@
 //! Recognises a change whose author has only caught up with the protected branch, so that it keeps
 //! its approvals (`ledger-spec/duties.md`, "Catching up").
 
+use std::collections::BTreeSet;
+
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::{Carried, Objects};
 use git_quorum_repository::store::has_same_edits;
 
-use super::branch::{Branch, is_decided_within};
+use super::branch::Branch;
+use super::change_commits::StandIns;
 use super::copies::is_by_another;
-use super::rewrites::is_rewritten_since;
 use super::same_work::reads_the_same;
 use super::squash::with_edits;
 use super::stack_files::StackFiles;
@@ -24,23 +26,21 @@ impl Survey<'_> {
         let tally = &session.loaded.tally;
         let mut ids = session.changes_to_plan(self.member)?;
         ids.retain(|id| !is_by_another(tally, *id, self.member));
-        if let Some(record) = &self.record {
-            ids.extend(session.changes_below(record.change)?);
-        }
         let mut ids = Vec::from_iter(ids);
         ids.retain(|id| tally.proposal(*id).is_some());
         // A stacked change is compared on top of the commits that stand for its lower change.
         ids.sort_by_cached_key(|id| tally.changes_below(*id).count());
-        let sources = StackFiles::of(session).sources()?;
+        let stand_ins = StandIns::read(session)?;
+        let decided = self.decided_commits(&stand_ins);
         for id in ids {
-            if !self.may_have_copy(&session.commits_among(id, &sources)?)? {
+            if !self.may_have_copy(&session.commits_among(id, &stand_ins.sources)?)? {
                 continue;
             }
             let view = session.view_without_rivals(session.latest_version(id))?;
             if can_be_kept(session, &view)
                 && view.subject.ref_name() == Some(&self.ref_name()?)
                 && !Origins::of(session)?.is_elsewhere(view.change_id)
-                && let Some(copy) = self.caught_up_commit(view.change_id)?
+                && let Some(copy) = self.caught_up_commit(view.change_id, &decided)?
                 && let Some(proposed) = proposed_commit(session, view.change_id)
             {
                 StackFiles::of(session).add_rebased(proposed, copy)?;
@@ -67,8 +67,9 @@ impl Survey<'_> {
         Ok(false)
     }
 
-    /// Returns the commit up to which the branch has the commits of a change, on another base.
-    fn caught_up_commit(&self, id: EntryId) -> Result<Option<Oid>> {
+    /// Returns the commit up to which the branch has the commits of a change, on another base. At
+    /// the `decided` commits, other changes end.
+    fn caught_up_commit(&self, id: EntryId, decided: &BTreeSet<Oid>) -> Result<Option<Oid>> {
         let session = self.session;
         let objects = session.loaded.objects();
         let Some(change) = session.loaded.tally.ref_change(id) else {
@@ -86,6 +87,7 @@ impl Survey<'_> {
         let mut before = Branch::read(session, &change.name, (from, own), true)?;
         before.drop_lower(session, id, from)?;
         let mut landed = Vec::from_iter(before.landed.iter().map(|it| it.commit));
+        landed.extend(decided);
         landed.push(value);
         if let Some(lower) = session.loaded.tally.lower_change(id) {
             match session.last_commit_in(lower, self.head.tip)? {
@@ -110,7 +112,7 @@ impl Survey<'_> {
                 return Ok(None);
             }
         }
-        if waits_for_lower(&session.loaded.tally, id) {
+        if !decided.is_empty() || waits_for_lower(&session.loaded.tally, id) {
             let is_copy = !session.commits_of(id)?.contains(&last)
                 && with_edits(session, from, &landed, last)? == Ok(objects.tree_of(to)?);
             return Ok(is_copy.then_some(last));
@@ -118,8 +120,7 @@ impl Survey<'_> {
         let [base] = *session.repo.merge_bases(value, last)? else {
             return Ok(None);
         };
-        // Whoever makes a change again after its revert means it.
-        if session.repo.merge_bases(from, own)? == [base] || is_decided_within(session, id, last) {
+        if session.repo.merge_bases(from, own)? == [base] {
             return Ok(None);
         }
         // A merge can have edits of its own.
@@ -154,9 +155,6 @@ fn can_be_kept(session: &Session, view: &ProposalView) -> bool {
     match view.state {
         // A forge tests the very commit.
         _ if view.status.is_for_forge => false,
-        ProposalState::Decided | ProposalState::Landed => {
-            !is_rewritten_since(&session.loaded.tally, view.id)
-        }
         ProposalState::Stacked if view.status.has_turn_of_author() => false,
         ProposalState::Open
         | ProposalState::Approved

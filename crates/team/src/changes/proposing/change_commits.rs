@@ -16,7 +16,7 @@ const COMMITS_READ: usize = 256;
 
 /// The records of commits that stand for a proposed one, after a squash or a rebase.
 pub(super) struct StandIns {
-    sources: Vec<(Oid, Oid)>,
+    pub sources: Vec<(Oid, Oid)>,
     /// The proposed commits that a commit stands for.
     proposed: BTreeMap<Oid, Vec<Oid>>,
 }
@@ -33,7 +33,7 @@ impl StandIns {
     }
 
     /// Returns the proposals that end at a commit, or at one that it stands for.
-    fn proposals(&self, session: &Session, commit: Oid) -> Vec<EntryId> {
+    pub(crate) fn proposals(&self, session: &Session, commit: Oid) -> Vec<EntryId> {
         let made = self.proposed.get(&commit).into_iter().flatten();
         let values = made.copied().chain([commit]);
         let found = values.flat_map(|it| session.loaded.tally.proposals_of(Some(it)));

@@ -1,13 +1,13 @@
 //! What an author does: finding the commit to propose, revising it, and stacking it.
 
 mod abandoned;
-mod amended;
 pub(super) mod approvers;
 mod before_push;
 pub(super) mod borrowed;
 pub(super) mod branch;
 pub mod branch_change;
 pub mod branch_claim;
+mod carrying;
 mod catching_up;
 mod change_commits;
 mod copies;
@@ -15,6 +15,8 @@ pub mod draft;
 mod file_sizes;
 mod footing;
 mod implied_ref;
+mod jj;
+mod landed;
 mod landed_start;
 mod manners;
 pub(crate) mod needed_rebase;
@@ -35,6 +37,7 @@ mod proposed;
 mod proposed_value;
 mod refusals;
 mod replaced;
+mod replay;
 mod rewrites;
 mod same_work;
 mod skipped_ci;

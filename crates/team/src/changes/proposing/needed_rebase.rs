@@ -113,7 +113,7 @@ pub(super) fn check_not_swallowed(
 }
 
 /// Returns whether `value` has commits of an undecided change without their edits.
-pub(super) fn is_swallowed(session: &Session, id: EntryId, value: Oid) -> Result<bool> {
+fn is_swallowed(session: &Session, id: EntryId, value: Oid) -> Result<bool> {
     for commit in session.commits_of(id)? {
         if session.loaded.objects().contains(commit)? && loses_edits(session, id, commit, value)? {
             return Ok(true);

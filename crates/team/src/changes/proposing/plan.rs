@@ -12,7 +12,7 @@ use std::ops::RangeInclusive;
 
 use git_quorum_core::id::EntryId;
 
-use super::same_work::Likeness;
+use super::same_work::{Kinship, Likeness};
 
 /// What a change is to the branch.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -60,10 +60,20 @@ pub(super) struct Traces {
     pub alike: Vec<Vec<(usize, Likeness)>>,
     /// The commits whose files have all edits of the change.
     pub holders: Vec<usize>,
+    /// The commits that have something of it without a header. Empty unless it belongs to this branch.
+    pub kin: Vec<(usize, Kinship)>,
     /// Whether the files below the branch have them too, as if it only undoes its lower change.
     pub is_held_by_base: bool,
     /// Whether the branch edits one of its files, or has its commits from a protected branch.
     pub has_common_file: bool,
+}
+
+impl Traces {
+    /// Returns whether the branch has an unchanged copy of each commit of the change.
+    pub(crate) fn has_copies(&self) -> bool {
+        let is_copy = |it: &(usize, Likeness)| it.1 >= Likeness::Unchanged;
+        !self.alike.is_empty() && self.alike.iter().all(|it| it.iter().any(is_copy))
+    }
 }
 
 /// The state of a change itself. That of the changes below it does not count.
@@ -143,6 +153,8 @@ pub(super) struct Level {
     pub action: Action,
     /// The further changes that its proposal replaces.
     pub folded: Vec<EntryId>,
+    /// Whether it has only a part of the change that it revises, so that the old title does not fit.
+    pub is_part: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -161,6 +173,7 @@ impl Plan {
             last: 0,
             action,
             folded: Vec::new(),
+            is_part: false,
         };
         Self {
             levels: vec![level],
@@ -206,8 +219,10 @@ pub(super) fn plan(situation: &Situation) -> Result<Plan, Stop> {
     planner.match_commits();
     planner.place_by_commits();
     planner.place_by_edits();
+    planner.place_by_kin();
     planner.check_not_borrowed()?;
     let levels = planner.levels()?;
+    planner.check_has_no_rival(&levels)?;
     Ok(planner.with_leftovers(levels))
 }
 
@@ -217,6 +232,7 @@ struct Place<'a> {
     first: usize,
     last: usize,
     folded: Vec<EntryId>,
+    is_part: bool,
 }
 
 impl Place<'_> {
@@ -299,6 +315,7 @@ impl<'a> Planner<'a> {
             first,
             last,
             folded: Vec::new(),
+            is_part: false,
         });
         self.places.sort_by_key(|it| it.last);
     }
@@ -327,6 +344,51 @@ impl<'a> Planner<'a> {
                 None => self.add_place(change, holder, holder),
             }
         }
+    }
+
+    /// Finds the changes that were committed anew with other edits, or of which only a part is left.
+    fn place_by_kin(&mut self) {
+        if self.situation.top == Top::New {
+            return;
+        }
+        for change in self.own_changes() {
+            let mut kin = self.free_kin(change);
+            kin.retain(|it| it.1 != Kinship::Overlap);
+            if self.place_of(change.id).is_some() {
+                continue;
+            }
+            let (Some(&(first, _)), Some(&(last, _))) = (kin.first(), kin.last()) else {
+                continue;
+            };
+            self.add_place(change, first, last);
+            if let Some(place) = self.places.iter_mut().find(|it| it.has(change.id)) {
+                place.is_part = kin.iter().all(|it| it.1 == Kinship::Part);
+            }
+        }
+    }
+
+    /// Returns the commits that have something of a change, and that no other change has.
+    fn free_kin(&self, change: &Change) -> Vec<(usize, Kinship)> {
+        let mut kin = change.traces.kin.clone();
+        kin.retain(|(position, _)| {
+            let mut places = self.places.iter();
+            !self.owners.contains_key(position)
+                && !places.any(|it| (it.first..=it.last).contains(position))
+        });
+        kin
+    }
+
+    /// Stops if a change would stay open beside new commits that repeat one of its edits.
+    fn check_has_no_rival(&self, levels: &[Level]) -> Result<(), Stop> {
+        if !matches!(self.situation.top, Top::Stacks | Top::Revises) {
+            return Ok(());
+        }
+        for change in self.own_changes() {
+            if !is_planned(levels, change.id) && !self.free_kin(change).is_empty() {
+                return Err(Stop::Doubt(change.id));
+            }
+        }
+        Ok(())
     }
 
     /// Lets a change end at a later commit, unless another change lies on the way.
@@ -382,6 +444,7 @@ impl<'a> Planner<'a> {
                     Action::Revise(id)
                 },
                 folded: place.folded.clone(),
+                is_part: place.is_part,
             });
         }
         let tip = self.tip();
@@ -402,6 +465,7 @@ impl<'a> Planner<'a> {
             last: tip,
             action,
             folded,
+            is_part: ending.is_some_and(|it| it.is_part),
         });
         Ok(levels)
     }
@@ -420,9 +484,10 @@ impl<'a> Planner<'a> {
         let stacks = self.situation.top == Top::Stacks;
         if !place.is_as_proposed() || place.last != self.tip() {
             let is_named_by_branch = place.change.role.is_in_stack() && !self.situation.is_detached;
+            let is_surely_it = is_named_by_branch || !place.change.traces.kin.is_empty();
             let is_kept_apart = place.is_as_proposed() && stacks;
             return match title {
-                Title::New if !is_named_by_branch || is_kept_apart => Action::New,
+                Title::New if !is_surely_it || is_kept_apart => Action::New,
                 _ => Action::Revise(id),
             };
         }
@@ -518,23 +583,20 @@ impl<'a> Planner<'a> {
             last: tip,
             action: Action::Revise(id),
             folded,
+            is_part: false,
         });
         levels
     }
 
     fn with_leftovers(&self, levels: Vec<Level>) -> Plan {
-        let is_planned = |id: EntryId| {
-            let has_it = |it: &Level| it.action.change() == Some(id) || it.folded.contains(&id);
-            levels.iter().any(has_it)
-        };
         let has_stack = self
             .own_changes()
-            .any(|it| it.role.is_in_stack() && is_planned(it.id));
+            .any(|it| it.role.is_in_stack() && is_planned(&levels, it.id));
         let mut left = Vec::new();
         let mut dropped = Vec::new();
         for change in self.own_changes() {
             let is_placed = self.place_of(change.id).is_some();
-            if is_planned(change.id) || (change.role == Role::Loose && !is_placed) {
+            if is_planned(&levels, change.id) || (change.role == Role::Loose && !is_placed) {
                 continue;
             }
             left.push(change.id);
@@ -548,6 +610,11 @@ impl<'a> Planner<'a> {
             dropped,
         }
     }
+}
+
+fn is_planned(levels: &[Level], id: EntryId) -> bool {
+    let mut levels = levels.iter();
+    levels.any(|it| it.action.change() == Some(id) || it.folded.contains(&id))
 }
 
 fn has_revision(levels: &[Level]) -> bool {

@@ -6,7 +6,7 @@ use git_quorum_repository::repo::objects::history::CommitText;
 use super::branch::Branch;
 use super::catching_up::has_failure;
 use super::change_commits::{ChangeCommits, StandIns};
-use super::plan::{Plan, Role, Title, Top, plan};
+use super::plan::{Level, Plan, Role, Title, Top, plan};
 use super::propose_branch::NewCommits;
 use super::propose_request::Propose;
 use super::refusals::has_newer_version;
@@ -147,9 +147,13 @@ impl Survey<'_> {
     pub(super) fn new_title(
         &self,
         view: &ProposalView,
+        level: &Level,
         below: Option<Oid>,
         last: Oid,
     ) -> Result<Option<String>> {
+        if level.is_part {
+            return self.title_of_commits(below, last).map(Some);
+        }
         let session = self.session;
         let has_title = |commit: &Oid| {
             let text = CommitText::read(session.loaded.objects(), *commit);

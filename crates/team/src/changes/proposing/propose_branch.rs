@@ -2,15 +2,18 @@
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::RefEdit;
 
 use super::branch_change::{Head, Remembered};
+use super::carrying::{Follower, next_follower};
 use super::draft::approve;
 use super::plan::{Action, Level, Plan, Top};
 use super::plan_view::{LeftBehind, LevelAction, LevelView, PlanView};
 use super::propose_request::Propose;
 use super::proposed::Submitted;
 use super::proposed_value::override_own;
-use super::stack_files::BranchRecord;
+use super::stack_files::{BranchRecord, Lower};
 use super::stacking::find_own;
 use super::submission::{Run, Step, Submission};
 use super::survey::Survey;
@@ -55,6 +58,8 @@ pub fn propose_branch(
     };
     let session = writer.session();
     submitted.plan = planned.view(writer, Some(&submitted))?;
+    let revised = planned.revised_levels();
+    submitted.remarks.clone_from(&planned.warnings);
     if new_commits != NewCommits::AsAsked || head.is_branch_or_head() {
         let remembered = Remembered {
             kept: planned.kept_changes().collect(),
@@ -66,7 +71,54 @@ pub fn propose_branch(
         };
         head.remember(session, remembered)?;
     }
+    if new_commits != NewCommits::AsAsked {
+        for level in &revised {
+            let remarks = carry_along(writer, context, request, level)?;
+            submitted.remarks.extend(remarks);
+        }
+    }
     Ok(submitted)
+}
+
+/// Rebases and proposes the author's other branches that are built on a revised change. Returns what
+/// she should hear about that.
+fn carry_along(
+    writer: &mut Writer,
+    context: &Context,
+    request: &Propose,
+    revised: &Lower,
+) -> Result<Vec<String>> {
+    let mut remarks = Vec::new();
+    let mut tried = Vec::new();
+    while let Some(Follower { head, old_tip }) = next_follower(writer, revised, &tried)? {
+        tried.push(head.name().to_owned());
+        let branch = quote::line(RefName::shorten(head.name()));
+        let upper = Propose {
+            title: None,
+            approve: request.approve,
+            merges_if_moved: true,
+            ..Propose::new(head.tip.to_string(), "")
+        };
+        // Her own revision is signed by now. If this fails, the upper change remains her task.
+        match propose_branch(writer, context, &head, &upper, NewCommits::Stack) {
+            Ok(carried) => {
+                let edit = RefEdit::change(head.name().to_owned(), Some(old_tip), Some(head.tip));
+                writer.session().repo.transaction(&[edit])?;
+                remarks.push(format!(
+                    "Your branch {branch} was built on the old version. It was rebased from {}, and \
+                     proposed as {}.",
+                    old_tip.short(),
+                    writer.session().change_id(carried.id).short()
+                ));
+                remarks.extend(carried.remarks);
+            }
+            Err(error) => remarks.push(format!(
+                "Your branch {branch} is built on the old version, and could not follow: {}",
+                error.message
+            )),
+        }
+    }
+    Ok(remarks)
 }
 
 /// Returns what [`propose_branch`] would do, or its error. Signs nothing, and runs no hook.
@@ -105,6 +157,7 @@ struct Planned {
     is_caught_up: bool,
     /// The value of `-m`, also that of an earlier run for the same change.
     given_title: Option<String>,
+    warnings: Vec<String>,
 }
 
 enum Work {
@@ -121,6 +174,8 @@ impl Planned {
     ) -> Result<Self> {
         let session = writer.session();
         let survey = Survey::new(session, writer.member(), head, request)?;
+        survey.check_state_of_jj()?;
+        survey.rest_on_landed()?;
         survey.record_catching_up()?;
         let asked = match (&request.replaces, new_commits) {
             (Some(typed), _) => Top::Replaces(match find_own(writer, typed)? {
@@ -153,6 +208,7 @@ impl Planned {
             None => survey.plan(survey.check_not_behind(asked)?, request, new_commits)?,
         };
         let mut planned = Self {
+            warnings: survey.dropped_but_landed()?,
             tip: head.tip,
             record: survey.record.clone(),
             plan,
@@ -208,7 +264,7 @@ impl Planned {
             let commit = self.commit_at(level);
             let view = survey.session.change_view(id)?;
             self.name_of_lower = view.subject.ref_name().cloned();
-            let mut title = survey.new_title(&view, self.commit_below(level), commit)?;
+            let mut title = survey.new_title(&view, level, self.commit_below(level), commit)?;
             let mut text = None;
             let is_named = |it: &EntryId| asked == Top::Replaces(*it);
             if is_named(&id) || level.folded.iter().any(is_named) {
@@ -257,10 +313,13 @@ impl Planned {
         };
         let view = survey.session.change_view(id)?;
         if request.title.is_none() {
-            self.given_title = survey.given_title(&view).cloned();
+            self.given_title = survey
+                .given_title(&view)
+                .filter(|_| !level.is_part)
+                .cloned();
             request.title = match &self.given_title {
                 Some(title) => Some(title.clone()),
-                None => survey.new_title(&view, below, self.tip)?,
+                None => survey.new_title(&view, level, below, self.tip)?,
             };
         }
         request.replaces = Some(id.to_string());
@@ -302,6 +361,19 @@ impl Planned {
                 None => error,
             }),
         }
+    }
+
+    /// Returns the changes that the plan replaces, each with the commit of its revision.
+    fn revised_levels(&self) -> Vec<Lower> {
+        let mut revised = Vec::new();
+        for level in &self.plan.levels {
+            if let Action::Revise(id) = level.action {
+                let commit = self.commit_at(level);
+                let ids = level.folded.iter().chain([&id]);
+                revised.extend(ids.map(|&id| Lower { id, commit }));
+            }
+        }
+        revised
     }
 
     fn kept_changes(&self) -> impl Iterator<Item = EntryId> {

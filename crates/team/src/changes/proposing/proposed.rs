@@ -104,6 +104,8 @@ pub struct Submitted {
     pub(super) is_caught_up: bool,
     pub(super) replaces: Option<EntryId>,
     pub(super) notes: Vec<Note>,
+    /// What she should hear about the changes around this one.
+    pub(super) remarks: Vec<String>,
     /// The changes that the same run has signed below it, each after the one that it replaces.
     pub(super) lower_revisions: Vec<(EntryId, EntryId)>,
     /// What became of the other changes of the branch.
@@ -118,6 +120,7 @@ impl Submitted {
             is_caught_up: false,
             replaces: None,
             notes: Vec::new(),
+            remarks: Vec::new(),
             lower_revisions: Vec::new(),
             plan: PlanView::default(),
         }
@@ -142,6 +145,7 @@ impl Submitted {
         let mut warnings = session.warnings(&view)?;
         warnings.extend(note_on_withheld_approval(session, view.change_id));
         warnings.extend(self.plan.left_behind.iter().map(LeftBehind::warning));
+        warnings.extend(self.remarks.iter().cloned());
         if self.is_caught_up {
             warnings.push(format!(
                 "Your branch has the same commits as {0} on a newer base, so that change stays and \

@@ -9,20 +9,20 @@ use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::store::{Fit, holds_first_versions};
 
 use super::abandoned::Candidate;
-use super::amended::{PURGE_ADVICE, check_not_amended};
 use super::borrowed::Borrowed;
 use super::branch::Branch;
 use super::draft::{Wanted, append_revision, approval, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
 use super::footing::{Footing, Unsigned, start_on};
 use super::landed_start::check_starts_at_landed;
-use super::needed_rebase::{check_not_swallowed, is_swallowed};
+use super::needed_rebase::check_not_swallowed;
 use super::new_credentials::{refuse_credentials_in_files, refuse_credentials_in_upload};
 use super::old_base::old_bases;
 use super::other_history::check_has_no_other_history;
 use super::own_hooks;
 use super::own_merge::Merger;
 use super::propose_request::Target;
+use super::rewrites::PURGE_ADVICE;
 use super::skipped_ci::refuse_skipped_ci;
 use super::squash::Squash;
 use super::stack::Below;
@@ -403,7 +403,9 @@ impl Order<'_> {
         let repeated = branch.repeated.iter().map(|it| it.id);
         ready.notes.extend(repeated.map(Note::DecidedBefore));
         if has_moved && period.is_none() {
-            self.check_merge(&merger, &branch, from, squashes)?;
+            let stacked = stacked_id(writer.member(), &intent.name, commit);
+            let own = self.revised_changes().chain([stacked]);
+            check_not_swallowed(session, &intent.name, own, commit, from)?;
         }
         if let Some(squash) = squash {
             if needs_squash && !intent.squashes {
@@ -447,30 +449,6 @@ impl Order<'_> {
             it.is_plain_merge() && (it.has_own_commits() || self.asks_for_merge())
         });
         Ok(self.intent.squashes || !merges_protected)
-    }
-
-    /// Fails if a merge of the branch with `from` would lose edits, or undo an amendment.
-    fn check_merge(
-        &self,
-        merger: &Merger<'_>,
-        branch: &Branch,
-        from: Oid,
-        squashes: bool,
-    ) -> Result<()> {
-        let session = merger.writer.session();
-        let stacked = stacked_id(merger.writer.member(), merger.name, branch.tip);
-        let own = self.revised_changes().chain([stacked]);
-        check_not_swallowed(session, merger.name, own, branch.tip, from)?;
-        let Target::Commit(revision) = self.target else {
-            return Ok(());
-        };
-        // Such commits have not landed, so she may rewrite them.
-        for id in self.revised_changes() {
-            if is_swallowed(session, id, from)? {
-                return Ok(());
-            }
-        }
-        check_not_amended(merger, revision, branch, from, squashes)
     }
 
     /// Puts the title and the text of a squash into `ready`.
@@ -659,7 +637,7 @@ fn check_has_commits(merger: &Merger<'_>, branch: &Branch, from: Oid) -> Result<
         return Ok(());
     }
     Err(match branch.landed.first() {
-        Some(landed) => landed_already(merger.name, *landed, from),
+        Some(landed) => landed_already(merger, *landed, from)?,
         None => contained(merger, from, branch.tip)?,
     })
 }
@@ -707,14 +685,27 @@ fn squash_conflict(
     }))
 }
 
-fn landed_already(name: &RefName, landed: Lower, from: Oid) -> Error {
-    let (commit, id) = (landed.commit, landed.id.short());
-    let message = format!("{commit} is in {name} already, as the change {id}.");
-    let advice = format!(
+fn landed_already(merger: &Merger<'_>, landed: Lower, from: Oid) -> Result<Error> {
+    let Lower { id, commit } = landed;
+    let name = merger.name;
+    let message = format!(
+        "{commit} is in {name} already, as the change {}.",
+        id.short()
+    );
+    let mut advice = format!(
         "commit something new; to let your branch catch up: git rebase --onto {from} {commit}; if \
          somebody reverted the change, make it again after that"
     );
-    Error::new(Code::NothingToPropose, message).hint(advice)
+    // That is how a history looks from which somebody has filtered a file.
+    if merger
+        .writer
+        .session()
+        .rebased_commits(id)?
+        .contains(&commit)
+    {
+        advice += &format!("\n{PURGE_ADVICE}");
+    }
+    Ok(Error::new(Code::NothingToPropose, message).hint(advice))
 }
 
 /// Returns a commit that contains `from` and `commit`. Only with `merges` can that be a new one.

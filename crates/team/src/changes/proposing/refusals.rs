@@ -53,7 +53,7 @@ impl Survey<'_> {
 
     pub(super) fn refusal(&self, stop: &Stop, findings: &Findings) -> Error {
         let error = match stop {
-            Stop::Doubt(change) => self.doubt(*change),
+            Stop::Doubt(change) => self.doubt(*change, findings),
             Stop::Borrowed { change, commits } => {
                 let run = findings.commits.get(commits.clone()).unwrap_or_default();
                 self.borrowed(*change, run, *commits.start() == 0)
@@ -62,18 +62,34 @@ impl Survey<'_> {
         error.unwrap_or_else(|cause| cause)
     }
 
-    fn doubt(&self, change: EntryId) -> Result<Error> {
+    fn doubt(&self, change: EntryId, findings: &Findings) -> Result<Error> {
         let id = change.short();
-        let title = self.session.change_view(change)?.title;
+        let view = self.session.change_view(change)?;
+        let cause = if findings.overlaps(change) {
+            "and your commits repeat some of its edits. They"
+        } else {
+            "which cannot land as it is. Your commits have nothing in common with it, so they"
+        };
         let message = format!(
-            "This branch proposed {id} {}, which cannot land as it is. Your commits have nothing in \
-             common with it, so they may be its revision or other work. Nothing was proposed.",
-            Untrusted(&title).quoted()
+            "This branch proposed {id} {}, {cause} may be its revision or other work. Nothing was \
+             proposed.",
+            Untrusted(&view.title).quoted()
         );
-        let branch = self.head.name().strip_prefix(BRANCHES).unwrap_or("HEAD");
-        let propose = format!("git quorum propose {}", shell_word(branch));
-        let words = format!("if they are other work\nif they revise it: {propose} --replaces {id}");
-        let step = ChangeStep::after(&words, format!("{propose} --new"));
+        let name = self.head.name();
+        let revision = match name.strip_prefix(BRANCHES) {
+            Some(branch) => branch,
+            None if self.head.is_branch_or_head() => "HEAD",
+            None => name,
+        };
+        let propose = format!("git quorum propose {}", shell_word(revision));
+        let revise = format!("{propose} --replaces {id}");
+        let step = if findings.overlaps(change) {
+            let words = format!("if they revise it\nif they are other work: {propose} --new");
+            ChangeStep::after(&words, revise)
+        } else {
+            let words = format!("if they are other work\nif they revise it: {revise}");
+            ChangeStep::after(&words, format!("{propose} --new"))
+        };
         Ok(Error::new(Code::NotDescendant, message).with_step(step))
     }
 

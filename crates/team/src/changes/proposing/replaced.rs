@@ -25,7 +25,7 @@ pub(super) struct Replaced {
     pub id: EntryId,
     pub change: RefProposal,
     is_withdrawn: bool,
-    /// Whether it is a forge proposal that only a new proposal can revive.
+    /// Whether only a new proposal can revive it: a stale forge proposal, or one under a former name.
     is_stale: bool,
 }
 
@@ -115,9 +115,10 @@ pub(super) fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
         id,
         change,
         is_withdrawn: tally.is_withdrawn(id),
-        is_stale: tally
-            .proposal(id)
-            .is_some_and(|it| it.is_for_forge() && forge_state(tally, it) == ProposalState::Stale),
+        is_stale: is_inherited(writer, id)
+            || tally.proposal(id).is_some_and(|it| {
+                it.is_for_forge() && forge_state(tally, it) == ProposalState::Stale
+            }),
     })
 }
 

@@ -11,6 +11,10 @@ use crate::{Result, Session};
 /// How many decisions of a ref `propose` searches for what no index has.
 pub(super) const DECISIONS_SEARCHED: usize = 256;
 
+/// The last line of a hint, where the author may have rewritten history on purpose.
+pub(super) const PURGE_ADVICE: &str = "to remove landed commits from the history, as for a secret, \
+                                       add --rewrite, which DROPS all that your branch lacks";
+
 /// Returns whether a rewrite of its ref was decided after a decision.
 pub(super) fn is_rewritten_since(tally: &Tally, id: EntryId) -> bool {
     let decision = tally.current_version(id);

@@ -5,8 +5,9 @@ use git_quorum_core::consensus::Proposal;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::{Carried, Objects};
-use git_quorum_repository::store::{ChangedPaths, has_same_edits};
+use git_quorum_repository::store::{ChangedPaths, has_effect, has_same_edits, share_an_edit};
 
+use super::squash::person;
 use crate::changes::state::former_members::present_name;
 use crate::changes::state::stacks::is_below;
 use crate::changes::state::versions::replaced_by;
@@ -28,6 +29,17 @@ pub(super) enum Likeness {
     Identical,
 }
 
+/// What a commit has of a change, although no header links them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kinship {
+    /// It has the title of the change, and edits one of its files.
+    Namesake,
+    /// All its edits are edits of the change.
+    Part,
+    /// One of its edits is an edit of the change.
+    Overlap,
+}
+
 /// What recognises a commit after an amendment, a rebase or a fixup.
 pub(super) struct Work {
     pub commit: Oid,
@@ -38,7 +50,9 @@ pub(super) struct Work {
     /// The `author` header with its date. Agents can share even that, if they commit in the same
     /// second.
     author: String,
-    subject: String,
+    /// The name and address of the committer.
+    pub committer: String,
+    pub subject: String,
 }
 
 impl Work {
@@ -53,6 +67,7 @@ impl Work {
             edits,
             change_id: text.header("change-id").map(str::to_owned),
             author: text.header("author").unwrap_or_default().to_owned(),
+            committer: person(text.header("committer").unwrap_or_default()),
             subject: text.message.lines().next().unwrap_or_default().to_owned(),
         })
     }
@@ -80,6 +95,45 @@ impl Work {
         } else {
             None
         })
+    }
+
+    /// Compares it with the edits of a change.
+    pub(super) fn kinship(
+        &self,
+        objects: &Objects,
+        change: Carried,
+        has_its_title: bool,
+    ) -> Result<Option<Kinship>> {
+        let Some(edits) = self.edits else {
+            return Ok(None);
+        };
+        Ok(if !have_common_file(objects, edits, change)? {
+            None
+        } else if has_its_title {
+            Some(Kinship::Namesake)
+        } else if has_effect(objects, change.to, edits)?
+            && !has_effect(objects, change.from, edits)?
+        {
+            Some(Kinship::Part)
+        } else if share_an_edit(objects, edits, change)? {
+            Some(Kinship::Overlap)
+        } else {
+            None
+        })
+    }
+
+    pub(super) fn edits_file_of(&self, objects: &Objects, change: Carried) -> Result<bool> {
+        match self.edits {
+            Some(edits) => have_common_file(objects, edits, change),
+            None => Ok(false),
+        }
+    }
+
+    pub(super) fn shares_an_edit(&self, objects: &Objects, other: &Self) -> Result<bool> {
+        match (self.edits, other.edits) {
+            (Some(own), Some(theirs)) => Ok(share_an_edit(objects, own, theirs)?),
+            _ => Ok(false),
+        }
     }
 }
 

@@ -191,7 +191,7 @@ pub(super) fn title_of(commit: &CommitText) -> String {
 }
 
 /// Returns the name and the address in the value of an `author` or `committer` header.
-fn person(line: &str) -> String {
+pub(super) fn person(line: &str) -> String {
     let (person, _time) = line.rsplit_once('>').unwrap_or_default();
     format!("{person}>")
 }

@@ -14,7 +14,7 @@ use super::copies::{commits_made_here, has_proposed_first, is_by_another};
 use super::implied_ref::implied_ref;
 use super::plan::{Change, Health, Role, Situation, Title, Top, Traces};
 use super::propose_request::{Propose, Target};
-use super::same_work::{Likeness, Work, have_common_file};
+use super::same_work::{Kinship, Likeness, Work, have_common_file};
 use super::stack_files::{BranchRecord, Lower, StackFiles, Stage};
 use crate::changes::state::former_members::has_lost_its_author;
 use crate::changes::state::origins::Origins;
@@ -38,6 +38,12 @@ pub(super) struct Survey<'a> {
     pub record: Option<BranchRecord>,
     /// The commits that no protected branch has, children before their parents.
     pub commits: Vec<Oid>,
+    /// The changes that were proposed from this branch, by the ids that they have now.
+    pub proposed_here: Vec<EntryId>,
+    /// The last of them, by the id in its record.
+    pub last_change: Option<EntryId>,
+    /// The branch of which the author proposes only the lower part.
+    whole: Option<Head>,
     made_here: OnceCell<Vec<Work>>,
 }
 
@@ -48,6 +54,14 @@ pub(super) struct Findings {
     pub commits: Vec<Oid>,
     /// A foreign change to which the branch adds nothing but merges.
     pub only_foreign: Option<EntryId>,
+}
+
+impl Findings {
+    /// Returns whether commits of the branch repeat edits of a change.
+    pub(super) fn overlaps(&self, id: EntryId) -> bool {
+        let mut changes = self.situation.changes.iter();
+        changes.any(|it| it.id == id && !it.traces.kin.is_empty())
+    }
 }
 
 /// An undecided or gone change, before it is compared with the branch.
@@ -64,12 +78,21 @@ impl<'a> Survey<'a> {
         request: &'a Propose,
     ) -> Result<Self> {
         let landed = Vec::from_iter(session.protected_branches()?.into_values());
+        let record = head.record(session)?;
+        let whole = head.whole(session)?;
+        let mut records = Vec::from_iter(record.clone());
+        if let Some(whole) = &whole {
+            records.extend(whole.record(session)?);
+        }
         Ok(Self {
             session,
             member,
             head,
             request,
-            record: head.record(session)?,
+            record,
+            proposed_here: changes_of(session, &records)?,
+            last_change: records.first().map(|it| it.change),
+            whole,
             commits: session.repo.commits_between(&landed, head.tip)?,
             made_here: OnceCell::new(),
         })
@@ -77,6 +100,17 @@ impl<'a> Survey<'a> {
 
     fn objects(&self) -> &'a Objects {
         self.session.loaded.objects()
+    }
+
+    /// Returns the last commit of the branch, even if the author proposes only its lower part.
+    pub(super) fn whole_tip(&self) -> Oid {
+        self.whole.as_ref().unwrap_or(self.head).tip
+    }
+
+    /// Returns the commits of the branch at which a decided change ends.
+    pub(super) fn decided_commits(&self, stand_ins: &StandIns) -> BTreeSet<Oid> {
+        let commits = self.commits.iter().copied();
+        BTreeSet::from_iter(commits.filter(|it| stand_ins.is_decided(self.session, *it)))
     }
 
     /// Returns the change that was last proposed from here, or its revision.
@@ -128,8 +162,7 @@ impl<'a> Survey<'a> {
     pub(crate) fn read(&self, top: Top) -> Result<Findings> {
         let stand_ins = StandIns::read(self.session)?;
         let candidates = self.candidates(top, &stand_ins)?;
-        let mut bases = BTreeSet::from_iter(self.commits.iter().copied());
-        bases.retain(|it| stand_ins.is_decided(self.session, *it));
+        let mut bases = self.decided_commits(&stand_ins);
         let mut foreign = None;
         for Candidate { role, commits } in &candidates {
             for &end in commits.ends.iter().filter(|it| self.commits.contains(it)) {
@@ -189,7 +222,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns the commits that are neither these nor their ancestors, the oldest first.
-    fn commits_above(&self, mut bases: BTreeSet<Oid>) -> Result<Vec<Oid>> {
+    pub(super) fn commits_above(&self, mut bases: BTreeSet<Oid>) -> Result<Vec<Oid>> {
         let mut above = Vec::new();
         for &commit in &self.commits {
             if bases.contains(&commit) {
@@ -302,7 +335,13 @@ impl<'a> Survey<'a> {
     ) -> Result<Option<Change>> {
         let Candidate { role, commits } = candidate;
         let id = commits.id;
-        let mut traces = branch.traces_of(commits, weakest_likeness(*role))?;
+        let is_here = role.is_own() && self.proposed_here.contains(&id);
+        let weakest = match role {
+            // The lower part of a branch has no record of its own.
+            Role::Loose if is_here && self.whole.is_some() => Likeness::Probable,
+            _ => weakest_likeness(*role),
+        };
+        let mut traces = branch.traces_of(commits, weakest)?;
         if role.is_own() && traces.end.is_none() {
             // A protected branch can have its commits without their edits.
             let is_swallowed = role.is_in_stack() && self.has_in_history(commits)?;
@@ -310,7 +349,14 @@ impl<'a> Survey<'a> {
                 return Ok(None);
             }
             traces.has_common_file = is_swallowed;
-            branch.add_holders(&mut traces, &spans_of(candidate, all), role.is_in_stack())?;
+            // Unchanged copies of all its commits leave nothing to search for.
+            if !traces.has_copies() {
+                branch.add_holders(&mut traces, &spans_of(candidate, all), role.is_in_stack())?;
+                if is_here && self.may_be_committed_anew(candidate)? {
+                    let title = self.session.change_view(id)?.title;
+                    traces.kin = branch.kin_of(commits, &title, self.request.title.as_deref())?;
+                }
+            }
         }
         if *role == Role::Foreign {
             if self.is_beneath(commits)
@@ -323,6 +369,7 @@ impl<'a> Survey<'a> {
         }
         let has_traces = traces.end.is_some()
             || !traces.holders.is_empty()
+            || !traces.kin.is_empty()
             || traces.alike.iter().any(|it| !it.is_empty());
         if !has_traces && !matches!(role, Role::Current | Role::Below | Role::Earlier) {
             return Ok(None);
@@ -370,12 +417,30 @@ impl<'a> Survey<'a> {
         Ok(Some(change))
     }
 
+    /// Returns whether commits without a header of a change of this branch may be that change. They
+    /// are other work if she has left it for a new task, or if another branch keeps it.
+    fn may_be_committed_anew(&self, candidate: &Candidate) -> Result<bool> {
+        let Candidate { role, commits } = candidate;
+        let is_last = match &self.whole {
+            Some(whole) => {
+                let has_it = self
+                    .session
+                    .last_commit_in(commits.id, whole.tip)?
+                    .is_some();
+                !has_it && whole.unsettled_change(self.session)? == Some(commits.id)
+            }
+            None => role.is_in_stack(),
+        };
+        let is_named_by_branch = *role == Role::Current && !self.head.is_detached();
+        Ok(is_last && (is_named_by_branch || !self.is_on_other_branch(commits)?))
+    }
+
     /// Returns whether the branch has a change below the commits that are planned.
     fn is_beneath(&self, commits: &ChangeCommits) -> bool {
         commits.ends.iter().any(|it| self.commits.contains(it))
     }
 
-    fn has_in_history(&self, commits: &ChangeCommits) -> Result<bool> {
+    pub(super) fn has_in_history(&self, commits: &ChangeCommits) -> Result<bool> {
         for &end in &commits.ends {
             if self.session.has_ancestor(self.head.tip, end)? {
                 return Ok(true);
@@ -485,6 +550,19 @@ impl<'a> Survey<'a> {
     }
 }
 
+/// Returns the changes that records name, and their revisions.
+fn changes_of(session: &Session, records: &[BranchRecord]) -> Result<Vec<EntryId>> {
+    let files = StackFiles::of(session);
+    let mut ids = Vec::new();
+    for record in records {
+        for &id in record.earlier.iter().chain([&record.change]) {
+            let id = files.present_id(id)?;
+            ids.push(session.successor(id).map_or(id, |it| session.change_id(it)));
+        }
+    }
+    Ok(ids)
+}
+
 /// Only the records of the branch make up for a subject that has changed.
 fn weakest_likeness(role: Role) -> Likeness {
     match role {
@@ -515,7 +593,7 @@ fn spans_of(candidate: &Candidate, all: &[Candidate]) -> Vec<Carried> {
 }
 
 /// The commits of a branch, ready to be compared.
-struct Compared<'a> {
+pub(super) struct Compared<'a> {
     objects: &'a Objects,
     commits: &'a [Oid],
     /// The last commits, by their positions.
@@ -525,7 +603,7 @@ struct Compared<'a> {
 }
 
 impl<'a> Compared<'a> {
-    fn read(objects: &'a Objects, commits: &'a [Oid]) -> Result<Self> {
+    pub(super) fn read(objects: &'a Objects, commits: &'a [Oid]) -> Result<Self> {
         let mut works = BTreeMap::new();
         for (position, &commit) in commits.iter().enumerate().rev().take(COMPARED) {
             works.insert(position, Work::of(objects, commit)?);
@@ -545,7 +623,39 @@ impl<'a> Compared<'a> {
         })
     }
 
-    fn traces_of(&self, change: &ChangeCommits, weakest: Likeness) -> Result<Traces> {
+    pub(super) fn work_at(&self, position: usize) -> Option<&Work> {
+        self.works.get(&position)
+    }
+
+    pub(super) fn has_copies_of(&self, change: &ChangeCommits) -> Result<bool> {
+        Ok(self.traces_of(change, Likeness::Unchanged)?.has_copies())
+    }
+
+    /// Finds the commits that have something of a change. The title that the author has `given` is that
+    /// of the tip.
+    pub(super) fn kin_of(
+        &self,
+        change: &ChangeCommits,
+        title: &str,
+        given: Option<&str>,
+    ) -> Result<Vec<(usize, Kinship)>> {
+        let Some(span) = change.span else {
+            return Ok(Vec::new());
+        };
+        let mut kin = Vec::new();
+        for (&position, work) in &self.works {
+            let is_titled_so = match given {
+                Some(given) if position + 1 == self.commits.len() => given == title,
+                _ => work.subject == title,
+            };
+            if let Some(kinship) = work.kinship(self.objects, span, is_titled_so)? {
+                kin.push((position, kinship));
+            }
+        }
+        Ok(kin)
+    }
+
+    pub(super) fn traces_of(&self, change: &ChangeCommits, weakest: Likeness) -> Result<Traces> {
         let mut traces = Traces {
             end: self.commits.iter().rposition(|it| change.ends.contains(it)),
             ..Traces::default()

@@ -27,9 +27,8 @@ const BRANCHES_PLANNED: usize = 4;
 
 /// Where an author has one of her changes.
 pub(crate) enum Location {
+    /// A branch or a detached `HEAD` has it.
     Branch(OnBranch),
-    /// A detached `HEAD` has it.
-    Detached,
     OtherWorktree,
     /// She has taken it out of its stack.
     Dropped,
@@ -38,8 +37,8 @@ pub(crate) enum Location {
 
 /// A change as a level of a branch.
 pub(crate) struct OnBranch {
-    /// The short name of the branch.
-    name: String,
+    /// The short name of the branch. `None` for a detached `HEAD`.
+    name: Option<String>,
     tip: Oid,
     is_checked_out: bool,
     /// Whether the commits above it, if there are any, belong to no other change or branch.
@@ -52,12 +51,17 @@ pub(crate) struct OnBranch {
     unproposed: usize,
 }
 
+impl OnBranch {
+    fn revision(&self) -> &str {
+        self.name.as_deref().unwrap_or("HEAD")
+    }
+}
+
 impl Location {
     /// Returns whether a plain `propose` here is about the change.
     pub(crate) fn is_here(&self) -> bool {
         match self {
             Self::Branch(branch) => branch.is_checked_out && branch.is_top,
-            Self::Detached => true,
             Self::OtherWorktree | Self::Dropped | Self::Nowhere => false,
         }
     }
@@ -148,9 +152,6 @@ impl Session {
                 Location::Nowhere
             });
         };
-        let Some(name) = head.name().strip_prefix(BRANCHES) else {
-            return Ok(Location::Detached);
-        };
         let tip = findings.commits.len() - 1;
         let mut proposed = plan.levels.iter().filter(|it| it.action != Action::New);
         let highest = proposed.next_back().map_or(tip, |it| it.last);
@@ -164,9 +165,9 @@ impl Session {
         let is_on_other_branch = known.is_some_and(|it| it.is_on_other_branch);
         let is_straight = !(highest + 1..=tip).any(|it| is_merge(&it));
         Ok(Location::Branch(OnBranch {
-            name: name.to_owned(),
+            name: head.name().strip_prefix(BRANCHES).map(str::to_owned),
             tip: head.tip,
-            is_checked_out: self.repo.head()?.as_deref() == Some(head.name()),
+            is_checked_out: head.follows_head(),
             is_top: level.last == tip || (level.last == highest && !is_on_other_branch),
             is_edited: end != Some(level.last),
             commit: findings.commits.get(last).copied().unwrap_or(head.tip),
@@ -189,7 +190,6 @@ impl Session {
                 change,
             }
             .step(step),
-            Location::Detached => Ok(step),
             Location::OtherWorktree => self.step_to_worktree(change.change_id),
             Location::Dropped => {
                 let words = format!(
@@ -320,10 +320,13 @@ impl Way<'_> {
             Replacement::Revised if is_top && !self.branch.is_checked_out => {
                 self.propose("commit the revision after the switch, and before the last command")
             }
-            Replacement::Revised if is_top => {
-                let name = shell_word(&self.branch.name);
-                self.propose(&format!("commit the revision on {name}, then"))
-            }
+            Replacement::Revised if is_top => match &self.branch.name {
+                Some(name) => self.propose(&format!(
+                    "commit the revision on {}, then",
+                    shell_word(name)
+                )),
+                None => self.propose("commit the revision, then"),
+            },
             Replacement::Revised if is_edited => self.propose("if your edits have fixed it"),
             Replacement::Revised => self.fix_below_top(),
             _ => Ok(step),
@@ -332,7 +335,9 @@ impl Way<'_> {
 
     /// Returns the command that checks the branch out.
     fn switch(&self) -> Result<String> {
-        let name = &self.branch.name;
+        let Some(name) = &self.branch.name else {
+            return Ok(Workplace::Detached(self.branch.tip).switch());
+        };
         let taken = self.session.repo.checked_out()?;
         // Git keeps a branch for a working tree whose directory somebody has deleted.
         let is_kept =
@@ -347,11 +352,10 @@ impl Way<'_> {
 
     /// Returns the command that proposes the branch without its last commits.
     fn propose_command(&self, names_branch: bool, left_out: usize) -> String {
-        let name = &self.branch.name;
         let revision = match left_out {
-            0 if names_branch => Some(name.clone()),
+            0 if names_branch => self.branch.name.clone(),
             0 => None,
-            _ => Some(format!("{name}~{left_out}")),
+            _ => Some(format!("{}~{left_out}", self.branch.revision())),
         };
         let replaces = self.branch.is_top.then_some(self.change.change_id);
         self.session.propose_command(revision.as_deref(), replaces)
@@ -390,7 +394,7 @@ impl Way<'_> {
             self.switch()?,
             self.propose_command(false, self.branch.unproposed)
         );
-        let name = shell_word(&self.branch.name);
+        let name = shell_word(self.branch.revision());
         let propose = if self.session.is_author_of_panel() {
             "git quorum propose --wait"
         } else {
@@ -459,7 +463,7 @@ impl Way<'_> {
         let command = format!(
             "git rebase {} {} && {}",
             rebase.arguments(session, *tip)?,
-            shell_word(name),
+            name.as_deref().map_or_else(|| tip.to_string(), shell_word),
             self.propose_command(false, self.branch.unproposed)
         );
         let words =

@@ -118,9 +118,6 @@ impl Session {
         };
         let found = match self.locate(proposal.change_id, member) {
             Ok(Location::Dropped | Location::OtherWorktree) => return None,
-            Ok(Location::Detached) if self.is_author_of_panel() => {
-                Ok(self.for_own_branch(step, proposal, Some(member)))
-            }
             Ok(location) => self.step_at(&location, proposal, step),
             Err(error) => Err(error),
         };

@@ -157,3 +157,17 @@ fn a_copy_of_a_foreign_or_replaced_commit_stops_the_plan_unless_she_insists() {
         assert_eq!(situation.levels(), [(1, Revise(id(2)))]);
     }
 }
+
+#[test]
+fn a_namesake_or_a_part_revises_a_change_and_an_overlap_needs_an_answer() {
+    let with = |kinship| stack(1, 1).with(1, |it| it.traces.kin = vec![(0, kinship)]);
+    for kinship in [Kinship::Namesake, Kinship::Part] {
+        let level = &plan(&with(kinship)).unwrap().levels[0];
+        assert_eq!(level.action, Revise(id(1)));
+        assert_eq!(level.is_part, kinship == Kinship::Part);
+    }
+    assert_eq!(plan(&with(Kinship::Overlap)), Err(Stop::Doubt(id(1))));
+    for kinship in [Kinship::Namesake, Kinship::Overlap] {
+        assert_eq!(with(kinship).asking(Top::New).levels(), [(0, New)]);
+    }
+}

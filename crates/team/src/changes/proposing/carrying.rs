@@ -1,0 +1,107 @@
+//! Finds the branches whose changes are built on a revised one, and rebases their commits
+//! (`ledger-spec/duties.md`, "Stacks").
+
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::repo::Carried;
+use git_quorum_repository::repo::objects::history::CommitText;
+
+use super::branch_change::{BRANCHES, Head};
+use super::catching_up::has_failure;
+use super::copies::is_by_another;
+use super::replay::replay;
+use super::stack_files::{BranchRecord, Lower, StackFiles};
+use crate::changes::state::origins::Origins;
+use crate::{Result, Session, Writer};
+
+/// A branch that can follow the revision of the change below its own.
+pub(super) struct Follower {
+    /// The branch, with its rebased commit.
+    pub head: Head,
+    pub old_tip: Oid,
+}
+
+/// Returns a branch whose changes are built on a revised one, and apply to the commit of its revision.
+/// Leaves out the branches in `tried`.
+pub(super) fn next_follower(
+    writer: &Writer,
+    revised: &Lower,
+    tried: &[String],
+) -> Result<Option<Follower>> {
+    let session = writer.session();
+    if !session.loaded.tally.is_withdrawn(revised.id) {
+        return Ok(None);
+    }
+    for record in StackFiles::of(session).branches()? {
+        if record.name.starts_with(BRANCHES)
+            && !tried.contains(&record.name)
+            && may_follow(writer, &record, revised.id)?
+            && let Some(after) = session.last_commit_in(revised.id, record.tip)?
+            && let Some(tip) = rebased(session, after, record.tip, revised.commit)?
+        {
+            return Ok(Some(Follower {
+                head: Head::of_branch(record.name, tip),
+                old_tip: record.tip,
+            }));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns whether a branch has nothing but the member's changes on top of `lower`, which need no fix,
+/// and on which nobody is working.
+fn may_follow(writer: &Writer, record: &BranchRecord, lower: EntryId) -> Result<bool> {
+    let session = writer.session();
+    let tally = &session.loaded.tally;
+    if !tally.changes_below(record.change).any(|it| it == lower)
+        || session.repo.read(&record.name)? != Some(record.tip)
+        || session.repo.checked_out()?.contains_key(&record.name)
+    {
+        return Ok(false);
+    }
+    let origins = Origins::of(session)?;
+    let between = tally.changes_below(record.change);
+    for id in between.take_while(|it| *it != lower).chain([record.change]) {
+        let view = session.view_without_rivals(session.latest_version(id))?;
+        // A change of a lower branch moves first, and then takes this branch along.
+        if (id != record.change && !record.earlier.contains(&id))
+            || tally.is_withdrawn(id)
+            || is_by_another(tally, id, writer.member())
+            || origins.is_elsewhere(id)
+            || !view.rejections.is_empty()
+            || has_failure(session, &view)
+        {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Copies the commits from `after` to `tip` on top of `onto`. Returns `None` at a conflict, at a merge,
+/// and at a signature, which a copy would lose.
+fn rebased(session: &Session, after: Oid, tip: Oid, mut onto: Oid) -> Result<Option<Oid>> {
+    let objects = session.loaded.objects();
+    for to in session
+        .repo
+        .commits_between(&[after], tip)?
+        .into_iter()
+        .rev()
+    {
+        let [from] = *objects.parents(to)? else {
+            return Ok(None);
+        };
+        let stored = CommitText::as_stored(objects, to)?;
+        if stored
+            .header("gpgsig")
+            .or(stored.header("gpgsig-sha256"))
+            .is_some()
+        {
+            return Ok(None);
+        }
+        let original = CommitText::read(objects, to)?;
+        match replay(session, Carried { from, to }, &original, onto)? {
+            Some(copy) => onto = copy,
+            None => return Ok(None),
+        }
+    }
+    Ok(Some(onto))
+}
