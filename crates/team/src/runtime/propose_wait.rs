@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions, Outage, SHORTEST_DEADLINE};
-use super::stopped_above::stopped_above;
+use super::rest_of_stack::{changes_above, first_stopped};
 use super::wait::INTERVAL;
 use super::waiting::following_new_key;
 use crate::change_step::ChangeStep;
@@ -199,10 +199,15 @@ pub fn propose_and_wait(
         step => step,
     };
     let mut stage = view.progress.stage;
-    if has_landed && let Some(stopped) = stopped_above(&session, &view.progress.proposal)? {
-        stage = stopped.progress.stage;
-        next = next.or(Some(stopped.step));
-        view.stopped_above = Some(stopped.progress);
+    if has_landed {
+        let above = changes_above(&session, view.id)?;
+        if let Some(stopped) = first_stopped(&session, &view.progress.proposal.proposer, &above)? {
+            stage = stopped.progress.stage;
+            next = next.or(Some(stopped.step));
+            view.stopped_above = Some(stopped.progress);
+        } else if !above.is_empty() {
+            notes.push(Note::OpenAbove(Vec::from_iter(above)));
+        }
     }
     let answer = match stage.code() {
         Some(code) => Answer::no(code, view),

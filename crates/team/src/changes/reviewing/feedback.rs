@@ -11,7 +11,7 @@ use git_quorum_audit::provenance::Provenance;
 use git_quorum_core::charter::{MemberKind, MemberName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
-use git_quorum_core::ledger::Verdict;
+use git_quorum_core::ledger::{Entry, Verdict};
 use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;

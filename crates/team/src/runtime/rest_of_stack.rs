@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 
 use crate::change_step::ChangeStep;
 use crate::changes::proposing::stack_files::StackFiles;
 use crate::changes::state::next::TaskKind;
 use crate::changes::state::progress::{Progress, Stage};
-use crate::changes::state::proposal::ProposalView;
 use crate::changes::state::versions::replaced_changes;
 use crate::{Result, Session};
 
@@ -19,16 +19,16 @@ pub(super) struct StoppedLevel {
     pub step: ChangeStep,
 }
 
-/// Returns the first level above a change for which its author has a task in this working tree.
-pub(super) fn stopped_above(
+/// Returns the first of these levels for which its author has a task in this working tree.
+pub(super) fn first_stopped(
     session: &Session,
-    landed: &ProposalView,
+    author: &MemberName,
+    above: &BTreeSet<EntryId>,
 ) -> Result<Option<StoppedLevel>> {
-    let above = changes_above(session, landed.change_id)?;
     if above.is_empty() {
         return Ok(None);
     }
-    let agenda = session.agenda(&landed.proposer, &session.open_without_rivals()?)?;
+    let agenda = session.agenda(author, &session.open_without_rivals()?)?;
     for task in agenda.tasks.shown {
         let is_for_author = matches!(task.kind, TaskKind::Revise | TaskKind::ProposeAgain);
         if !is_for_author || !above.contains(&task.change_id) {
@@ -47,7 +47,7 @@ pub(super) fn stopped_above(
 }
 
 /// Returns the undecided changes that are built on any version of a change, directly or not.
-fn changes_above(session: &Session, change: EntryId) -> Result<BTreeSet<EntryId>> {
+pub(super) fn changes_above(session: &Session, change: EntryId) -> Result<BTreeSet<EntryId>> {
     let tally = &session.loaded.tally;
     let mut versions = BTreeSet::from_iter(replaced_changes(tally, change));
     versions.insert(change);
