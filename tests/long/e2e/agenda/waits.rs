@@ -29,7 +29,10 @@ fn a_landing_is_no_success_while_a_level_above_needs_its_author() {
     ann.approve(&lower);
     watch_until(app, || has_landed(app, "lower"));
     coder.git(&["switch", "-q", "lower"]);
-    assert_eq!(coder.run(&WAIT).code, 0);
+    let waited = coder.run(&WAIT);
+    assert_eq!(waited.code, 0, "{waited:?}");
+    let note = format!("your stack is still open: {}", &upper[..12]);
+    assert!(waited.err.contains(&note), "{waited:?}");
 
     ann.ok(&["reject", &upper, "-m", "Not like this."]);
     let waited = coder.run(&WAIT);
