@@ -1,7 +1,7 @@
 //! Notes of the client as sentences.
 
 use git_quorum_core::charter::Holders;
-use git_quorum_repository::quote::{first_few, shell_word, without_credentials};
+use git_quorum_repository::quote::{Untrusted, first_few, shell_word, without_credentials};
 use git_quorum_repository::signer::state::Repair;
 use git_quorum_repository::store::{KeptRemote, Resettled, Untracked};
 use git_quorum_repository::wording::{and_more, counted, kind_name, with_commas};
@@ -44,10 +44,13 @@ fn sentences(note: &Note) -> String {
             "{branch} is behind what has landed, because a worktree that was deleted still has it. \
              Run: git worktree prune && git quorum sync"
         ),
-        Note::OpenAbove(changes) => format!(
-            "The rest of your stack is still open: {}. To hear if it needs you, run: git quorum next --wait",
-            first_few(changes.iter().map(|it| it.short().to_string()), 5)
-        ),
+        Note::OpenAbove(changes) => {
+            let named = changes.iter().map(|(id, title)| format!("{} {}", id.short(), Untrusted(title).quoted()));
+            format!(
+                "The rest of your stack is still open: {}. To hear if it needs you, run: git quorum next --wait",
+                first_few(named, 3)
+            )
+        }
         Note::TagLeft { tag, kind, landed } => {
             let (tag, option) = (shell_word(tag), if kind.is_empty() { " --no-sign" } else { " --cleanup=whitespace" });
             format!(

@@ -46,8 +46,8 @@ pub enum Note {
         /// The cause, mostly in Git's words.
         why: String,
     },
-    /// Changes that are built on a landed one still wait for other members.
-    OpenAbove(Vec<EntryId>),
+    /// Changes that are built on a landed one still wait for other members. Holds their titles.
+    OpenAbove(BTreeMap<EntryId, String>),
     /// A tag names a commit that has landed as another one.
     TagLeft {
         /// Its short name.

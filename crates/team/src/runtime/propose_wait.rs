@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions, Outage, SHORTEST_DEADLINE};
-use super::rest_of_stack::{changes_above, first_stopped};
+use super::rest_of_stack::{changes_above, first_stopped, note_on_open};
 use super::wait::INTERVAL;
 use super::waiting::following_new_key;
 use crate::change_step::ChangeStep;
@@ -206,7 +206,7 @@ pub fn propose_and_wait(
             next = next.or(Some(stopped.step));
             view.stopped_above = Some(stopped.progress);
         } else if !above.is_empty() {
-            notes.push(Note::OpenAbove(Vec::from_iter(above)));
+            notes.push(note_on_open(&session, &above)?);
         }
     }
     let answer = match stage.code() {

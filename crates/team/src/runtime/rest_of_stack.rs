@@ -1,7 +1,7 @@
 //! Finds what is left of a stack when one of its changes has landed. An author who hears "done"
 //! stops, so nobody would take up a level that cannot go on.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
@@ -11,7 +11,7 @@ use crate::changes::proposing::stack_files::StackFiles;
 use crate::changes::state::next::TaskKind;
 use crate::changes::state::progress::{Progress, Stage};
 use crate::changes::state::versions::replaced_changes;
-use crate::{Result, Session};
+use crate::{Note, Result, Session};
 
 /// A level of a stack that needs its author.
 pub(super) struct StoppedLevel {
@@ -44,6 +44,15 @@ pub(super) fn first_stopped(
         }
     }
     Ok(None)
+}
+
+/// Returns a note that names these levels.
+pub(super) fn note_on_open(session: &Session, above: &BTreeSet<EntryId>) -> Result<Note> {
+    let mut titles = BTreeMap::new();
+    for change in above {
+        titles.insert(*change, session.change_view(*change)?.title);
+    }
+    Ok(Note::OpenAbove(titles))
 }
 
 /// Returns the undecided changes that are built on any version of a change, directly or not.
