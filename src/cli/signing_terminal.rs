@@ -35,6 +35,9 @@ impl Terminal for SigningTerminal {
                 let title = Untrusted(content.title()).quoted();
                 heading += &format!(": {title} by {}", proposal.author);
             }
+            if tally.first_version(id) != id {
+                heading += &format!(", the renewal of {}", tally.first_version(id).short());
+            }
             // A title such as "Fix a typo" says nothing about who is removed.
             details = charter_difference(tally, id);
         }

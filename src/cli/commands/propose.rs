@@ -402,7 +402,7 @@ fn run_and_wait(
 fn advice_on_waiting(change: &ProposalView) -> &'static str {
     match change.status.blocker {
         Some(Blocker::Reviews) => {
-            "If nothing happens, ask the members to review it (`git quorum next`)."
+            "If nothing happens, ask the members to review it (`git quorum review`)."
         }
         Some(Blocker::Checks) => {
             "If nothing happens, ask the testers to keep `git quorum team watch` running. If one \

@@ -4,6 +4,7 @@ use git_quorum_gate::install::Uninstalled;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::BackgroundWatcher;
+use git_quorum_team::runtime::jobs::{checks_directory, places_of_checks};
 use git_quorum_team::session::agreed_ledger::confirm_removal_of_hooks;
 use git_quorum_team::session::speaker::team_author;
 use git_quorum_team::setup::install::{Uninstall, uninstall};
@@ -64,24 +65,41 @@ pub(crate) fn run(args: UninstallArgs) -> CommandResult {
     reply(uninstall(&repo, request)?, |view| text(view, what), never)
 }
 
-/// Also undoes what only the set-up for one person has done.
 fn leave_team(repo: &Repo, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
-    let context = shell::context();
-    if !is_confirmed || team_author(repo)?.is_none() {
-        return leave(repo, &context, is_confirmed);
+    let places = places_of_checks(repo)?;
+    let answer = if is_confirmed && team_author(repo)?.is_some() {
+        end_team_of_one_person(repo)?
+    } else {
+        leave(repo, &shell::context(), is_confirmed)?
+    };
+    for place in places {
+        checks_directory::remove(&place)?;
     }
+    Ok(answer)
+}
+
+/// Also undoes what only the set-up for one person has done.
+fn end_team_of_one_person(repo: &Repo) -> Result<Answer<Uninstalled>> {
+    let remote = repo.ledger_remote()?;
     let data = environment::data_directory()?;
     let host = host(false)?;
     let watcher = BackgroundWatcher::last_of(repo, &data, &host);
     // Whoever can run this could also run `git quorum stop`.
     let has_ended = watcher.is_known() && watcher.stop()?;
-    let mut answer = leave(repo, &context, is_confirmed)?;
+    let mut answer = leave(repo, &shell::context(), true)?;
     let changes = &mut answer.view.changes;
     changes.extend(has_ended.then(|| "ended the watcher".to_owned()));
     for file in instructions::remove(repo.work_dir())? {
         changes.push(format!(
             "took the line for agents out of {}; commit that",
             quote::line(&file)
+        ));
+    }
+    if let Some(remote) = remote {
+        changes.push(format!(
+            "left the ledger on {}. If you have installed the gate there, it refuses your pushes until \
+             you run in its repository: git --git-dir=. quorum uninstall --server --yes",
+            quote::line(&remote)
         ));
     }
     Ok(answer)

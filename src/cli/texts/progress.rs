@@ -305,6 +305,12 @@ fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
         None => format!("{member} objects to {id}:"),
     };
     if complaint.findings.is_empty() {
+        // A rejection without a summary has remarks, which follow.
+        let text = if text.is_empty() {
+            "see the remarks"
+        } else {
+            &text
+        };
         return vec![format!("{start} {text}")];
     }
     let mut lines = Vec::new();

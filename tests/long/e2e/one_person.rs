@@ -69,6 +69,8 @@ fn an_agent_in_a_worktree_of_its_tool_lands_a_change_and_signs_for_nobody_else()
         laptop.await_file(name);
     }
     her.works("git quorum verify --strict");
+    let left = her.works("git quorum uninstall --all --yes");
+    assert!(left.contains("uninstall --server --yes"), "{left}");
 }
 
 #[test]
@@ -119,7 +121,8 @@ fn without_a_remote_she_reads_nothing_of_a_server_and_can_leave_without_a_trace(
     her.works(NEW);
     assert_eq!(her.git(&["rev-list", "--count", "main"]), "2");
 
-    her.works("git quorum uninstall --all --yes");
+    let left = her.works("git quorum uninstall --all --yes");
+    assert!(!left.contains("server"), "{left}");
     assert_eq!(her.git(&["config", "--local", "--list"]), settings);
     assert_eq!(her.git(&["for-each-ref", "refs/quorum"]), "");
     assert!(!her.dir.join("AGENTS.md").exists());

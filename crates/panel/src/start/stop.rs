@@ -75,6 +75,12 @@ pub fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
             announce(site, &session, EventKind::Removing, plan.concat())?;
             ledger
         }
+        Situation::Team(_) => {
+            return Err(usage(
+                "This clone has no panel.",
+                "to take it out of its team: git quorum uninstall --all",
+            ));
+        }
         _ => {
             return Err(usage(
                 "This clone has no panel.",

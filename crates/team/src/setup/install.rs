@@ -214,7 +214,9 @@ pub fn uninstall(repo: &Repo, request: Uninstall) -> Result<Answer<Uninstalled>>
         Uninstall::Server { confirmed: false } => {
             let message =
                 format!("Without the gate of {directory}, any push can move protected refs.");
-            return Err(Error::new(Code::NotConfirmed, message).hint(TO_UNINSTALL));
+            let command = repo.as_user_names_it("git quorum uninstall --server --yes");
+            let hint = format!("to remove the gate of a server: {command}");
+            return Err(Error::new(Code::NotConfirmed, message).hint(hint));
         }
         Uninstall::Server { confirmed: true } => install::uninstall_server(repo)?,
     };

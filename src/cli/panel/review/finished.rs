@@ -116,6 +116,7 @@ impl Finished {
                 finished
                     .warnings
                     .extend(named_rejections(session, reviewer, version)?);
+                finished.warnings.extend(finished.open_remarks());
             }
             Choice::Close => {
                 review.summary = closing_text(tally, version, &reviewer.member, &review.summary)?;
@@ -198,6 +199,20 @@ impl Finished {
             }
         }
         Ok(paragraphs)
+    }
+
+    /// Returns a sentence about the threads that this review leaves open.
+    fn open_remarks(&self) -> Option<String> {
+        let marks = self.review.replies.iter().filter(|it| it.is_done);
+        let marked = Vec::from_iter(marks.map(|it| &it.thread));
+        let open = self
+            .threads
+            .iter()
+            .filter(|it| !it.is_done && !marked.contains(&&it.id));
+        match open.count() {
+            0 => None,
+            count => Some(format!("It leaves {} open.", counted(count, "remark"))),
+        }
     }
 
     /// The verdict and the title, in one line.

@@ -143,6 +143,8 @@ fn sign_until_done(
             std::thread::sleep(LAST_RESPONSE);
             break;
         }
+        print_line("The page stays open for more reviews. Ctrl-C ends this.")
+            .map_err(|_| Failure::silent())?;
     }
     Ok(Reply::silent())
 }

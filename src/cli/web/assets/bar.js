@@ -75,7 +75,8 @@ function setAsking(isAsking) {
 }
 
 export async function sign() {
-  if (document.querySelector("#sign").disabled) return;
+  if (!mayWrite()) return;
+  if (finishedChanges().length === 0) return say("attention", "Choose a verdict first: a, r or o.");
   // The verdict is about the version on this page, and names what is hidden now.
   if (choice()) setChoice(choice());
   setAsking(true);

@@ -23,3 +23,15 @@ export function isOnScreen(node) {
   const { top, bottom } = node.getBoundingClientRect();
   return bottom > 0 && top < innerHeight;
 }
+
+// Returns the first of some elements after `start`, or the last one before it if `step` is negative.
+/**
+ * @template {Element} Found
+ * @param {Found[]} elements
+ * @param {Element} start
+ * @param {number} step
+ */
+export function neighbourOf(elements, start, step) {
+  const side = step > 0 ? Node.DOCUMENT_POSITION_FOLLOWING : Node.DOCUMENT_POSITION_PRECEDING;
+  return elements.filter((it) => start.compareDocumentPosition(it) & side).at(step > 0 ? 0 : -1);
+}

@@ -124,8 +124,19 @@ export function remarkOnSelection() {
   begin(version, { kind: "remark", file: pathOf(file), lines, source: sourceOf(rows[0]), words: "" });
 }
 
+// Goes back into the unsigned remark below the selection, or else begins one.
+export function editOrRemark() {
+  for (let row = selection.rows.at(-1).nextElementSibling; row?.matches(".said"); row = row.nextElementSibling) {
+    const text = row.querySelector("td > .draft textarea");
+    if (text) return text.focus();
+  }
+  remarkOnSelection();
+}
+
 /** @param {HTMLElement} thread */
 export function replyTo(thread) {
+  const unsigned = thread.querySelector(".draft textarea:not([hidden])");
+  if (unsigned) return unsigned.focus();
   begin(start.version, { kind: "reply", thread: thread.dataset.thread, words: "", is_done: false });
 }
 

@@ -1,8 +1,8 @@
 // Moves through the files and lines of the patch, and marks files as read.
 
 import { explain, post, say, start } from "./desk.js";
-import { isOnScreen } from "./dom.js";
-import { LINE, files, select, selection, visibleRowsOf } from "./lines.js";
+import { isOnScreen, neighbourOf } from "./dom.js";
+import { LINE, clearSelection, files, select, selection, visibleRowsOf, visibleSelection } from "./lines.js";
 
 const links = [...document.querySelectorAll(".tree a")];
 /** @param {HTMLDetailsElement} file */
@@ -30,7 +30,9 @@ export function mark(file, isRead) {
 }
 
 function presentFile() {
-  if (selection.cursor && isOnScreen(selection.cursor)) return selection.cursor.closest(".file");
+  const selected = selection.thread ?? selection.cursor;
+  const file = selected?.closest(".file");
+  if (file && isOnScreen(file.open ? selected : file)) return file;
   return files.find((file) => file.getBoundingClientRect().bottom > 48) ?? files.at(-1);
 }
 
@@ -39,14 +41,14 @@ export function goToFile(file) {
   if (!file) return;
   const row = file.open && visibleRowsOf(file)[0];
   if (row) select(row, false);
-  else selection.cursor = null;
+  else clearSelection();
   file.scrollIntoView();
 }
 
 /** @param {number} step */
 export function stepFile(step) {
   const present = presentFile();
-  const isBelow = !selection.cursor && present?.getBoundingClientRect().top > 48;
+  const isBelow = !selection.cursor && !selection.thread && present?.getBoundingClientRect().top > 48;
   goToFile(isBelow && step > 0 ? present : files[files.indexOf(present) + step]);
 }
 
@@ -55,10 +57,12 @@ export function stepFile(step) {
  * @param {boolean} extend
  */
 export function stepLine(step, extend) {
-  const { cursor } = selection;
+  const { cursor, thread } = selection;
   const open = files.filter((it) => it.open && it.querySelector(LINE));
   let row;
-  if (cursor && isOnScreen(cursor) && open.includes(cursor.closest(".file"))) {
+  if (thread && visibleSelection()) {
+    row = neighbourOf(open.flatMap(visibleRowsOf), thread, step);
+  } else if (cursor && isOnScreen(cursor) && open.includes(cursor.closest(".file"))) {
     const file = cursor.closest(".file");
     const rows = visibleRowsOf(file);
     const neighbour = open[open.indexOf(file) + step];

@@ -2,7 +2,7 @@
 
 import { choose, nextChange, sign } from "./bar.js";
 import { mayWrite, start } from "./desk.js";
-import { remarkOnFile, remarkOnSelection, replyTo, toggleDone } from "./editors.js";
+import { editOrRemark, remarkOnFile, remarkOnSelection, replyTo, toggleDone } from "./editors.js";
 import { mark, markAndGoOn, markOf, stepFile, stepLine, toggleFold } from "./files.js";
 import { LINE, select, selection } from "./lines.js";
 import { presentThread, stepThread } from "./threads.js";
@@ -70,7 +70,7 @@ const ON_CHANGE = {
   v: markAndGoOn,
   t: () => stepThread(1),
   T: () => stepThread(-1),
-  c: () => selection.cursor && remarkOnSelection(),
+  c: () => selection.cursor && editOrRemark(),
   e: () => presentThread() && replyTo(presentThread()),
   d: () => presentThread() && toggleDone(presentThread()),
   b: () => document.getElementById("side-by-side")?.click(),

@@ -1,6 +1,6 @@
 // The files and lines of the patch, and which lines are selected.
 
-import { element, pathOf } from "./dom.js";
+import { element, isOnScreen, pathOf } from "./dom.js";
 
 export const LINE = "tr.kept, tr.added, tr.removed";
 export const files = [...document.querySelectorAll(".files .file")];
@@ -53,8 +53,10 @@ export function insertBox(box, file, row) {
 /** @param {Element} box */
 export const removeBox = (box) => (box.parentElement?.matches(".said > td") ? box.closest("tr") : box).remove();
 
-// The rows from `anchor` to `cursor` are selected.
+// Either the rows from `anchor` to `cursor` are selected, or a thread.
 export const selection = {
+  /** @type {HTMLElement | null} */
+  thread: null,
   /** @type {HTMLTableRowElement | null} */
   anchor: null,
   /** @type {HTMLTableRowElement | null} */
@@ -63,15 +65,34 @@ export const selection = {
   rows: [],
 };
 
+export function clearSelection() {
+  for (const row of selection.rows) row.classList.remove("selected");
+  selection.thread?.classList.remove("present");
+  Object.assign(selection, { thread: null, cursor: null, rows: [] });
+}
+
+// Returns the selected line or thread, if she can see it. The keys act on nothing else.
+export function visibleSelection() {
+  const selected = selection.thread ?? selection.cursor;
+  return selected?.checkVisibility() && isOnScreen(selected) ? selected : undefined;
+}
+
+/** @param {HTMLElement} thread */
+export function selectThread(thread) {
+  clearSelection();
+  selection.thread = thread;
+  thread.classList.add("present");
+}
+
 /**
  * @param {HTMLTableRowElement} row
  * @param {boolean} extend
  */
 export function select(row, extend) {
   const file = row.closest(".file");
-  if (!extend || selection.anchor?.closest(".file") !== file) selection.anchor = row;
+  if (!extend || !selection.cursor || selection.anchor.closest(".file") !== file) selection.anchor = row;
+  clearSelection();
   selection.cursor = row;
-  for (const old of selection.rows) old.classList.remove("selected");
   selection.rows = [row];
   if (selection.anchor !== row) {
     const rows = visibleRowsOf(file);

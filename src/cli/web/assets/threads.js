@@ -1,7 +1,7 @@
 // Keeps the signed remarks and their replies up to date in a patch that stays as it is, and steps through them.
 
-import { isOnScreen } from "./dom.js";
-import { fileAt, insertBox, isRemoved, nearestRow, rowsOf } from "./lines.js";
+import { neighbourOf } from "./dom.js";
+import { fileAt, insertBox, isRemoved, nearestRow, rowsOf, selectThread, selection, visibleSelection } from "./lines.js";
 
 /**
  * @param {Element} thread
@@ -28,22 +28,16 @@ export function updateThreads(fresh) {
   }
 }
 
-const allThreads = () => [...document.querySelectorAll("[data-thread]")];
-
-/** @type {HTMLElement | undefined} */
-let present;
-
 // Returns the thread that the keys act on.
-export const presentThread = () => (present && isOnScreen(present) ? present : undefined);
+export const presentThread = () => selection.thread && visibleSelection();
 
 /** @param {number} step */
 export function stepThread(step) {
-  const all = allThreads();
-  const index = present ? all.indexOf(present) + step : Math.min(step, 0);
-  present?.classList.remove("present");
-  present = all.at(index % all.length);
-  if (!present) return;
-  present.classList.add("present");
-  present.closest(".file")?.setAttribute("open", "");
-  present.scrollIntoView({ block: "center" });
+  const all = [...document.querySelectorAll("[data-thread]")];
+  const start = selection.thread ?? selection.cursor;
+  const thread = (start && neighbourOf(all, start, step)) ?? all.at(step > 0 ? 0 : -1);
+  if (!thread) return;
+  selectThread(thread);
+  thread.closest(".file")?.setAttribute("open", "");
+  thread.scrollIntoView({ block: "center" });
 }

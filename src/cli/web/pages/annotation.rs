@@ -76,7 +76,7 @@ impl Placed<'_> {
                         @if let Some(old) = earlier_version { " on the earlier version " code { (old.short()) } }
                         ":"
                     }
-                    @if let (Some(source), false) = (source, is_at_line) { pre.output.source { (visible(source)) } }
+                    @if !is_at_line { (quotation(source)) }
                     (markdown(&remark.words))
                     @if let Some(thread) = thread {
                         @for it in &thread.replies { (reply(it)) }
@@ -86,6 +86,12 @@ impl Placed<'_> {
             }
         }
     }
+}
+
+/// Shows the lines that a remark is about.
+pub(super) fn quotation(source: &[String]) -> Markup {
+    let lines = Vec::from_iter(source.iter().map(|it| visible(it)));
+    html! { @if !lines.is_empty() { pre.output.source { (lines.join("\n")) } } }
 }
 
 fn reply(reply: &SignedReply) -> Markup {

@@ -146,7 +146,7 @@ fn comparisons(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup 
         @if let Some(earlier) = change.earlier {
             nav.tabs aria-label="Comparison" {
                 a href={ (page) "/since" } aria-current=[(!is_whole).then_some("page")] {
-                    "New since " code { (earlier.version.short()) }
+                    "New since " code { (earlier.change_id.short()) }
                 }
                 a href={ (page) "/whole" } aria-current=[is_whole.then_some("page")] { "Whole change" }
             }

@@ -3,7 +3,6 @@
 use git_quorum_audit::provenance::Provenance;
 use git_quorum_core::ledger::{Review, Statement, Verdict};
 use git_quorum_panel::service::dashboard::change::Change;
-use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::forge::relayed::Relayed;
 use git_quorum_team::changes::forge::repeated::Repeated;
@@ -14,7 +13,7 @@ use git_quorum_team::changes::reviewing::show::JudgementView;
 use git_quorum_team::changes::reviewing::thread_reply::ThreadReply;
 use maud::{Markup, html};
 
-use super::annotation::{anchor, thread_anchor};
+use super::annotation::{anchor, quotation, thread_anchor};
 use crate::cli::texts::entry::check_result;
 use crate::cli::texts::judgements::{earlier_texts, earlier_verb, relation};
 use crate::cli::web::frame::Place;
@@ -214,16 +213,14 @@ fn at_place(remark: &Remark, is_blocking: bool, change: &Change) -> Markup {
     let annotation = change.annotations.iter().find(|it| it.remark == *remark);
     // The patch may no longer have the line of an earlier version, and a shortened one lacks old lines.
     let is_removed = remark.place.lines.is_some_and(|it| it.are_removed);
-    let source = annotation
-        .filter(|it| it.earlier_version.is_some() || is_removed)
-        .and_then(|it| it.source.as_deref());
+    let quoted = annotation.filter(|it| it.earlier_version.is_some() || is_removed);
     html! {
         div.finding.blocking[is_blocking] {
             @match anchor(change, remark) {
                 Some(id) => a href={ "#" (id) } { (name) },
                 None => (name),
             }
-            @if let Some(source) = source { pre.output.source { (visible(source)) } }
+            @if let Some(it) = quoted { (quotation(&it.source)) }
             (markdown(&remark.words))
         }
     }

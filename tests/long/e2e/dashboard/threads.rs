@@ -200,3 +200,41 @@ fn a_remark_on_a_file_that_the_revision_drops_is_signed_at_its_line() {
         "{waited}"
     );
 }
+
+#[test]
+#[cfg_attr(
+    not(all(has_chromium, has_script)),
+    ignore = "needs chromium and script"
+)]
+fn a_thread_follows_its_lines_and_the_keys_act_only_on_what_is_selected() {
+    let (_team, alice, bob) = pair();
+    alice.commit("above", "1\n");
+    let first = go_on(&alice, "one", "}\nold\n");
+    bob.ok(&["comment", &first, "--remark=one:1-2: Why?"]);
+    alice.commit("one", "}\nnew\n}\nold\nlast\n");
+    let revision = id(&alice.ok(&["propose", "--replaces", &first]));
+    let mut terminal = Terminal::start(&bob, &format!("git quorum review {revision}"));
+    let site = terminal.page();
+    let mut tab = Tab::new();
+    tab.open(&site.url(&site.home));
+    let above_thread =
+        "document.querySelector('.said').previousElementSibling.cells[2].textContent";
+    assert_eq!(tab.eval(above_thread), "+old");
+
+    tab.keys("tjc");
+    tab.type_text("And");
+    tab.escape_key();
+    tab.keys("c");
+    tab.type_text(" this?");
+    tab.escape_key();
+    // The first key marks the file of the thread, and the second finds no thread that she sees.
+    tab.keys("Tvd");
+    let open_files = "[...document.querySelectorAll('.file')].map((it) => it.open)";
+    assert_eq!(tab.eval(open_files), json!([true, false]));
+    tab.keys("as");
+    let listed = terminal.until(QUESTION);
+    for words in ["5 | last\n    | And this?", "It leaves 1 remark open."] {
+        assert!(listed.contains(words), "{listed}");
+    }
+    assert!(tab.complaints().is_empty(), "{:?}", tab.complaints());
+}

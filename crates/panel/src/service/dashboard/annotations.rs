@@ -6,7 +6,7 @@ use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, NumberedLine};
 use git_quorum_team::Session;
 use git_quorum_team::changes::reviewing::change_view::ChangeView;
-use git_quorum_team::changes::reviewing::cited_lines::SOURCE_CHARS;
+use git_quorum_team::changes::reviewing::cited_lines::{QUOTED_LINES, SOURCE_CHARS};
 use git_quorum_team::changes::reviewing::findings::Finding;
 use git_quorum_team::changes::reviewing::remark::Remark;
 use git_quorum_team::changes::reviewing::threads::Thread;
@@ -22,8 +22,8 @@ pub struct Annotation {
     pub is_blocking: bool,
     /// The replaced version that it is about. `None` if it is about this one.
     pub earlier_version: Option<EntryId>,
-    /// Its first line in the version that it is about, if that can be read.
-    pub source: Option<String>,
+    /// Its first lines in the version that it is about, as far as they can be read.
+    pub source: Vec<String>,
     /// Whether its numbers are those of the view.
     is_about_shown_commit: bool,
 }
@@ -50,7 +50,7 @@ pub(super) fn annotations(session: &Session, view: &ChangeView) -> Vec<Annotatio
                 judgement.entry == thread.entry && review.verdict == Verdict::Reject
             }),
             earlier_version: is_earlier.then_some(thread.change_id),
-            source: session.source_at(thread.proposal, &thread.remark.place),
+            source: session.lines_at(thread.proposal, &thread.remark.place, QUOTED_LINES),
             is_about_shown_commit: thread.proposal == about.proposal.id,
         });
     }
@@ -59,7 +59,7 @@ pub(super) fn annotations(session: &Session, view: &ChangeView) -> Vec<Annotatio
             let remark = Remark::from(&finding);
             all.push(Annotation {
                 member: judgement.member.clone(),
-                source: session.source_at(review.proposal, &remark.place),
+                source: session.lines_at(review.proposal, &remark.place, QUOTED_LINES),
                 remark,
                 thread: None,
                 is_blocking: finding.blocking,
@@ -79,7 +79,7 @@ impl Annotation {
     /// Returns the index of the line of a file below which it belongs. `None` if the patch lacks that
     /// line.
     ///
-    /// A renewal or a revision moves lines, so the nearest line with the same text counts. A whole
+    /// A renewal or a revision moves lines, so the nearest lines with the same text count. A whole
     /// patch has the old numbers that remarks on removed lines use, and a shortened one does not.
     pub fn position_in(&self, file: &NumberedFile, is_whole_patch: bool) -> Option<usize> {
         let lines = self.remark.place.lines?;
@@ -92,7 +92,9 @@ impl Annotation {
             return (is_whole_patch && self.earlier_version.is_none()).then_some(index);
         }
         let first = lines.first.get();
-        let candidates = all.filter_map(|(index, line)| Some((index, self.number_of(line)?)));
+        let candidates = all
+            .filter_map(|(index, line)| Some((index, self.number_of(line)?)))
+            .filter(|(index, _)| self.is_about_shown_commit || self.continues_at(file, *index));
         let (index, number) = candidates.min_by_key(|(_, number)| number.abs_diff(first))?;
         if self.is_about_shown_commit && number != first {
             // Its own line is outside of the patch, and this one only looks the same.
@@ -110,7 +112,24 @@ impl Annotation {
             LineKind::Removed { old } if self.earlier_version.is_some() => old,
             kind => kind.new_number()?,
         };
-        let text = start_of(line.text.trim_end(), SOURCE_CHARS);
-        (self.source.as_ref() == Some(&text)).then_some(number)
+        (self.source.first() == Some(&as_quoted(line))).then_some(number)
     }
+
+    /// Returns whether the old or the new side of a patch has all quoted lines from an index on. The
+    /// first line alone is often just a bracket.
+    fn continues_at(&self, file: &NumberedFile, index: usize) -> bool {
+        let later = file.lines.iter().skip(index);
+        let new_side = later.clone().filter(|it| it.kind.new_number().is_some());
+        let old_side = later.filter(|it| !matches!(it.kind, LineKind::Added { .. }));
+        self.is_start_of(new_side) || self.is_start_of(old_side)
+    }
+
+    fn is_start_of<'a>(&self, lines: impl Iterator<Item = &'a NumberedLine>) -> bool {
+        let start = lines.take(self.source.len()).map(as_quoted);
+        start.eq(self.source.iter().map(String::as_str))
+    }
+}
+
+fn as_quoted(line: &NumberedLine) -> String {
+    start_of(line.text.trim_end(), SOURCE_CHARS)
 }

@@ -21,6 +21,9 @@ use crate::session::Session;
 /// How many characters of a line are quoted.
 pub const SOURCE_CHARS: usize = 200;
 
+/// How many lines of a range are quoted.
+pub const QUOTED_LINES: usize = 10;
+
 /// How many bytes of a member's words a task repeats.
 const WORDS_BYTES: usize = 800;
 
@@ -68,12 +71,12 @@ impl Session {
     }
 
     /// Returns the first line of a place in a proposal, if it can be read.
-    pub fn source_at(&self, proposal: EntryId, place: &Place) -> Option<String> {
+    fn source_at(&self, proposal: EntryId, place: &Place) -> Option<String> {
         self.lines_at(proposal, place, 1).pop()
     }
 
     /// Returns the first `count` lines of a place in a proposal, as far as they can be read.
-    pub(super) fn lines_at(&self, proposal: EntryId, place: &Place, count: usize) -> Vec<String> {
+    pub fn lines_at(&self, proposal: EntryId, place: &Place, count: usize) -> Vec<String> {
         let Some(lines) = place.lines else {
             return Vec::new();
         };

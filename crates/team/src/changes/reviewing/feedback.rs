@@ -16,6 +16,7 @@ use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::cited_lines::QUOTED_LINES;
 use super::finding_state::Mark;
 use super::findings::SignedFinding;
 use super::remark::{Place, Remark};
@@ -35,9 +36,6 @@ use crate::session::memo::Memo;
 
 /// After how many bytes of text an output lists no further entry. The next wait shows the rest.
 const OUTPUT_BYTES: usize = 24_000;
-
-/// How many lines of a range are quoted.
-const QUOTED_LINES: usize = 10;
 
 /// What others have written about a member's changes.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]

@@ -31,6 +31,8 @@ pub(super) fn record_shown(session: &Session, member: &MemberName, id: EntryId) 
 #[derive(Debug, Clone, Copy)]
 pub struct LastRead {
     pub version: EntryId,
+    /// The id by which people know it, which a renewal keeps.
+    pub change_id: EntryId,
     /// Whether she has approved or rejected it. Otherwise she may have read only a part.
     pub is_judged: bool,
 }
@@ -56,6 +58,7 @@ pub fn last_read(session: &Session, id: EntryId, member: Option<&MemberName>) ->
     };
     session.has_commit_of(version).then_some(LastRead {
         version,
+        change_id: tally.first_version(version),
         is_judged: judged == Some(version),
     })
 }

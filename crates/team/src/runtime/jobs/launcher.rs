@@ -28,6 +28,12 @@ use crate::file::{create_private_directory, replace};
 use crate::session::Session;
 use crate::session::test_settings::{WatcherTests, has_approvals_of_quorum};
 
+/// The directory in a cache that has what confined checks keep.
+const STORES: &str = "confined";
+
+/// The file in that directory with the path at which they run.
+const PLACE: &str = "place";
+
 /// The ports from which tests download their dependencies. Landlock knows no addresses, so closing a
 /// port of this machine closes that port of every host.
 const WEB_PORTS: [u16; 2] = [80, 443];
@@ -228,7 +234,7 @@ impl Launcher {
             Reuse::OfLanded(..) => (repo.git_dir(), repo.common_cache()?),
             Reuse::OfLastRun => (repo.worktree_git_dir(), repo.cache_folder()?),
         };
-        let stores = cache.join("confined");
+        let stores = cache.join(STORES);
         let location = Location {
             places: places(owner, &stores, &self.options.scratch)?,
             stores,
@@ -245,15 +251,28 @@ impl Launcher {
 
 /// Returns the parent of the directories that belong to a git directory.
 fn places(owner: &Path, stores: &Path, scratch: &Path) -> Result<PathBuf> {
-    let record = stores.join("place");
     // Without the record, a new directory does as well.
-    let recorded = fs::read_to_string(&record).ok().map(PathBuf::from);
+    let recorded = recorded_place(stores);
     let path = checks_directory::ensure(owner, recorded.clone(), Some(scratch))?;
     if recorded.as_ref() != Some(&path) {
         create_private_directory(stores)?;
-        replace(&record, path.as_os_str().as_encoded_bytes())?;
+        replace(&stores.join(PLACE), path.as_os_str().as_encoded_bytes())?;
     }
     Ok(path)
+}
+
+fn recorded_place(stores: &Path) -> Option<PathBuf> {
+    fs::read_to_string(stores.join(PLACE))
+        .ok()
+        .map(PathBuf::from)
+}
+
+/// Returns the directories outside of a clone's caches in which its confined checks have run.
+pub fn places_of_checks(repo: &Repo) -> Result<Vec<PathBuf>> {
+    let stores = [repo.cache_folder()?, repo.common_cache()?].map(|it| it.join(STORES));
+    Ok(Vec::from_iter(
+        stores.iter().filter_map(|it| recorded_place(it)),
+    ))
 }
 
 fn words_of(session: &Session, proposal: EntryId, purpose: Purpose<'_>) -> Result<Vec<OsString>> {

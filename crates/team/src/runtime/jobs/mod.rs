@@ -38,7 +38,7 @@ pub use files::CheckFiles;
 pub use fixed_directory::{FixedDirectory, Location, Reuse};
 pub use job::{Alarm, Job};
 pub use job_environment::JobEnvironment;
-pub use launcher::{Launcher, Purpose};
+pub use launcher::{Launcher, Purpose, places_of_checks};
 pub use log::{Logs, RunLog};
 pub(crate) use protection::Surroundings;
 pub use protection::{Confine, Protection, Protector, USE_RUNNER};
