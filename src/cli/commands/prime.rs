@@ -28,17 +28,15 @@ const AUTHOR_GUIDE: &str = include_str!("prime_author.txt");
 /// The guide for a person who approves, and neither votes nor tests.
 const APPROVER_GUIDE: &str = "\
 You approve the changes of this repository. An agent must not do that for you.
-  git quorum review           read what waits, in your browser
-  git quorum next             list it here
-  git quorum approve ID       or: git quorum reject ID -m WHY
-  git quorum propose --wait   propose your own branch
+Read what waits with `git quorum review`, or list it with `git quorum next`.
+Answer with `git quorum approve ID` or `git quorum reject ID -m WHY`.
+Propose your own branch with `git quorum propose --wait`.
 ";
 
 /// The guide for a voter whose approvals do not count.
 const BOX_GUIDE: &str = "\
 This member only tests, votes and lands, and its watcher does all that by itself. Do not work here.
-  git quorum team watch --background   start the watcher
-  git quorum doctor                    see whether it works
+Start it with `git quorum team watch --background`. `git quorum doctor` says whether it works.
 ";
 
 /// The line of the guide for a charter that knows comments.

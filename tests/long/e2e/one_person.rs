@@ -121,8 +121,10 @@ fn without_a_remote_she_reads_nothing_of_a_server_and_can_leave_without_a_trace(
     her.works(NEW);
     assert_eq!(her.git(&["rev-list", "--count", "main"]), "2");
 
-    let left = her.works("git quorum uninstall --all --yes");
-    assert!(!left.contains("server"), "{left}");
+    for command in ["verify", "audit", "doctor", "uninstall --all --yes"] {
+        let told = her.works(&format!("git quorum {command}"));
+        assert!(!told.contains("server"), "{told}");
+    }
     assert_eq!(her.git(&["config", "--local", "--list"]), settings);
     assert_eq!(her.git(&["for-each-ref", "refs/quorum"]), "");
     assert!(!her.dir.join("AGENTS.md").exists());

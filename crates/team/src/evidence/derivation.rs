@@ -33,6 +33,7 @@ use super::unexplained::unexplained_moves;
 use super::violation::{Failure, ViolationKind};
 use crate::Result;
 use crate::session::refresh::Refresh;
+use crate::session::speaker::team_author;
 use crate::session::{Session, usual_remote};
 
 /// What a command has checked.
@@ -106,6 +107,8 @@ pub(super) fn derive(
     let mut found = Examination {
         ledger: session.ledger(),
         is_pinned: session.pinned,
+        may_have_server: session.repo.ledger_remote()?.is_some()
+            || team_author(&session.repo)?.is_none(),
         has_approval_rule: !session.charter()?.1.approval_of_changes().is_quorum(),
         entries: session.loaded.tally.dag().entries().len(),
         extent: if selection.has_all_times() {

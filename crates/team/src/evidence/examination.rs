@@ -22,6 +22,8 @@ use super::violation::{Failure, ViolationKind};
 pub struct Examination {
     pub ledger: EntryId,
     pub is_pinned: bool,
+    /// `false` for one person's team without a remote. Any other copy may have come from a server.
+    pub may_have_server: bool,
     /// Whether the charter in force has an approval rule for changes.
     pub has_approval_rule: bool,
     pub entries: usize,

@@ -208,8 +208,10 @@ mod tests {
         let findings = [finding("fine", Status::Proven, Weight::Needed, "")];
         for setting in [Server, Clone, NoRemote, Panel, PanelElsewhere] {
             let short = printed(&findings, setting, false);
-            assert!(
-                short.contains(" work") && short.contains(" tested"),
+            assert!(short.contains(" work"), "{short}");
+            assert_eq!(
+                short.contains(" tested"),
+                !matches!(setting, NoRemote),
                 "{short}"
             );
             assert_eq!(printed(&findings, setting, true), short + "\nok: fine");

@@ -226,7 +226,7 @@ pub(crate) fn not_checked(examined: &Examination) -> Option<String> {
     let names = |refs: BTreeSet<&RefName>| {
         quote::first_few(refs.iter().map(|it| it.short().to_owned()), REFS_NAMED)
     };
-    let mut omitted = vec![THE_GATE.to_owned()];
+    let mut omitted = Vec::from_iter(examined.may_have_server.then(|| THE_GATE.to_owned()));
     if !own.is_empty() {
         omitted.push(format!("your local {}", names(own)));
     }

@@ -2,6 +2,7 @@
 
 /** The elements that `pages/` gives these classes and ids. */
 interface Selectors {
+  ".draft textarea:not([hidden])": HTMLTextAreaElement;
   ".file": HTMLDetailsElement;
   ".files": HTMLElement;
   ".files .file": HTMLDetailsElement;
@@ -16,6 +17,7 @@ interface Selectors {
   "#sign": HTMLButtonElement;
   "#summary": HTMLTextAreaElement;
   "a[href^='#']": HTMLAnchorElement;
+  "td > .draft textarea": HTMLTextAreaElement;
   "tr.kept, tr.added, tr.removed": HTMLTableRowElement;
 }
 

@@ -6,12 +6,19 @@ use crate::evidence::examination::Examination;
 use crate::evidence::register::model::{Question, Register};
 
 /// What the report cannot show, whatever it lists.
-const NOT_SHOWN: [&str; 4] = [
+const NOT_SHOWN: [&str; 2] = [
     "An approval shows that a key signed. It does not show who held the key, or read the change.",
     "Nothing proves the times, test results, branch names and co-authors that members state, or that a member is a person.",
+];
+
+/// The caveats about a ledger on a server.
+const SERVER_NOT_SHOWN: [&str; 2] = [
     "A server can withhold entries of the ledger. Only a comparison with another copy would show that.",
     "The report omits unprotected branches. It misses a bypass if its commit was removed or properly approved before any member's program saw it on the server.",
 ];
+
+/// The caveat about a ledger that only one clone has.
+const CLONE_NOT_SHOWN: &str = "The report omits unprotected branches. Whoever can write to this clone can remove entries of the ledger.";
 
 /// The caveat that the report adds if nobody vouched for the ledger id.
 const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its creator for the id.";
@@ -47,6 +54,11 @@ pub fn not_shown(register: &Register, examination: &Examination) -> Vec<&'static
         lines.push(NO_PERSON);
     }
     lines.extend(NOT_SHOWN);
+    if examination.may_have_server {
+        lines.extend(SERVER_NOT_SHOWN);
+    } else {
+        lines.push(CLONE_NOT_SHOWN);
+    }
     if !examination.branches.is_empty() {
         lines.extend(FORGE_NOT_SHOWN);
     }
