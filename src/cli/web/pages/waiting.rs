@@ -68,7 +68,7 @@ pub(crate) fn headline(waiting: &Waiting) -> String {
 /// Shows a change that is not hers to read now, with what it waits for.
 fn other_row(view: &ProposalView, waiting: &Waiting, place: &Place<'_>) -> Markup {
     let is_tested = waiting.untested.contains(&view.change_id) && view.failures.is_empty();
-    let (tone, words) = if is_tested {
+    let state = if is_tested {
         (Tone::Waiting, Blocker::Checks.label())
     } else {
         label(view)
@@ -83,9 +83,7 @@ fn other_row(view: &ProposalView, waiting: &Waiting, place: &Place<'_>) -> Marku
             div.what {
                 a.title href=(place.links.change(view.change_id)) { (line(&view.title)) }
                 p.meta {
-                    span.state.(tone.class()) { (words) }
-                    code { (view.change_id.short()) }
-                    span { (author(&view.proposer, view.status.request.as_ref(), view.branch.as_deref())) }
+                    (state_and_author(view, state, view.branch.as_deref()))
                     @if let Some(words) = waits_for { span { (line(&words)) } }
                 }
             }
@@ -93,17 +91,26 @@ fn other_row(view: &ProposalView, waiting: &Waiting, place: &Place<'_>) -> Marku
     }
 }
 
+fn state_and_author(
+    view: &ProposalView,
+    (tone, words): (Tone, &str),
+    branch: Option<&str>,
+) -> Markup {
+    html! {
+        span.state.(tone.class()) { (words) }
+        code { (view.change_id.short()) }
+        span { (author(&view.proposer, view.status.request.as_ref(), branch)) }
+    }
+}
+
 fn row(change: &Progress, waiting: &Waiting, place: &Place<'_>, desk: &Desk) -> Markup {
     let view = &change.view;
-    let (tone, words) = label(view);
     html! {
         li.row id={ "open-" (view.change_id.short()) } {
             div.what {
                 a.title href=(place.links.change(view.change_id)) { (line(&view.title)) }
                 p.meta {
-                    span.state.(tone.class()) { (words) }
-                    code { (view.change_id.short()) }
-                    span { (author(&view.proposer, view.status.request.as_ref(), change.branch.as_deref())) }
+                    (state_and_author(view, label(view), change.branch.as_deref()))
                     @if let Some(time) = change.proposed { (ago(time, place.now)) }
                     @if let Some(stack) = &view.status.stack { span { "built on " code { (stack.waits_for.short()) } } }
                     @if let Some(draft) = desk.draft(view.change_id) { span.state.attention { (draft.in_short()) } }

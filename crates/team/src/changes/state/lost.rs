@@ -249,6 +249,9 @@ impl Session {
         if self.member()?.as_ref() != Some(&change.proposer) || self.is_author_of_panel() {
             return Ok(Vec::new());
         }
+        if change.status.closed_by.is_some() {
+            return Ok(Vec::new());
+        }
         if let Some(choice) = self.note_on_choice(change, Some(&change.proposer)) {
             return Ok(vec![choice]);
         }
