@@ -10,6 +10,7 @@ use testutils::{SOURCES, project_root};
 
 use super::{client, gate, install, state};
 use crate::e2e::solo::moves;
+use crate::forge_ci;
 
 fn sources(directory: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(directory)
@@ -54,6 +55,7 @@ fn a_test_crashes_at_every_fault_point() {
     let mut reached: BTreeSet<String> = scenes.flat_map(|scene| scene(Mode::Trace)).collect();
     reached.extend(state::verdict(Mode::Trace));
     reached.extend(moves::fault_points());
+    reached.insert(forge_ci::faults::FAULT_POINT.to_owned());
     assert_eq!(declared, reached);
 }
 

@@ -5,6 +5,9 @@ use testutils::fixtures::team::{Watcher, soon};
 
 use super::team::{CiTeam, Site, WORKFLOW};
 
+/// Where a story kills the tester.
+pub const FAULT_POINT: &str = "ci.between-pushes";
+
 #[test]
 #[cfg_attr(not(has_gitea), ignore = "needs gitea")]
 fn a_killed_tester_resumes_its_wait_and_deletes_what_it_has_left() {
@@ -65,7 +68,7 @@ fn a_cancelled_or_skipped_run_has_no_result_and_three_attempts() {
 fn a_tester_that_is_killed_between_its_two_pushes_goes_on() {
     let team = CiTeam::new();
     team.approved("one");
-    let killed = "GIT_QUORUM_FAULT=ci-between-pushes git quorum team watch --once";
+    let killed = format!("GIT_QUORUM_FAULT={FAULT_POINT} git quorum team watch --once");
     team.tester.works(&format!("! {killed}"));
     assert_ne!(team.scratch_branches(), "");
     assert_eq!(team.runs(), 0);

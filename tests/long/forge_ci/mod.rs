@@ -1,6 +1,6 @@
 //! Tests checks that the forge's CI performs, on a real Gitea with a runner that runs nothing.
 
-mod faults;
+pub mod faults;
 mod landing;
 mod setup;
 mod team;

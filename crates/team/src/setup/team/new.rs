@@ -20,7 +20,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::{StartingPoint, no_remote, pushed_value};
-use super::own_team::find_own_team;
+use super::own_team::{OwnTeam, find_own_team};
 use super::recorded_paths;
 use crate::charter::approvals::Approvals;
 use crate::charter::approvers::add_approvers;
@@ -293,7 +293,7 @@ pub fn check_new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Resu
     let plan = TeamPlan::make(repo, context, request).map_err(needing_remote)?;
     plan.check_address()?;
     // Without a ledger here, the clone may still take over a team of this user.
-    if !find_ledgers(repo)?.is_empty() {
+    if !find_ledgers(repo)?.is_empty() && team_to_adopt(repo, context, request)?.is_none() {
         plan.check_ledger()?;
     }
     plan.check_can_choose()?;
@@ -318,13 +318,18 @@ pub(super) fn install_hooks(clone: &Repo, program: &Path) -> Option<Note> {
     )))
 }
 
-/// Lets a new clone take over the remote's team, if this user has created it and has the keys of all
-/// named members. Returns a note that says so.
-fn adopt_own_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Option<Note>> {
+/// Returns the team that a clone without a member can take over, because this user has created it and
+/// has the keys of all named members.
+fn team_to_adopt(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Option<OwnTeam>> {
     if recorded_paths::keys(repo)?.is_some() || configured_member(repo)?.is_some() {
         return Ok(None);
     }
-    let Some(team) = find_own_team(repo, context, &request.names)? else {
+    find_own_team(repo, context, &request.names)
+}
+
+/// Takes that team over, and returns a note that says so.
+fn adopt_own_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Option<Note>> {
+    let Some(team) = team_to_adopt(repo, context, request)? else {
         return Ok(None);
     };
     let observer = Join {

@@ -244,7 +244,7 @@ impl CiRun {
         self.since = Instant::now();
         if let Some(base) = stand_in.base {
             self.branch.set(&self.repo, &self.remote, Some(base))?;
-            failpoint::point("ci-between-pushes");
+            failpoint::point("ci.between-pushes");
         }
         self.branch
             .set(&self.repo, &self.remote, Some(stand_in.tested))?;
