@@ -1,6 +1,5 @@
 //! Two people, an agent and a box, whose tests are the workflow `ci.yml`.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use git_quorum_forge::testing::{Ending, Gitea, Project, Runner, Task};
@@ -176,13 +175,11 @@ impl CiTeam {
         soon(|| self.scratch_branches().is_empty(), || watcher.output());
     }
 
-    /// Returns for how many pushed commits the forge has started a run, on any branch.
+    /// Returns how many runs the forge has started, on any branch.
     pub fn runs(&self) -> u64 {
-        let path = self.project.path("/actions/runs?limit=50");
+        let path = self.project.path("/actions/runs");
         let page = self.project.owner.api("GET", &path, Value::Null);
-        let runs = page["workflow_runs"].as_array().unwrap().iter();
-        BTreeSet::from_iter(runs.map(|it| format!("{} {}", it["head_sha"], it["path"]))).len()
-            as u64
+        page["total_count"].as_u64().unwrap()
     }
 
     /// Returns all that the author can read about a change.

@@ -61,11 +61,6 @@ impl Runner {
         let response = self.call("FetchTask", &json!({}));
         let task = response.get("task")?;
         let field = |name: &str| task["context"][name].as_str().expect("a text").to_owned();
-        // Gitea reads a branch only when it handles a push. If a second push was faster, both start a
-        // run of the second commit, and Gitea cancels the first run.
-        if task["context"]["event"]["after"] != task["context"]["sha"] {
-            return None;
-        }
         Some(Task {
             id: task["id"].clone(),
             branch: field("ref_name"),

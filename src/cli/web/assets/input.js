@@ -2,6 +2,7 @@
 
 import { choose, nextChange, sign } from "./bar.js";
 import { mayWrite, start } from "./desk.js";
+import { neighbourOf } from "./dom.js";
 import { editOrRemark, remarkOnFile, remarkOnSelection, replyTo, toggleDone } from "./editors.js";
 import { mark, markAndGoOn, markOf, stepFile, stepLine, toggleFold } from "./files.js";
 import { LINE, select, selection } from "./lines.js";
@@ -58,6 +59,18 @@ const EVERYWHERE = {
   "?": () => document.querySelector("#keys").showModal(),
 };
 
+/** @param {number} step */
+function stepChange(step) {
+  const links = [...document.querySelectorAll("li.row a.title")];
+  neighbourOf(links, document.activeElement, step)?.focus();
+}
+
+/** @type {Record<string, () => unknown>} */
+const ON_LIST = {
+  j: () => stepChange(1),
+  k: () => stepChange(-1),
+};
+
 /** @type {Record<string, () => unknown>} */
 const ON_CHANGE = {
   j: () => stepLine(1, false),
@@ -92,7 +105,7 @@ document.addEventListener("keydown", (event) => {
     if (event.key === "Escape" || (event.key === "Enter" && hasModifier)) event.target.blur();
     return;
   }
-  const action = EVERYWHERE[event.key] ?? (start.change && ON_CHANGE[event.key]);
+  const action = EVERYWHERE[event.key] ?? (start.change ? ON_CHANGE : ON_LIST)[event.key];
   if (!action || hasModifier) return;
   event.preventDefault();
   action();

@@ -17,6 +17,7 @@ interface Selectors {
   "#sign": HTMLButtonElement;
   "#summary": HTMLTextAreaElement;
   "a[href^='#']": HTMLAnchorElement;
+  "li.row a.title": HTMLAnchorElement;
   "td > .draft textarea": HTMLTextAreaElement;
   "tr.kept, tr.added, tr.removed": HTMLTableRowElement;
 }

@@ -12,7 +12,7 @@ use crate::cli::web::frame::Place;
 use crate::cli::web::parts::notice;
 
 const KEYS: [(&str, &str); 16] = [
-    ("j  k", "Next or previous line"),
+    ("j  k", "Next or previous line, or change in the list"),
     ("J  K", "Extend the selection"),
     ("n  p", "Next or previous file"),
     ("c", "Remark on the selected lines, or edit your remark"),

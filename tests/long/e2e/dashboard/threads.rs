@@ -213,10 +213,15 @@ fn a_thread_follows_its_lines_and_the_keys_act_only_on_what_is_selected() {
     bob.ok(&["comment", &first, "--remark=one:1-2: Why?"]);
     alice.commit("one", "}\nnew\n}\nold\nlast\n");
     let revision = id(&alice.ok(&["propose", "--replaces", &first]));
-    let mut terminal = Terminal::start(&bob, &format!("git quorum review {revision}"));
+    let mut terminal = Terminal::start(&bob, "git quorum review --wait");
     let site = terminal.page();
     let mut tab = Tab::new();
     tab.open(&site.url(&site.home));
+    tab.keys("j");
+    tab.enter_key();
+    tab.until(&format!(
+        "location.href.includes('{revision:.12}') && document.readyState == 'complete'"
+    ));
     let above_thread =
         "document.querySelector('.said').previousElementSibling.cells[2].textContent";
     assert_eq!(tab.eval(above_thread), "+old");

@@ -38,6 +38,10 @@ const STOP_DELAY: Duration = Duration::from_millis(50);
 /// How many attempts are made in a row while their runs end without a result.
 const ATTEMPTS: usize = 3;
 
+/// Gitea reads a branch only when it handles a push. If the second push came before that, both would
+/// start a run, and one would cancel the other.
+const TIME_BETWEEN_PUSHES: Duration = Duration::from_secs(1);
+
 /// A check that the forge's CI performs. It can run in another thread.
 pub struct CiRun {
     repo: Repo,
@@ -245,6 +249,7 @@ impl CiRun {
         if let Some(base) = stand_in.base {
             self.branch.set(&self.repo, &self.remote, Some(base))?;
             failpoint::point("ci.between-pushes");
+            std::thread::sleep(TIME_BETWEEN_PUSHES);
         }
         self.branch
             .set(&self.repo, &self.remote, Some(stand_in.tested))?;
