@@ -149,10 +149,10 @@ impl Session {
         name: &MemberName,
     ) -> Result<Option<PathBuf>> {
         let (_, charter) = self.charter()?;
-        let Some(member) = charter
-            .member(name)
-            .filter(|_| approvers(charter).contains(&name))
-        else {
+        if !approvers(charter).contains(&name) {
+            return Ok(None);
+        }
+        let Some(member) = charter.member(name) else {
             return Ok(None);
         };
         let Some(key) = OwnKey::locate(&self.repo, context, member.key)? else {

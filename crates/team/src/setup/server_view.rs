@@ -134,8 +134,8 @@ impl ServerView {
                     "{} has no gate, so only the hooks of this clone refuse what nobody decided",
                     remote_label(remote)
                 );
-                let mend = "on a server of your own, run: git --git-dir=. quorum install --server";
-                self.add(check, Status::Missing, found, mend);
+                let fix = "on a server of your own, run: git --git-dir=. quorum install --server";
+                self.add(check, Status::Missing, found, fix);
             }
             Ok(false) => {
                 if self.kind == ServerKind::Unknown {

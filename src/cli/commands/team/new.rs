@@ -371,7 +371,11 @@ fn prepare(
     } else if request.check.is_none() && first_tests::may_offer(repo)? {
         request.check = first_tests::offer(repo, &start)?;
     }
-    let command = request.check.as_deref().filter(|_| ci_names.is_none());
+    let command = if ci_names.is_none() {
+        request.check.as_deref()
+    } else {
+        None
+    };
     let has_voter_here = request.names.iter().any(|it| request.votes(it));
     let is_by_quorum = !matches!(args.approvals, Some(Approvals::Count(_)));
     let needs_consent = command.is_some() && has_voter_here && !is_by_quorum;

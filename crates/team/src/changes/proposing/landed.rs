@@ -187,7 +187,9 @@ impl Survey<'_> {
         let files = StackFiles::of(self.session);
         let mut stack = Vec::new();
         let mut next = self.last_change;
-        while let Some(id) = next.filter(|_| stack.len() < DECISIONS_SEARCHED) {
+        while let Some(id) = next
+            && stack.len() < DECISIONS_SEARCHED
+        {
             stack.push(files.present_id(id)?);
             next = match files.get(id)? {
                 Some(private) => Some(private.lower.id),
@@ -258,7 +260,7 @@ impl Survey<'_> {
                 None => is_whole = false,
             }
         }
-        Ok(last.filter(|_| is_whole || is_edited))
+        Ok(if is_whole || is_edited { last } else { None })
     }
 
     /// Returns whether she has made `work` of a commit whose header and subject it has.

@@ -71,8 +71,12 @@ pub(super) struct Traces {
 impl Traces {
     /// Returns whether the branch has an unchanged copy of each commit of the change.
     pub(crate) fn has_copies(&self) -> bool {
-        let is_copy = |it: &(usize, Likeness)| it.1 >= Likeness::Unchanged;
-        !self.alike.is_empty() && self.alike.iter().all(|it| it.iter().any(is_copy))
+        !self.alike.is_empty()
+            && self.alike.iter().all(|found| {
+                found
+                    .iter()
+                    .any(|(_, likeness)| *likeness >= Likeness::Unchanged)
+            })
     }
 }
 

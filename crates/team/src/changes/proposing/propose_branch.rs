@@ -313,10 +313,11 @@ impl Planned {
         };
         let view = survey.session.change_view(id)?;
         if request.title.is_none() {
-            self.given_title = survey
-                .given_title(&view)
-                .filter(|_| !level.is_part)
-                .cloned();
+            self.given_title = if level.is_part {
+                None
+            } else {
+                survey.given_title(&view).cloned()
+            };
             request.title = match &self.given_title {
                 Some(title) => Some(title.clone()),
                 None => survey.new_title(&view, level, below, self.tip)?,

@@ -411,11 +411,11 @@ impl Checker {
     ) -> Result<Option<CheckOf>> {
         let session = writer.session();
         let tally = &session.loaded.tally;
-        let is_open = |id| is_tested_as_it_is(tally, id);
-        self.given_up
-            .retain(|(id, _), _| is_open(*id) || !requested_runs(tally, *id).is_empty());
+        self.given_up.retain(|(id, _), _| {
+            is_tested_as_it_is(tally, *id) || !requested_runs(tally, *id).is_empty()
+        });
         self.postponed.retain(|id, _| can_go_on(tally, *id));
-        self.bound.retain(|id| is_open(*id));
+        self.bound.retain(|id| is_tested_as_it_is(tally, *id));
         let running = self.run.as_ref().map(|run| run.attempt.clone());
         // Most ticks come during such a run. They need neither the settings nor the file of turns.
         if running
