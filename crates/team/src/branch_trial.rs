@@ -90,13 +90,14 @@ impl BranchTrial {
                 && let Some(commit) = session.ref_value(branch.as_str())?
                 && session.loaded.objects().contains(commit)?
             {
+                let command = format!("git quorum charter require-check {name}");
                 trials.push(Self {
                     repo: session.repo.clone(),
                     check: name.clone(),
                     line: line.to_owned(),
                     branch: branch.to_string(),
                     commit,
-                    option: format!("git quorum charter require-check {name} --run"),
+                    option: format!("{command} --run"),
                 });
             }
         }
