@@ -7,10 +7,14 @@ use sha1_checked::Digest as _;
 use sha2::{Digest as _, Sha256};
 
 use super::database::{ObjectKind, Objects};
+use crate::parallel;
 use crate::repo::RepoError;
 
 /// The size from which a blob is read in pieces, in bytes.
 const LARGE_BLOB: u64 = if cfg!(test) { 1 << 12 } else { 1 << 24 };
+
+/// How many blobs a thread hashes at a time.
+const BLOBS_FOR_A_THREAD: usize = if cfg!(test) { 2 } else { 512 };
 
 /// The size of a piece, in bytes.
 const PIECE_BYTES: usize = 1 << 16;
@@ -27,24 +31,40 @@ impl Objects {
         }
     }
 
+    /// Returns each blob with its SHA-256. Many blobs are spread over the processors.
+    pub(super) fn blob_digests(&self, blobs: &[Oid]) -> Result<Vec<(Oid, Digest)>, RepoError> {
+        let shares = Vec::from_iter(blobs.chunks(BLOBS_FOR_A_THREAD));
+        let hashed = parallel::map(&shares, |index, share| match index {
+            0 => self.digests_in_turn(share),
+            // libgit2 lets only one thread at a time read through a handle.
+            _ => self.another_handle().digests_in_turn(share),
+        });
+        Ok(hashed.collect::<Result<Vec<_>, _>>()?.concat())
+    }
+
+    fn digests_in_turn(&self, blobs: &[Oid]) -> Result<Vec<(Oid, Digest)>, RepoError> {
+        let digests = blobs.iter().map(|&oid| Ok((oid, self.blob_digest(oid)?)));
+        digests.collect()
+    }
+
     fn recall_or_hash_blob(&self, oid: Oid) -> Result<Digest, RepoError> {
-        if !self.remembers_digests || !self.is_large(oid)? {
-            return self.hash_blob(oid);
+        let (kind, size) = self.read_header(oid)?.ok_or(RepoError::Missing(oid))?;
+        if kind == ObjectKind::Blob && size <= LARGE_BLOB {
+            let blob = self.read(oid)?.ok_or(RepoError::Missing(oid))?;
+            return Ok(Digest::of(&blob.data));
+        }
+        if !self.remembers_digests {
+            return self.hash_in_pieces(oid);
         }
         if let Some(digest) = self.repo().known_digest(oid) {
             return Ok(digest);
         }
-        let digest = self.hash_blob(oid)?;
+        let digest = self.hash_in_pieces(oid)?;
         self.repo().remember_digest(oid, digest);
         Ok(digest)
     }
 
-    fn is_large(&self, oid: Oid) -> Result<bool, RepoError> {
-        let header = self.read_header(oid)?;
-        Ok(header.is_some_and(|(_, size)| size > LARGE_BLOB))
-    }
-
-    fn hash_blob(&self, oid: Oid) -> Result<Digest, RepoError> {
+    fn hash_in_pieces(&self, oid: Oid) -> Result<Digest, RepoError> {
         let mut hash = Sha256::new();
         self.copy_blob(oid, &mut |piece| {
             hash.update(piece);

@@ -4,7 +4,7 @@
 //! Reads raw objects only. Knows nothing of what the comparison is for.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::id::{Digest, Oid};
 use sha2::{Digest as _, Sha256};
@@ -28,6 +28,9 @@ pub(crate) const MAX_PATH_BYTES: usize = if cfg!(test) { 1 << 22 } else { 1 << 3
 const SMALL_CHANGE: usize = if cfg!(test) { 1 << 8 } else { 1 << 18 };
 /// For how many pairs of directories a walk remembers what it has counted.
 const SIZES_KEPT: usize = 1 << 14;
+
+/// How many changed files are hashed together.
+const FILES_AT_ONCE: usize = if cfg!(test) { 1 << 3 } else { 1 << 13 };
 
 /// The first line of the bytes that a state digest covers.
 const STATE_HEADER: &str = "git-quorum state v1\n";
@@ -83,22 +86,11 @@ impl Objects {
     /// # Errors
     /// If an object cannot be read, or the change exceeds a limit.
     pub fn change_digest(&self, from: Option<Oid>, to: Option<Oid>) -> Result<Digest, RepoError> {
-        let mut hash = Sha256::new();
-        let mut contents = Contents {
-            objects: self,
-            digests: BTreeMap::new(),
-        };
-        let (before, after) = (self.tree_of_side(from)?, self.tree_of_side(to)?);
-        self.walk_trees(before, after, &mut |change| {
-            hash.update(change.path);
-            hash.update(b"\0");
-            hash.update(format!("{} {} ", mode(change.old), mode(change.new)));
-            let old = contents.digest(change.old)?;
-            let new = contents.digest(change.new)?;
-            hash.update(format!("{old} {new}\n"));
-            Ok(())
-        })?;
-        Ok(Digest::new(hash.finalize().into()))
+        let mut digest = ChangeDigest::of(self);
+        let before = self.tree_of_side(from)?;
+        let after = self.tree_of_side(to)?;
+        self.walk_trees(before, after, &mut |file| digest.add(file))?;
+        digest.finish()
     }
 
     /// Returns the digest of the change from nothing to a commit, which covers all its files.
@@ -380,33 +372,69 @@ fn mode(item: Option<TreeFile>) -> String {
     format!("{:06o}", item.map_or(0, |item| item.mode))
 }
 
-/// A cache of the digests of contents.
-struct Contents<'a> {
+/// Hashes changed files in their order. It collects a few at a time, so that threads can read their
+/// contents.
+struct ChangeDigest<'a> {
     objects: &'a Objects,
-    digests: BTreeMap<Oid, Digest>,
+    hash: Sha256,
+    waiting: Vec<ChangedFile>,
+    /// The digests of the blobs so far. Many paths can have one content.
+    blobs: BTreeMap<Oid, Digest>,
 }
 
-impl Contents<'_> {
+impl<'a> ChangeDigest<'a> {
+    fn of(objects: &'a Objects) -> Self {
+        Self {
+            objects,
+            hash: Sha256::new(),
+            waiting: Vec::new(),
+            blobs: BTreeMap::new(),
+        }
+    }
+
+    fn add(&mut self, file: ChangedFile) -> Result<(), RepoError> {
+        self.waiting.push(file);
+        if self.waiting.len() >= FILES_AT_ONCE {
+            self.hash_waiting()?;
+        }
+        Ok(())
+    }
+
+    fn finish(mut self) -> Result<Digest, RepoError> {
+        self.hash_waiting()?;
+        Ok(Digest::new(self.hash.finalize().into()))
+    }
+
+    fn hash_waiting(&mut self) -> Result<(), RepoError> {
+        let files = std::mem::take(&mut self.waiting);
+        let sides = files.iter().flat_map(|it| [it.old, it.new]).flatten();
+        let blobs = sides.filter(|it| !it.is_submodule()).map(|it| it.oid);
+        let mut new = BTreeSet::from_iter(blobs);
+        new.retain(|it| !self.blobs.contains_key(it));
+        let digests = self.objects.blob_digests(&Vec::from_iter(new))?;
+        self.blobs.extend(digests);
+        for file in files {
+            let modes = format!("{} {}", mode(file.old), mode(file.new));
+            let old = self.content(file.old)?;
+            let new = self.content(file.new)?;
+            self.hash.update(file.path);
+            self.hash.update(format!("\0{modes} {old} {new}\n"));
+        }
+        Ok(())
+    }
+
     /// Returns the digest of the content of one side of a change.
-    fn digest(&mut self, item: Option<TreeFile>) -> Result<Digest, RepoError> {
-        let Some(TreeFile { mode, oid }) = item else {
-            return Ok(Digest::new([0; 32]));
-        };
-        if mode == tree::GITLINK {
-            return Ok(Digest::of(oid.to_string().as_bytes()));
+    fn content(&self, side: Option<TreeFile>) -> Result<Digest, RepoError> {
+        match side {
+            None => Ok(Digest::new([0; 32])),
+            Some(it) if it.is_submodule() => Ok(Digest::of(it.oid.to_string().as_bytes())),
+            Some(it) => (self.blobs.get(&it.oid).copied()).ok_or(RepoError::Missing(it.oid)),
         }
-        if let Some(digest) = self.digests.get(&oid) {
-            return Ok(*digest);
-        }
-        let digest = self.objects.blob_digest(oid)?;
-        self.digests.insert(oid, digest);
-        Ok(digest)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
     use std::path::Path;
 
     use git_quorum_core::id::ObjectFormat;

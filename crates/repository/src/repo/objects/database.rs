@@ -4,7 +4,7 @@
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, Once, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, Once, OnceLock, PoisonError};
 
 use git_quorum_core::id::{ObjectFormat, Oid};
 use git2::{ErrorCode, ObjectType, Odb, Repository};
@@ -51,7 +51,7 @@ pub struct Objects {
     has_empty_tree: OnceLock<()>,
     damaged_pack: OnceLock<Option<Damage>>,
     pub(super) remembers_digests: bool,
-    pub(super) hashed_blobs: Option<HashedBlobs>,
+    pub(super) hashed_blobs: Option<Arc<HashedBlobs>>,
 }
 
 impl std::fmt::Debug for Objects {
@@ -113,6 +113,13 @@ impl Objects {
     /// if such a blob is damaged later, so drop it after one run.
     pub fn hashing_once(&self) -> Objects {
         Objects {
+            hashed_blobs: Some(Arc::default()),
+            ..self.another_handle()
+        }
+    }
+
+    pub(super) fn another_handle(&self) -> Objects {
+        Objects {
             repo: self.repo.clone(),
             commits: Mutex::default(),
             reader: OnceLock::new(),
@@ -120,7 +127,7 @@ impl Objects {
             has_empty_tree: OnceLock::new(),
             damaged_pack: OnceLock::new(),
             remembers_digests: self.remembers_digests,
-            hashed_blobs: Some(HashedBlobs::default()),
+            hashed_blobs: self.hashed_blobs.clone(),
         }
     }
 
