@@ -207,3 +207,17 @@ fn a_certificate_convinces_whoever_knows_the_charter() {
         alice.no(7, "BAD_PROOF", &pinned);
     }
 }
+
+#[test]
+fn a_dry_run_refuses_the_words_that_the_real_run_refuses() {
+    let team = Team::new(&FOUR);
+    let alice = &team.seats[0];
+    alice.commit("a", "1");
+    let title = "x".repeat(201);
+    for command in ["charter set --quorum 4", "propose"] {
+        let [dry, real] =
+            ["--dry-run", ""].map(|it| alice.sh(&format!("git quorum {command} -m {title} {it}")));
+        assert!(real.err.contains("the title has 201 bytes"), "{real:?}");
+        assert_eq!((dry.code, dry.err), (real.code, real.err));
+    }
+}

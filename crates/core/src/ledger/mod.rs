@@ -39,7 +39,7 @@ pub use sshsig::{armour, signed_data, unarmour};
 pub use statement::{
     Acknowledge, AnswerProposal, Ask, CharterProposal, CheckReport, Comment, Content,
     ForgeStatement, Head, Override, Overrule, Phase, Precommit, Prevote, PullRequest, Receipt,
-    RefProposal, Review, Revoke, Statement, Tip, Verdict, VoteStatement, Withdraw,
+    RefProposal, Review, Revoke, Statement, Tip, Verdict, VoteStatement, Withdraw, check_words,
 };
 pub use succession::{LastDecision, Succession};
 

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::Charter;
-use git_quorum_team::changes::proposing::propose::Proposed;
+use git_quorum_team::changes::proposing::propose::{Proposed, check_words};
 use git_quorum_team::charter::file::CharterFile;
 use git_quorum_team::charter::merged_lines::repeats_default;
 use git_quorum_team::charter::propose::{
@@ -90,6 +90,7 @@ pub(super) fn propose_after_fetch(
     let context = shell::context();
     let session = shell::open_session(&context)?;
     if args.dry_run {
+        check_words(&title, &args.description)?;
         let in_force = session.charter()?.1;
         let planned = next(in_force)?;
         if asks_for_default(&planned, in_force) {

@@ -44,6 +44,7 @@ pub use propose_answer::AnswerProposal;
 pub use propose_charter::CharterProposal;
 pub use review::{Review, Verdict};
 pub(super) use text::check_text;
+pub use text::check_words;
 pub use vote::{Phase, VoteStatement};
 pub use withdraw::Withdraw;
 

@@ -3,6 +3,12 @@
 use crate::ledger::limits;
 use crate::ledger::reject::{Reject, RejectReason};
 
+/// Checks the title and the text of a proposal, as its entry will.
+pub fn check_words(title: &str, text: &str) -> Result<(), Reject> {
+    check_title(title)?;
+    check_text(text)
+}
+
 /// Checks a title. A title is one line, and not empty.
 pub(super) fn check_title(title: &str) -> Result<(), Reject> {
     check_line("title", title, limits::TITLE_BYTES)

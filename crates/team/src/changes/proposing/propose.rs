@@ -2,7 +2,7 @@
 
 use super::branch_change::Head;
 use super::propose_branch::{NewCommits, propose_branch};
-pub use super::propose_request::{Propose, Target};
+pub use super::propose_request::{Propose, Target, check_words};
 pub use super::proposed::Proposed;
 pub(crate) use super::proposed::Submitted;
 use super::submission::{Run, Step, Submission};

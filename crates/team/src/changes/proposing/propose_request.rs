@@ -2,6 +2,8 @@
 
 use crate::Code;
 use crate::error::{Error, Result};
+use git_quorum_core::ledger;
+use git_quorum_repository::store::AppendError;
 
 /// What to propose.
 #[derive(Debug, Clone)]
@@ -108,4 +110,10 @@ pub(crate) fn check_title(title: &str) -> Result<()> {
         return Err(Error::new(Code::BadInput, message).hint(next));
     }
     Ok(())
+}
+
+/// Refuses words that the ledger would refuse, before anything is uploaded or waits to be signed.
+pub fn check_words(title: &str, text: &str) -> Result<()> {
+    check_title(title)?;
+    Ok(ledger::check_words(title, text).map_err(AppendError::Entry)?)
 }

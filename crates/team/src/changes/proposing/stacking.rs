@@ -1,8 +1,6 @@
 //! Stacks a change in this clone, proposes it when its turn comes, or gives it up.
 
 use git_quorum_core::id::{Digest, EntryId, Oid};
-use git_quorum_core::ledger::{Reject, RejectReason, limits};
-use git_quorum_repository::store::AppendError;
 
 use super::branch_claim::claim_branch;
 use super::draft::expected_value;
@@ -28,7 +26,6 @@ pub(super) fn stack(
     mut intent: Intent,
     (commit, lower): (Oid, Lower),
 ) -> Result<(EntryId, bool)> {
-    check_words(&intent)?;
     // The key's lock also guards the records of stacks.
     writer.workspace_mut().require_key()?;
     let session = writer.session();
@@ -55,26 +52,6 @@ pub(super) fn stack(
     // The old proposal must not land while its replacement waits.
     withdraw_once(writer, withdraws.as_slice())?;
     Ok((record.id(), existed))
-}
-
-/// Refuses now what the ledger would refuse when the author has gone.
-pub(super) fn check_words(intent: &Intent) -> Result<()> {
-    let (title, text) = (&intent.title, intent.description.as_deref().unwrap_or(""));
-    let (title_bytes, text_bytes) = (limits::TITLE_BYTES, limits::TEXT_BYTES);
-    let why = if title.len() > title_bytes || title.contains(char::is_control) {
-        format!("the title must be one line of at most {title_bytes} bytes")
-    } else if text.len() > text_bytes
-        || text.contains(|c: char| c.is_control() && c != '\n' && c != '\t')
-    {
-        format!("the text must have at most {text_bytes} bytes, and no control characters")
-    } else {
-        return Ok(());
-    };
-    let reject = Reject {
-        reason: RejectReason::BadText,
-        detail: why,
-    };
-    Err(AppendError::Entry(reject).into())
 }
 
 /// Ends the wait of a stacked change, if it waits.

@@ -17,14 +17,14 @@ use super::before_push::{Cleared, clear_for_push};
 use super::branch_claim::claim_target;
 use super::footing::{Unsigned, has_public_stacks, note_on_stacking};
 use super::implied_ref::{implied_ref, may_merge_unasked};
-use super::propose_request::{Propose, Target, check_title};
+use super::propose_request::{Propose, Target, check_title, check_words};
 use super::proposed::Submitted;
 use super::proposed_value::{
     Order, Prepared, approve_own, find_existing, override_own, withdraw_once,
 };
 use super::replaced::{check_differs, continuing_version, find_replaced};
 use super::stack_files::{Intent, Lower, Stage, stacked_id};
-use super::stacking::{check_words, close, find_own, propose_stacked, stack};
+use super::stacking::{close, find_own, propose_stacked, stack};
 use crate::change_step::ChangeStep;
 use crate::change_step::{Repeat, Replacement};
 use crate::changes::hazards::guards::refuse_hazard;
@@ -315,11 +315,15 @@ impl Resolved {
                     ready.record_sources(session)?;
                     return Ok(self.unchanged(replaced.id));
                 }
+                check_words(&ready.wanted.title, &ready.wanted.text)?;
                 if !request.overrides && !request.asks_owner {
                     check_can_be_approved(writer, &ready.wanted)?;
                 }
             }
-            Prepared::Waits { .. } => check_words(&self.intent)?,
+            Prepared::Waits { .. } => {
+                let text = self.intent.description.as_deref().unwrap_or_default();
+                check_words(&self.intent.title, text)?;
+            }
             Prepared::Open(_) => {}
         }
         if !request.asks_owner && !request.overrides {
