@@ -89,10 +89,6 @@ fn rebased(session: &Session, after: Oid, tip: Oid, mut onto: Oid) -> Result<Opt
         let [from] = *objects.parents(to)? else {
             return Ok(None);
         };
-        // Another change has brought the commit, perhaps without its edits. A copy would be empty.
-        if session.has_ancestor(onto, to)? {
-            return Ok(None);
-        }
         let stored = CommitText::as_stored(objects, to)?;
         if stored
             .header("gpgsig")

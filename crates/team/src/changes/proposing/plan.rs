@@ -69,6 +69,11 @@ pub(super) struct Traces {
 }
 
 impl Traces {
+    /// Returns the likest partner of each commit that has one.
+    pub(super) fn partners(&self) -> Vec<(usize, Likeness)> {
+        self.alike.iter().filter_map(|it| likest(it)).collect()
+    }
+
     /// Returns whether the branch has an unchanged copy of each commit of the change.
     pub(crate) fn has_copies(&self) -> bool {
         !self.alike.is_empty()
@@ -78,6 +83,11 @@ impl Traces {
                     .any(|(_, likeness)| *likeness >= Likeness::Unchanged)
             })
     }
+}
+
+/// Returns the likest of the commits, and the earliest of equal ones.
+pub(super) fn likest(alike: &[(usize, Likeness)]) -> Option<(usize, Likeness)> {
+    alike.iter().rev().max_by_key(|it| it.1).copied()
 }
 
 /// The state of a change itself. That of the changes below it does not count.
@@ -109,6 +119,33 @@ pub(super) struct Change {
     pub health: Health,
 }
 
+/// A change that has landed without the branch, which has no copy of it as its base.
+#[derive(Debug, Clone)]
+pub(super) struct Landed {
+    pub id: EntryId,
+    /// Whether it is in the stack that was last proposed from this branch.
+    pub is_in_stack: bool,
+    pub traces: Traces,
+    /// Whether the last commit of the branch has all its edits.
+    pub is_held_by_tip: bool,
+}
+
+impl Landed {
+    /// Returns the last commit that was made of the change. `None` if the branch has no version of it.
+    ///
+    /// Any trace counts in the branch's own stack. She may have branched off in the middle of any
+    /// other change, so the branch must have copies of all its commits, or one that she has edited.
+    pub(super) fn last_commit(&self) -> Option<usize> {
+        let partners = self.traces.partners();
+        let is_edited = partners.iter().any(|it| it.1 < Likeness::Unchanged);
+        if !self.is_in_stack && !is_edited && !self.traces.has_copies() {
+            return None;
+        }
+        let last_kin = self.traces.kin.last().map(|it| it.0);
+        partners.iter().map(|it| it.0).max().or(last_kin)
+    }
+}
+
 /// What the author says about the top of her branch.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Top {
@@ -128,10 +165,14 @@ pub(super) struct Situation {
     pub is_merge: Vec<bool>,
     /// Lower changes come first.
     pub changes: Vec<Change>,
+    /// The earliest comes first.
+    pub landed: Vec<Landed>,
     pub top: Top,
     pub is_detached: bool,
     /// Whether the author wants the commits of other members and of withdrawn changes.
     pub insists: bool,
+    /// Whether she has asked for a merge, which keeps all that has landed.
+    pub merges: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -169,6 +210,8 @@ pub(super) struct Plan {
     pub left: Vec<EntryId>,
     /// Those of them that the author has taken out of a stack whose rest she has kept.
     pub dropped: Vec<EntryId>,
+    /// The changes of her stack that have landed, although the branch lacks their edits.
+    pub landed_anyway: Vec<EntryId>,
 }
 
 impl Plan {
@@ -183,6 +226,7 @@ impl Plan {
             levels: vec![level],
             left,
             dropped: Vec::new(),
+            landed_anyway: Vec::new(),
         }
     }
 
@@ -211,6 +255,14 @@ pub(super) enum Stop {
     },
     /// The new commits may revise this change, or may be other work.
     Doubt(EntryId),
+    /// The branch has taken edits out of a landed change, and a merge would keep them.
+    Edited {
+        change: EntryId,
+        /// All landed changes of which it has a version, the earliest first.
+        versions: Vec<EntryId>,
+        /// The last commit that was made of those.
+        last: usize,
+    },
 }
 
 /// Returns what to do with each level of a branch.
@@ -220,6 +272,7 @@ pub(super) fn plan(situation: &Situation) -> Result<Plan, Stop> {
         owners: BTreeMap::new(),
         places: Vec::new(),
     };
+    planner.check_keeps_landed()?;
     planner.match_commits();
     planner.place_by_commits();
     planner.place_by_edits();
@@ -268,6 +321,24 @@ impl<'a> Planner<'a> {
 
     fn place_of(&self, id: EntryId) -> Option<&Place<'a>> {
         self.places.iter().find(|it| it.has(id))
+    }
+
+    /// Stops if the branch has a version of a landed change without all its edits. If she has only
+    /// added to the change, a merge leaves just the difference.
+    fn check_keeps_landed(&self) -> Result<(), Stop> {
+        let mut versions = Vec::from_iter(&self.situation.landed);
+        versions.retain(|it| it.last_commit().is_some());
+        if !self.situation.merges
+            && let Some(lacking) = versions.iter().find(|it| !it.is_held_by_tip)
+            && let Some(last) = versions.iter().filter_map(|it| it.last_commit()).max()
+        {
+            return Err(Stop::Edited {
+                change: lacking.id,
+                versions: versions.iter().map(|it| it.id).collect(),
+                last,
+            });
+        }
+        Ok(())
     }
 
     /// Pairs each commit of a change with at most one of the branch, the likest pairs first.
@@ -608,10 +679,13 @@ impl<'a> Planner<'a> {
                 dropped.push(change.id);
             }
         }
+        let landed = self.situation.landed.iter();
+        let lacking = landed.filter(|it| it.is_in_stack && !it.is_held_by_tip);
         Plan {
             levels,
             left,
             dropped,
+            landed_anyway: lacking.map(|it| it.id).collect(),
         }
     }
 }

@@ -8,7 +8,7 @@ use super::catching_up::has_failure;
 use super::change_commits::{ChangeCommits, StandIns};
 use super::plan::{Level, Plan, Role, Title, Top, plan};
 use super::propose_branch::NewCommits;
-use super::propose_request::Propose;
+use super::propose_request::Target;
 use super::refusals::has_newer_version;
 use super::squash::title_of;
 use super::squash_text::without_skip_ci;
@@ -32,21 +32,24 @@ impl Survey<'_> {
     pub(super) fn plan(
         &self,
         top: Top,
-        request: &Propose,
+        landed: &[EntryId],
         new_commits: NewCommits,
     ) -> Result<(Plan, Vec<Oid>)> {
+        let request = self.request;
         let mut findings = self.read(top)?;
         if let Some(id) = change_that_needs_turn(&findings) {
             ask_for_queue(&self.session.repo, Some(id))?;
             findings = self.read(top)?;
         }
         let tip = findings.commits.len() - 1;
+        findings.situation.landed = self.read_landed(landed, &findings.commits)?;
+        findings.situation.merges = matches!(request.target, Target::Merge(_));
         findings.situation.insists =
             request.keep_commits || request.revives || new_commits == NewCommits::AsAsked;
         for change in &mut findings.situation.changes {
             if change.role.is_own() && change.traces.end == Some(tip) {
                 let view = self.session.change_view(change.id)?;
-                change.health.needs_new_proposal = self.asks_for_more(&view, request, top)?;
+                change.health.needs_new_proposal = self.asks_for_more(&view, top)?;
             }
         }
         self.check_has_own_work(&findings)?;
@@ -108,8 +111,9 @@ impl Survey<'_> {
     }
 
     /// Returns whether a change that has every commit of the branch needs a new proposal all the same.
-    fn asks_for_more(&self, view: &ProposalView, request: &Propose, top: Top) -> Result<bool> {
+    fn asks_for_more(&self, view: &ProposalView, top: Top) -> Result<bool> {
         let session = self.session;
+        let request = self.request;
         let corrects_title = view.state.is_open()
             && self.commits.len() > 1
             && view.rejections.is_empty()
@@ -119,7 +123,7 @@ impl Survey<'_> {
             None => false,
         };
         // A script that repeats `--wait` must not replace its change for a date in the description.
-        let corrects_text = match (&self.request.text, session.loaded.tally.ref_change(view.id)) {
+        let corrects_text = match (&request.text, session.loaded.tally.ref_change(view.id)) {
             (Some(text), Some(old)) => top == Top::Stacks && !old.text.contains(text.trim()),
             _ => false,
         };
@@ -127,10 +131,7 @@ impl Survey<'_> {
             || corrects_text
             || ends_wait_in_stack
             || is_outdated(view)
-            || (self.has_caught_up(view)? && has_failure(session, view))
-            || session
-                .manners()?
-                .needs_rebase(session, view, self.head.tip)?)
+            || (self.has_caught_up(view)? && has_failure(session, view)))
     }
 
     pub(super) fn has_files_of(&self, view: &ProposalView) -> Result<bool> {

@@ -2,7 +2,7 @@
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::quote;
+use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::RefEdit;
 
 use super::branch_change::{Head, Remembered};
@@ -59,7 +59,14 @@ pub fn propose_branch(
     let session = writer.session();
     submitted.plan = planned.view(writer, Some(&submitted))?;
     let revised = planned.revised_levels();
-    submitted.remarks.clone_from(&planned.warnings);
+    for &id in &planned.plan.landed_anyway {
+        submitted.remarks.push(format!(
+            "Your branch has gone on without {} {}, but that change has landed. If you no longer \
+             want it, propose its revert.",
+            id.short(),
+            Untrusted(&session.change_view(id)?.title).quoted()
+        ));
+    }
     if new_commits != NewCommits::AsAsked || head.is_branch_or_head() {
         let remembered = Remembered {
             kept: planned.kept_changes().collect(),
@@ -157,7 +164,6 @@ struct Planned {
     is_caught_up: bool,
     /// The value of `-m`, also that of an earlier run for the same change.
     given_title: Option<String>,
-    warnings: Vec<String>,
 }
 
 enum Work {
@@ -175,8 +181,7 @@ impl Planned {
         let session = writer.session();
         let survey = Survey::new(session, writer.member(), head, request)?;
         survey.check_state_of_jj()?;
-        survey.rest_on_landed()?;
-        survey.record_catching_up()?;
+        let landed = survey.record_copies()?;
         let asked = match (&request.replaces, new_commits) {
             (Some(typed), _) => Top::Replaces(match find_own(writer, typed)? {
                 Some(stacked) => stacked.id(),
@@ -205,10 +210,9 @@ impl Planned {
                     vec![head.tip],
                 )
             }
-            None => survey.plan(survey.check_not_behind(asked)?, request, new_commits)?,
+            None => survey.plan(survey.check_not_behind(asked)?, &landed, new_commits)?,
         };
         let mut planned = Self {
-            warnings: survey.dropped_but_landed()?,
             tip: head.tip,
             record: survey.record.clone(),
             plan,

@@ -6,6 +6,7 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::{Untrusted, shell_word};
 
 use super::branch_change::BRANCHES;
+use super::difference::refusal_of_edited;
 use super::footing::edits_do_not_apply;
 use super::plan::{Stop, Top};
 use super::survey::{Findings, Survey};
@@ -54,6 +55,14 @@ impl Survey<'_> {
     pub(super) fn refusal(&self, stop: &Stop, findings: &Findings) -> Error {
         let error = match stop {
             Stop::Doubt(change) => self.doubt(*change, findings),
+            Stop::Edited {
+                change,
+                versions,
+                last,
+            } => {
+                let run = findings.commits.get(..=*last).unwrap_or_default();
+                refusal_of_edited(self.session, *change, versions, run, self.whole_tip())
+            }
             Stop::Borrowed { change, commits } => {
                 let run = findings.commits.get(commits.clone()).unwrap_or_default();
                 self.borrowed(*change, run, *commits.start() == 0)

@@ -11,13 +11,17 @@ use crate::{Result, Session};
 const KEPT_HEADERS: [&str; 3] = ["author", "committer", "change-id"];
 
 /// Returns a commit with these edits on top of `onto`, in the words of `original`. `None` if they
-/// conflict.
+/// conflict, or if `onto` has their commit. Another change has brought it then, perhaps without its
+/// edits, and a copy would be empty.
 pub(super) fn replay(
     session: &Session,
     edits: Carried,
     original: &CommitText,
     onto: Oid,
 ) -> Result<Option<Oid>> {
+    if session.has_ancestor(onto, edits.to)? {
+        return Ok(None);
+    }
     match with_edits(session, onto, &[edits.from], edits.to)? {
         Ok(tree) => store_like(session.loaded.objects(), original, tree, onto).map(Some),
         Err(_) => Ok(None),

@@ -1,20 +1,20 @@
-//! Reads what the planner must know about a branch: its commits, and their traces of undecided changes.
+//! Reads what the planner must know about a branch: its commits, and their traces of changes.
 
 use std::cell::OnceCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::{Carried, Objects};
-use git_quorum_repository::store::has_effect;
 
 use super::branch_change::{BRANCHES, Head};
 use super::change_commits::{ChangeCommits, StandIns};
+use super::compared::Compared;
 use super::copies::{commits_made_here, has_proposed_first, is_by_another};
 use super::implied_ref::implied_ref;
 use super::plan::{Change, Health, Role, Situation, Title, Top, Traces};
 use super::propose_request::{Propose, Target};
-use super::same_work::{Kinship, Likeness, Work, have_common_file};
+use super::same_work::{Likeness, Work};
 use super::stack_files::{BranchRecord, Lower, StackFiles, Stage};
 use crate::changes::state::former_members::has_lost_its_author;
 use crate::changes::state::origins::Origins;
@@ -25,9 +25,6 @@ use crate::changes::state::status::Blocker;
 use crate::changes::state::versions::replaced_changes;
 use crate::session::ref_choice::choose_ref;
 use crate::{Result, Session};
-
-/// How many of a branch's last commits are compared with changes by their headers and files.
-const COMPARED: usize = 256;
 
 /// A branch that a member proposes.
 pub(super) struct Survey<'a> {
@@ -198,7 +195,7 @@ impl<'a> Survey<'a> {
                 changes,
                 top,
                 is_detached: self.head.is_detached(),
-                insists: false,
+                ..Situation::default()
             },
             commits,
             only_foreign,
@@ -510,7 +507,7 @@ impl<'a> Survey<'a> {
         branch: &Compared<'_>,
     ) -> Result<()> {
         for (alike, &commit) in traces.alike.iter_mut().zip(&theirs.own) {
-            let Some(work) = alike.first().and_then(|it| branch.works.get(&it.0)) else {
+            let Some(work) = alike.first().and_then(|it| branch.work_at(it.0)) else {
                 continue;
             };
             if self.has_made(work)? || self.is_her_commit(theirs.id, commit)? {
@@ -590,117 +587,4 @@ fn spans_of(candidate: &Candidate, all: &[Candidate]) -> Vec<Carried> {
         }
     }
     spans
-}
-
-/// The commits of a branch, ready to be compared.
-pub(super) struct Compared<'a> {
-    objects: &'a Objects,
-    commits: &'a [Oid],
-    /// The last commits, by their positions.
-    works: BTreeMap<usize, Work>,
-    /// The edits of all commits. `None` if the first one has no parent.
-    whole: Option<Carried>,
-}
-
-impl<'a> Compared<'a> {
-    pub(super) fn read(objects: &'a Objects, commits: &'a [Oid]) -> Result<Self> {
-        let mut works = BTreeMap::new();
-        for (position, &commit) in commits.iter().enumerate().rev().take(COMPARED) {
-            works.insert(position, Work::of(objects, commit)?);
-        }
-        let mut whole = None;
-        if let (Some(&oldest), Some(&to)) = (commits.first(), commits.last()) {
-            whole = objects
-                .parents(oldest)?
-                .first()
-                .map(|&from| Carried { from, to });
-        }
-        Ok(Self {
-            objects,
-            commits,
-            works,
-            whole,
-        })
-    }
-
-    pub(super) fn work_at(&self, position: usize) -> Option<&Work> {
-        self.works.get(&position)
-    }
-
-    pub(super) fn has_copies_of(&self, change: &ChangeCommits) -> Result<bool> {
-        Ok(self.traces_of(change, Likeness::Unchanged)?.has_copies())
-    }
-
-    /// Finds the commits that have something of a change. The title that the author has `given` is that
-    /// of the tip.
-    pub(super) fn kin_of(
-        &self,
-        change: &ChangeCommits,
-        title: &str,
-        given: Option<&str>,
-    ) -> Result<Vec<(usize, Kinship)>> {
-        let Some(span) = change.span else {
-            return Ok(Vec::new());
-        };
-        let mut kin = Vec::new();
-        for (&position, work) in &self.works {
-            let is_titled_so = match given {
-                Some(given) if position + 1 == self.commits.len() => given == title,
-                _ => work.subject == title,
-            };
-            if let Some(kinship) = work.kinship(self.objects, span, is_titled_so)? {
-                kin.push((position, kinship));
-            }
-        }
-        Ok(kin)
-    }
-
-    pub(super) fn traces_of(&self, change: &ChangeCommits, weakest: Likeness) -> Result<Traces> {
-        let mut traces = Traces {
-            end: self.commits.iter().rposition(|it| change.ends.contains(it)),
-            ..Traces::default()
-        };
-        for &commit in &change.own {
-            let old = Work::of(self.objects, commit)?;
-            let mut alike = Vec::new();
-            for (&position, new) in &self.works {
-                // Another member's commit may be too large to compare, and must not fail the command.
-                if let Ok(Some(likeness)) = old.likeness(self.objects, new)
-                    && likeness >= weakest
-                {
-                    alike.push((position, likeness));
-                }
-            }
-            traces.alike.push(alike);
-        }
-        Ok(traces)
-    }
-
-    /// Finds the commits that have one of these sets of edits. Outside of the branch's stack, only a
-    /// change that the tip has is worth that search.
-    fn add_holders(&self, traces: &mut Traces, spans: &[Carried], is_in_stack: bool) -> Result<()> {
-        let (Some(whole), Some(&own)) = (self.whole, spans.first()) else {
-            return Ok(());
-        };
-        if !is_in_stack && !has_effect(self.objects, whole.to, own)? {
-            return Ok(());
-        }
-        traces.is_held_by_base = has_effect(self.objects, whole.from, own)?;
-        for (&position, work) in &self.works {
-            for &span in spans {
-                if has_effect(self.objects, work.commit, span)? {
-                    traces.holders.push(position);
-                    break;
-                }
-            }
-        }
-        Ok(())
-    }
-
-    fn has_common_file(&self, span: Carried) -> Result<bool> {
-        match self.whole {
-            Some(whole) => have_common_file(self.objects, whole, span),
-            None => Ok(false),
-        }
-    }
 }

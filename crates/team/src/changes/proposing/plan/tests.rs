@@ -171,3 +171,47 @@ fn a_namesake_or_a_part_revises_a_change_and_an_overlap_needs_an_answer() {
         assert_eq!(with(kinship).asking(Top::New).levels(), [(0, New)]);
     }
 }
+
+/// Returns a branch of two commits, and a landed change whose commits have these partners.
+fn beside_landed(is_in_stack: bool, partners: &[Option<(usize, Likeness)>]) -> Situation {
+    let traces = Traces {
+        alike: partners.iter().map(|it| Vec::from_iter(*it)).collect(),
+        ..Traces::default()
+    };
+    let landed = Landed {
+        id: id(9),
+        is_in_stack,
+        traces,
+        is_held_by_tip: false,
+    };
+    Situation {
+        landed: vec![landed],
+        ..stack(0, 2)
+    }
+}
+
+#[test]
+fn an_edited_version_of_a_landed_change_stops_the_plan_unless_it_only_adds_or_she_merges() {
+    let edited = || beside_landed(false, &[Some((0, Likeness::Certain)), None]);
+    let stop = Stop::Edited {
+        change: id(9),
+        versions: vec![id(9)],
+        last: 0,
+    };
+    assert_eq!(plan(&edited()), Err(stop));
+    let mut added = edited();
+    added.landed[0].is_held_by_tip = true;
+    assert_eq!(added.levels(), [(1, New)]);
+    let mut merged = edited();
+    merged.merges = true;
+    assert_eq!(merged.levels(), [(1, New)]);
+}
+
+#[test]
+fn a_part_of_a_landed_change_is_its_version_only_in_the_stack_of_the_branch() {
+    let part = [Some((0, Likeness::Unchanged)), None];
+    assert_eq!(beside_landed(false, &part).levels(), [(1, New)]);
+    assert!(plan(&beside_landed(true, &part)).is_err());
+    let dropped = plan(&beside_landed(true, &[None])).unwrap();
+    assert_eq!(dropped.landed_anyway, [id(9)]);
+}
