@@ -8,7 +8,7 @@ use git_quorum_team::runtime::jobs::{checks_directory, places_of_checks};
 use git_quorum_team::session::agreed_ledger::confirm_removal_of_hooks;
 use git_quorum_team::session::speaker::team_author;
 use git_quorum_team::setup::install::{Uninstall, uninstall};
-use git_quorum_team::setup::team::leave;
+use git_quorum_team::setup::team::{Consent, check_has_no_watcher, leave};
 use git_quorum_team::{Answer, Result, instructions};
 
 use super::install::change_lines;
@@ -67,10 +67,13 @@ pub(crate) fn run(args: UninstallArgs) -> CommandResult {
 
 fn leave_team(repo: &Repo, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
     let places = places_of_checks(repo)?;
-    let answer = if is_confirmed && team_author(repo)?.is_some() {
-        end_team_of_one_person(repo)?
+    let context = shell::context();
+    let answer = if team_author(repo)?.is_some() {
+        end_team_of_one_person(repo, Consent::ask(repo, &context, is_confirmed)?)?
     } else {
-        leave(repo, &shell::context(), is_confirmed)?
+        // She should not answer a question in vain.
+        check_has_no_watcher(repo)?;
+        leave(repo, Consent::ask(repo, &context, is_confirmed)?)?
     };
     for place in places {
         checks_directory::remove(&place)?;
@@ -79,14 +82,13 @@ fn leave_team(repo: &Repo, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
 }
 
 /// Also undoes what only the set-up for one person has done.
-fn end_team_of_one_person(repo: &Repo) -> Result<Answer<Uninstalled>> {
+fn end_team_of_one_person(repo: &Repo, consent: Consent) -> Result<Answer<Uninstalled>> {
     let remote = repo.ledger_remote()?;
     let data = environment::data_directory()?;
     let host = host(false)?;
     let watcher = BackgroundWatcher::last_of(repo, &data, &host);
-    // Whoever can run this could also run `git quorum stop`.
     let has_ended = watcher.is_known() && watcher.stop()?;
-    let mut answer = leave(repo, &shell::context(), true)?;
+    let mut answer = leave(repo, consent)?;
     let changes = &mut answer.view.changes;
     changes.extend(has_ended.then(|| "ended the watcher".to_owned()));
     for file in instructions::remove(repo.work_dir())? {

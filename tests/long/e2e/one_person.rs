@@ -69,7 +69,9 @@ fn an_agent_in_a_worktree_of_its_tool_lands_a_change_and_signs_for_nobody_else()
         laptop.await_file(name);
     }
     her.works("git quorum verify --strict");
+    her.no(2, "NOT_CONFIRMED", &["uninstall", "--all"]);
     let left = her.works("git quorum uninstall --all --yes");
+    assert!(left.contains("ended the watcher"), "{left}");
     assert!(left.contains("uninstall --server --yes"), "{left}");
 }
 

@@ -17,16 +17,33 @@ use crate::session::watch_mark::running_watchers;
 use crate::setup::install::{Uninstall, uninstall};
 use crate::{Answer, Code, Context, Error, Result};
 
+/// Shows that the user may take a clone out of its team, and wants to.
+pub struct Consent(Option<Agreement>);
+
+impl Consent {
+    /// # Errors
+    /// Unless `is_confirmed`, in the clone of a panel, and if a person has agreed to the ledger and
+    /// does not confirm.
+    pub fn ask(repo: &Repo, context: &Context, is_confirmed: bool) -> Result<Self> {
+        backend::of(repo)?.check_may_leave()?;
+        if !is_confirmed {
+            let message =
+                "This deletes the clone's copy of the ledger, with all that was not pushed.";
+            let hint = Hint::after("to confirm", "git quorum uninstall --all --yes");
+            return Err(Error::new(Code::NotConfirmed, message).hint(hint));
+        }
+        Agreement::confirm(repo, context, None, "remove the ledger from this clone").map(Self)
+    }
+}
+
 /// Removes the hooks, the ledger's refs, the settings, the caches, and the worktrees of `team new`
 /// that hold no work. Keys and sign states stay, because they are outside the clone. It can be run
 /// again after a failure.
 ///
 /// # Errors
-/// Unless `is_confirmed`, while a watcher runs, in the clone of a panel, and if a person has agreed
-/// to the ledger and does not confirm.
-pub fn leave(repo: &Repo, context: &Context, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
-    check_may_leave(repo, is_confirmed)?;
-    let agreement = Agreement::confirm(repo, context, None, "remove the ledger from this clone")?;
+/// While a watcher runs.
+pub fn leave(repo: &Repo, consent: Consent) -> Result<Answer<Uninstalled>> {
+    check_has_no_watcher(repo)?;
     let mut answer = uninstall(repo, Uninstall::Clone)?;
     let changes = &mut answer.view.changes;
     changes.extend(remove_worktrees(repo)?);
@@ -60,14 +77,13 @@ pub fn leave(repo: &Repo, context: &Context, is_confirmed: bool) -> Result<Answe
     for cache in BTreeSet::from([repo.cache_folder()?, repo.common_cache()?]) {
         remove_all(&cache).map_err(|error| Error::file(&cache, error))?;
     }
-    if let Some(agreement) = agreement {
+    if let Consent(Some(agreement)) = consent {
         agreement.end()?;
     }
     Ok(answer)
 }
 
-fn check_may_leave(repo: &Repo, is_confirmed: bool) -> Result<()> {
-    backend::of(repo)?.check_may_leave()?;
+pub fn check_has_no_watcher(repo: &Repo) -> Result<()> {
     if !running_watchers(repo).is_empty() {
         let message = "A watcher runs in this clone, and would fetch the ledger again.";
         let hint = Hint::after(
@@ -75,11 +91,6 @@ fn check_may_leave(repo: &Repo, is_confirmed: bool) -> Result<()> {
             "git quorum stop",
         );
         return Err(Error::new(Code::Locked, message).hint(hint));
-    }
-    if !is_confirmed {
-        let message = "This deletes the clone's copy of the ledger, with all that was not pushed.";
-        let hint = Hint::after("to confirm", "git quorum uninstall --all --yes");
-        return Err(Error::new(Code::NotConfirmed, message).hint(hint));
     }
     Ok(())
 }

@@ -12,6 +12,6 @@ mod remove;
 pub use branch::StartingPoint;
 pub use directories::{MemberDirectory, member_directories};
 pub use enrol::enrol;
-pub use leave::leave;
+pub use leave::{Consent, check_has_no_watcher, leave};
 pub use new::{Elsewhere, Layout, NewTeam, Team, check_new_team, new_team};
 pub use remove::{Departure, RemoveFromTeam, remove_from_team};
