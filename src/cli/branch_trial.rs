@@ -52,23 +52,34 @@ pub(crate) fn run(trial: &BranchTrial, launcher: &Launcher) -> Result<Option<Fai
 
 /// Says what has failed, with the end of the output and the likely cause.
 pub(crate) fn describe(trial: &BranchTrial, failed: &FailedTrial) -> String {
+    let output = quote::continued(&failed.output);
+    let first = format!("{} {output}", headline(trial, failed));
+    [vec![first], explanations(failed)].concat().join("\n")
+}
+
+/// The same on one line, without the output.
+pub(crate) fn summarize(trial: &BranchTrial, failed: &FailedTrial) -> String {
+    let ending = failed.output.lines().next().unwrap_or_default();
+    let first = format!("{} {ending}", headline(trial, failed));
+    [vec![first], explanations(failed)].concat().join(" ")
+}
+
+fn headline(trial: &BranchTrial, failed: &FailedTrial) -> String {
+    let check = &trial.check;
     let branch = quote::line(trial.short_branch());
-    let mut text = if failed.cannot_run {
-        format!("The check {} cannot run on {branch}.", trial.check)
+    if failed.cannot_run {
+        format!("The check {check} cannot run on {branch}.")
     } else {
-        format!(
-            "The check {} fails on {branch}, so only a change that fixes it can land.",
-            trial.check
-        )
-    };
-    text += &format!(" {}", quote::continued(&failed.output));
+        format!("The check {check} fails on {branch}, so only a change that fixes it can land.")
+    }
+}
+
+fn explanations(failed: &FailedTrial) -> Vec<String> {
+    let mut sentences = Vec::from_iter(failed.cause.iter().map(|it| it.why.clone()));
     if let Some(log) = &failed.log {
-        text += &format!("\nThe whole output is in {}", quote::path(log));
+        sentences.push(format!("The whole output is in {}", quote::path(log)));
     }
-    if let Some(cause) = &failed.cause {
-        text += &format!("\n{}", cause.why);
-    }
-    text
+    sentences
 }
 
 pub(crate) fn cure(trial: &BranchTrial, failed: &FailedTrial) -> String {

@@ -36,7 +36,12 @@ fn no_team_is_made_with_tests_that_cannot_run_and_none_is_ready_on_a_red_branch(
         "{told}"
     );
     assert!(!told.contains("is ready") && has_ledger(&app), "{told}");
-    assert_eq!(app.run(&["doctor", "--all"]).code, 7);
+    let doctor = app.run(&["doctor", "--all"]);
+    assert_eq!(doctor.code, 7);
+    assert!(
+        doctor.out.contains("The whole output is in") && !doctor.out.contains("\\n"),
+        "{doctor:?}"
+    );
 }
 
 #[test]

@@ -55,7 +55,7 @@ fn finding(trial: &BranchTrial, failed: Option<FailedTrial>) -> Finding {
     };
     if let Some(failed) = failed {
         finding.status = Status::Missing;
-        finding.found = branch_trial::describe(trial, &failed);
+        finding.found = branch_trial::summarize(trial, &failed);
         finding.mend = branch_trial::cure(trial, &failed);
     }
     finding
