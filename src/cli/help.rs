@@ -221,7 +221,7 @@ pub(crate) const FILES: &[Row] = &[
     ),
     (
         "<git dir>/quorum/",
-        "Caches, logs, timers and unsigned reviews, which may be deleted. In a clone, `hooks/`, `chained/` and `hooks.config` in it are the installed hooks: keep them.",
+        "Caches, logs and timers, which may be deleted. Keep the rest: unsigned reviews, what the clone has seen in `seen/`, and the installed hooks in `hooks/`, `chained/` and `hooks.config`.",
     ),
     (
         "$XDG_STATE_HOME/git-quorum/",

@@ -46,8 +46,8 @@ use crate::cli::{CommandResult, Failure, shell};
 /// clone. It finds and tries the tests, shows its plan, and starts the watcher in the background.
 ///
 /// A member that you give as NAME=KEY works elsewhere, and gets that line from
-/// `git quorum join --as NAME --request`. If you give only one name without a key, this clone
-/// belongs to that member. Otherwise each member on this machine gets a worktree. New keys go to
+/// `git quorum join --as NAME --request`. If all members but one work elsewhere, this clone
+/// belongs to that one. Otherwise each member on this machine gets a worktree. New keys go to
 /// the directory of the sign state. On a terminal, it asks for a passphrase for an approver's key.
 ///
 /// By default, a quorum of the voters must approve each change. With --approvals N, it needs N
