@@ -7,8 +7,12 @@ use git_quorum_repository::repo::objects::history::CommitText;
 
 use super::branch_change::{BRANCHES, Head};
 use super::catching_up::has_failure;
+use super::change_commits::{ChangeCommits, StandIns};
+use super::compared::Compared;
 use super::copies::is_by_another;
+use super::propose_request::Propose;
 use super::replay::replay;
+use super::same_work::Likeness;
 use super::stack_files::{BranchRecord, Lower, StackFiles};
 use crate::changes::state::origins::Origins;
 use crate::{Result, Session, Writer};
@@ -45,6 +49,40 @@ pub(super) fn next_follower(
         }
     }
     Ok(None)
+}
+
+/// Returns the request with the id of the open revision of the change that it replaces, if `head` has
+/// another copy of that revision. Its author may not know that the change was carried along.
+pub(super) fn follow_revision(
+    session: &Session,
+    head: &Head,
+    request: &Propose,
+) -> Result<Propose> {
+    let mut request = request.clone();
+    // If the id is wrong, the plan says so.
+    let named = request
+        .replaces
+        .as_ref()
+        .and_then(|it| session.proposal(it).ok());
+    if let Some(new) = named.and_then(|it| session.successor(it))
+        && let id = session.change_id(new)
+        && session.change_view(id)?.is_under_way()
+        && session.last_commit_in(id, head.tip)?.is_none()
+        && let Some(revision) = ChangeCommits::read(session, id, &StandIns::read(session)?)?
+    {
+        let landed = Vec::from_iter(session.protected_branches()?.into_values());
+        let mut commits = session.repo.commits_between(&landed, head.tip)?;
+        commits.reverse();
+        let branch = Compared::read(session.loaded.objects(), &commits)?;
+        if !branch
+            .traces_of(&revision, Likeness::Certain)?
+            .partners()
+            .is_empty()
+        {
+            request.replaces = Some(id.to_string());
+        }
+    }
+    Ok(request)
 }
 
 /// Returns whether a branch has nothing but the member's changes on top of `lower`, which need no fix,

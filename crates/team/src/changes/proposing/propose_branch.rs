@@ -6,7 +6,7 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::RefEdit;
 
 use super::branch_change::{Head, Remembered};
-use super::carrying::{Follower, next_follower};
+use super::carrying::{Follower, follow_revision, next_follower};
 use super::draft::approve;
 use super::plan::{Action, Level, Plan, Top};
 use super::plan_view::{LeftBehind, LevelAction, LevelView, PlanView};
@@ -40,7 +40,7 @@ pub fn propose_branch(
     request: &Propose,
     new_commits: NewCommits,
 ) -> Result<Submitted> {
-    let request = &writer.masked(request.clone());
+    let request = &writer.masked(follow_revision(writer.session(), head, request)?);
     let (planned, mut submitted) = loop {
         let planned = Planned::read(writer, head, request, new_commits)?;
         let work = planned.prepare(writer, context, Run::Real)?;
@@ -136,7 +136,7 @@ pub fn plan_branch(
     request: &Propose,
     new_commits: NewCommits,
 ) -> Result<PlanView> {
-    let request = &writer.masked(request.clone());
+    let request = &writer.masked(follow_revision(writer.session(), head, request)?);
     let mut planned = Planned::read(writer, head, request, new_commits)?;
     let existing = match planned.prepare(writer, context, Run::Dry)? {
         Work::Sign(submission) => submission.existing_top(writer),
