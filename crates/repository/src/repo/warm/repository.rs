@@ -91,6 +91,13 @@ impl<'a> NewRepository<'a> {
             .env("GIT_CONFIG_GLOBAL", "/dev/null")
     }
 
+    /// Lets its commands see more objects. Git uses the commit graph of the last such directory.
+    fn borrow(&mut self, objects: &Path) {
+        let earlier = std::mem::replace(&mut self.borrowed, quoted(objects));
+        self.borrowed.push(":");
+        self.borrowed.push(earlier);
+    }
+
     fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<(), RepoError> {
         let path = self.path.join(name);
         fs::write(&path, content).map_err(RepoError::io(&path))
@@ -102,11 +109,14 @@ impl<'a> NewRepository<'a> {
     }
 
     /// Returns the tags of the commit's history. Others could name commits that nobody has published.
-    fn tags_within(&mut self, commit: Oid) -> Result<BTreeMap<String, Oid>, RepoError> {
+    fn tags_within(
+        &mut self,
+        commit: Oid,
+        history: &Path,
+    ) -> Result<BTreeMap<String, Oid>, RepoError> {
         let mut tags = BTreeMap::new();
         for repo in self.source.and_sources() {
-            self.borrowed.push(":");
-            self.borrowed.push(quoted(&repo.git_dir().join("objects")));
+            self.borrow(&repo.git_dir().join("objects"));
             for (name, value) in repo.list(&["refs/tags/"])? {
                 tags.entry(name).or_insert(value);
             }
@@ -114,6 +124,7 @@ impl<'a> NewRepository<'a> {
         if tags.is_empty() {
             return Ok(tags);
         }
+        self.borrow(&history.join("objects"));
         self.set_refs(&tags)?;
         let merged = format!("--merged={commit}");
         let command = self
@@ -147,6 +158,13 @@ impl<'a> NewRepository<'a> {
             )
             .map_err(failed)?;
         }
+        Ok(())
+    }
+
+    /// Without the graph, each job would read all commits twice to find the tags among them.
+    fn write_commit_graph(&self, tip: Oid) -> Result<(), RepoError> {
+        let command = self.git("commit-graph").args(["write", "--stdin-commits"]);
+        command.input(format!("{tip}\n").into_bytes()).run()?;
         Ok(())
     }
 
@@ -189,7 +207,7 @@ impl WarmDirectory {
             let has_base = is_top && contains(&objects, part.commit, checkout.base);
             let base = if has_base { checkout.base } else { part.commit };
             let (history, tip) = self.history_of(&objects, part, base)?;
-            let mut refs = new.tags_within(part.commit)?;
+            let mut refs = new.tags_within(part.commit, &history)?;
             new.pack(refs.values().copied().chain([part.commit]), Some(tip))?;
             new.take_objects(&history.join("objects"))?;
             let mut head = part.commit.to_string();
@@ -228,6 +246,7 @@ impl WarmDirectory {
         remove_all(&path).map_err(RepoError::io(&path))?;
         let history = NewRepository::create(&part.repo, path.clone())?;
         history.pack([base].into_iter(), None)?;
+        history.write_commit_graph(base)?;
         history.write(TIP, base.to_string())?;
         Ok((path, base))
     }
