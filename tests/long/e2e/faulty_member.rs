@@ -308,9 +308,9 @@ fn a_test_is_the_first_process_to_end_if_memory_runs_out() {
 
 #[test]
 fn a_flaky_test_runs_twice_and_once_more_if_the_author_asks() {
-    // Each member has a cache of its own, and its first three runs on the change fail.
+    // Each member has a cache of its own, and its first two runs on the change fail.
     let flaky =
-        r#"test ! -e a || { cd "$XDG_CACHE_HOME"; echo >>runs; test $(wc -l <runs) -gt 3; }"#;
+        r#"test ! -e a || { cd "$XDG_CACHE_HOME"; echo >>runs; test $(wc -l <runs) -gt 2; }"#;
     let team = team(4, flaky);
     let [alice, bob, carol, _] = &team.seats[..] else {
         unreachable!()
@@ -319,6 +319,8 @@ fn a_flaky_test_runs_twice_and_once_more_if_the_author_asks() {
     bob.approve(&change);
     carol.approve(&change);
     for seat in [bob, carol] {
+        // A confined run would not keep the count.
+        seat.git(&["config", "quorum.unconfined", "true"]);
         seat.run(&["check", &change, "tests"]);
     }
     let wait = |more: &[&str]| {
