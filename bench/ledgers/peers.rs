@@ -138,7 +138,9 @@ fn recording(peer: &Peer<'_>, open: &str, form: Form) {
             .after(|| peer.change(0)),
             Task::new("git quorum propose --local", |n| {
                 let message = format!("Change {n}");
-                world.quorum(&["propose", &commit, "-m", &message, "--local"]);
+                // Another member has proposed this commit.
+                let options = ["--keep-commits", "--local"];
+                world.quorum(&[&["propose", &commit, "-m", &message], &options[..]].concat());
             }),
             Task::new("gittuf attest authorize", |_| {
                 peer.gittuf(&["attest", "authorize", "-k", &key, "-f", TOPIC, MAIN]);
