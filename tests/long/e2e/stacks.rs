@@ -122,7 +122,10 @@ fn a_stacked_change_signs_nothing_survives_gc_and_can_be_waited_for() {
     let line = format!("{} waits for {}", &upper[..12], &lower[..12]);
     assert!(alice.run(&["next"]).out.contains(&line));
     let long = alice.run(&["propose", "-m", &"x".repeat(201)]);
-    assert!(long.code != 0 && long.err.contains("200 bytes"), "{long:?}");
+    assert!(
+        long.code != 0 && long.err.contains("at most 200"),
+        "{long:?}"
+    );
     alice.no(6, "TIMEOUT", &["wait", &upper, "--timeout", "0"]);
 
     alice.git(&["reset", "-q", "--hard", "origin/main"]);
