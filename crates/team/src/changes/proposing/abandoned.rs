@@ -7,7 +7,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
 
 use super::branch::Branch;
-use super::copies::is_by_another;
+use super::own_commits::is_by_another;
 use super::rewrites::commits_before_rewrites;
 use super::stack_files::{Lower, StackFiles, Stage, stacked_id};
 use crate::change_step::ChangeStep;

@@ -6,10 +6,10 @@ use git_quorum_repository::repo::Carried;
 use git_quorum_repository::repo::objects::history::CommitText;
 
 use super::branch_change::{BRANCHES, Head};
-use super::catching_up::has_failure;
 use super::change_commits::{ChangeCommits, StandIns};
 use super::compared::Compared;
-use super::copies::is_by_another;
+use super::copies::has_failure;
+use super::own_commits::is_by_another;
 use super::propose_request::Propose;
 use super::replay::replay;
 use super::same_work::Likeness;

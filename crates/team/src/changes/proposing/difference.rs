@@ -7,8 +7,8 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::store::has_edits;
 
-use super::catching_up::base_of;
 use super::change_commits::{ChangeCommits, StandIns};
+use super::copies::base_of;
 use super::replay::{replay, store_like};
 use super::rewrites::PURGE_ADVICE;
 use super::squash::title_of;

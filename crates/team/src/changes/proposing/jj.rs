@@ -4,7 +4,7 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::objects::history::CommitText;
 
 use super::change_commits::{ChangeCommits, StandIns};
-use super::copies::is_by_another;
+use super::own_commits::is_by_another;
 use super::same_work::{Likeness, Work};
 use super::survey::Survey;
 use crate::{Code, Error, Result};

@@ -13,7 +13,7 @@ use super::branch::is_decided_within;
 use super::branch_change::BRANCHES;
 use super::change_commits::{ChangeCommits, StandIns};
 use super::compared::Compared;
-use super::copies::is_by_another;
+use super::own_commits::is_by_another;
 use super::plan::{Landed, Traces};
 use super::rewrites::DECISIONS_SEARCHED;
 use super::same_work::{Kinship, Likeness, Work};

@@ -4,8 +4,8 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::objects::history::CommitText;
 
 use super::branch::Branch;
-use super::catching_up::has_failure;
 use super::change_commits::{ChangeCommits, StandIns};
+use super::copies::has_failure;
 use super::plan::{Level, Plan, Role, Title, Top, plan};
 use super::propose_branch::NewCommits;
 use super::propose_request::Target;
