@@ -11,7 +11,7 @@ permissions: {}
 
 env:
   # Each release of Rust adds lints, so we raise this version together with their fixes.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 concurrency:
   group: test-${{ github.ref }}

@@ -443,9 +443,9 @@ impl World {
     fn of(input: &[u8]) -> Option<World> {
         let (setting, ops) = input.split_first_chunk()?;
         let mut world = World::new(Setting(*setting));
-        ops.chunks_exact(OP)
-            .take(ENTRIES)
-            .for_each(|op| world.act(Op(op)));
+        for op in ops.as_chunks::<OP>().0.iter().take(ENTRIES) {
+            world.act(Op(op));
+        }
         Some(world)
     }
 

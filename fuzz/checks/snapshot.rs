@@ -89,7 +89,7 @@ impl Place {
 
     fn check(&self, input: &[u8]) {
         let mut files = self.new.clone();
-        for change in input.chunks_exact(CHANGE).take(CHANGES) {
+        for change in input.as_chunks::<CHANGE>().0.iter().take(CHANGES) {
             self.change(&mut files, change);
         }
         let directory = self.repo.git_dir().join("quorum");

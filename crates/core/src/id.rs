@@ -138,15 +138,21 @@ bytes_type!(
     ///
     /// The id of the genesis is the ledger id. The id of an entry that proposes is the proposal id.
     /// The id of a charter is the ledger id for the first charter, else its proposal id.
-    EntryId, 32, "64"
+    EntryId,
+    32,
+    "64"
 );
 bytes_type!(
     /// A SHA-256 over content: a change digest, a state digest, a charter digest or a slot id.
-    Digest, 32, "64"
+    Digest,
+    32,
+    "64"
 );
 bytes_type!(
     /// The random bytes in a genesis, which make the ledger id unique.
-    LedgerNonce, 16, "32"
+    LedgerNonce,
+    16,
+    "32"
 );
 
 /// The hash function that names the objects of a repository. Git calls it the object format.

@@ -85,7 +85,7 @@ impl HandOver {
     }
 
     fn to_bytes(&self, push: &Push) -> Option<Vec<u8>> {
-        let body = postcard::to_stdvec(self).ok()?;
+        let body = postcard::to_vec(self).ok()?;
         let seal = seal(push, &body);
         Some([HEADER.as_bytes(), seal.bytes(), &body].concat())
     }

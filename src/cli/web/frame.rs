@@ -2,7 +2,7 @@
 
 use git_quorum_panel::http::Response;
 use git_quorum_repository::quote;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::desk::Desk;
 use super::parts::{line, notice};
@@ -28,9 +28,9 @@ pub(crate) struct Document {
     pub title: String,
     /// How many things need the owner. The tab shows that.
     pub needs: usize,
-    pub main: Markup,
-    /// A reviewer's controls, which no update of the page replaces. Empty for other readers.
-    pub controls: Markup,
+    pub main: Html,
+    /// A reviewer's controls, which no update of the page replaces. `None` for other readers.
+    pub controls: Option<Html>,
 }
 
 /// The ledger that a page is about.
@@ -54,12 +54,12 @@ pub(crate) struct Frame<'a> {
 }
 
 impl Document {
-    pub(crate) fn new(title: impl Into<String>, main: Markup) -> Self {
+    pub(crate) fn new(title: impl Into<String>, main: Html) -> Self {
         Self {
             title: title.into(),
             needs: 0,
             main,
-            controls: Markup::default(),
+            controls: None,
         }
     }
 }
@@ -90,7 +90,7 @@ impl Frame<'_> {
                     script type="module" src={ (base) "/assets/patch.js" } {}
                     script type="module" src={ (base) "/assets/layout.js" } {}
                     script type="module" src={ (base) "/assets/syntax.js" } {}
-                    @if !document.controls.0.is_empty() {
+                    @if document.controls.is_some() {
                         link rel="stylesheet" href={ (base) "/assets/review.css" };
                         script type="module" src={ (base) "/assets/review.js" } {}
                     }
@@ -103,14 +103,14 @@ impl Frame<'_> {
                         }
                         (document.main)
                     }
-                    (document.controls)
+                    @if let Some(controls) = &document.controls { (controls) }
                 }
             }
         };
         Response::new(status, "text/html; charset=utf-8", page.into_string())
     }
 
-    fn header(&self, place: Option<&Place<'_>>) -> Markup {
+    fn header(&self, place: Option<&Place<'_>>) -> Html {
         html! {
             header.top {
                 nav aria-label="Breadcrumb" {

@@ -1,12 +1,12 @@
 //! Shows untrusted Markdown. HTML stays text, no picture is loaded, and no word is left out.
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag};
 
 use super::parts::prose;
 use crate::cli::clean;
 
-pub(crate) fn markdown(text: &str) -> Markup {
+pub(crate) fn markdown(text: &str) -> Html {
     let source = text.trim();
     if source.is_empty() {
         return html! {};
@@ -19,7 +19,7 @@ pub(crate) fn markdown(text: &str) -> Markup {
     if !letters.all(|letter| shown.any(|c| c == letter)) {
         return prose(source);
     }
-    html! { div.markdown { (PreEscaped(page)) } }
+    html! { div.markdown { (Html::from_already_escaped(page)) } }
 }
 
 fn rendered(source: &str) -> String {

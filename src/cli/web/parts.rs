@@ -6,7 +6,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::wording::duration;
 use git_quorum_team::changes::forge::request::RequestView;
 use git_quorum_team::{parse_date, rfc3339};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cli::clean;
 use crate::cli::style::Role;
@@ -48,7 +48,7 @@ impl Tone {
         }
     }
 
-    pub(crate) fn icon(self) -> Markup {
+    pub(crate) fn icon(self) -> Html {
         let path = match self {
             Self::Good => "M3.5 8.5l3 3 6-7",
             Self::Bad => "M4 4l8 8M12 4l-8 8",
@@ -65,16 +65,16 @@ impl Tone {
 }
 
 /// Shows untrusted text in a line. It can neither hide anything nor turn its neighbours around.
-pub(crate) fn line(text: &str) -> Markup {
+pub(crate) fn line(text: &str) -> Html {
     html! { bdi { (quote::line(text)) } }
 }
 
 /// The same as [`line`], and sets what stands between two backticks as code.
-pub(crate) fn sentence(text: &str) -> Markup {
+pub(crate) fn sentence(text: &str) -> Html {
     html! { bdi { (with_code(&quote::line(text))) } }
 }
 
-fn with_code(text: &str) -> Markup {
+fn with_code(text: &str) -> Html {
     let parts = Vec::from_iter(text.split('`'));
     if parts.len() % 2 == 0 || text.contains("``") {
         return html! { (text) };
@@ -87,12 +87,12 @@ fn with_code(text: &str) -> Markup {
 }
 
 /// Shows the name of a ref, and that of a branch in short.
-pub(crate) fn branch(name: &str) -> Markup {
+pub(crate) fn branch(name: &str) -> Html {
     line(RefName::shorten(name))
 }
 
 /// Shows the number of a pull request, as a link if it has an address.
-pub(crate) fn request(request: Option<&RequestView>) -> Markup {
+pub(crate) fn request(request: Option<&RequestView>) -> Html {
     html! {
         @if let Some(request) = request {
             @match &request.url {
@@ -110,7 +110,7 @@ pub(crate) fn author(
     proposer: &MemberName,
     request: Option<&RequestView>,
     branch: Option<&str>,
-) -> Markup {
+) -> Html {
     let name = request.map_or_else(|| proposer.to_string(), |it| it.real_author(proposer));
     match branch {
         Some(branch) => line(&format!("branch {branch} ({name})")),
@@ -119,22 +119,22 @@ pub(crate) fn author(
 }
 
 /// Shows untrusted text with its line breaks.
-pub(crate) fn prose(text: &str) -> Markup {
+pub(crate) fn prose(text: &str) -> Html {
     html! { @if !text.trim().is_empty() { p.prose { (clean(text.trim())) } } }
 }
 
 /// Shows what a program printed.
-pub(crate) fn output(text: &str) -> Markup {
+pub(crate) fn output(text: &str) -> Html {
     html! { pre.output { (clean(&text.replace("\r\n", "\n"))) } }
 }
 
 /// Shows a warning above a page.
-pub(crate) fn notice(text: &str) -> Markup {
+pub(crate) fn notice(text: &str) -> Html {
     html! { div.notice { (Tone::Attention.icon()) (prose(text)) } }
 }
 
 /// Shows a command with a button that copies it.
-pub(crate) fn command(text: &str) -> Markup {
+pub(crate) fn command(text: &str) -> Html {
     html! {
         div.command {
             code { (quote::line(text)) }
@@ -144,7 +144,7 @@ pub(crate) fn command(text: &str) -> Markup {
 }
 
 /// Shows a hint: its words, then its command. Words that warn of a loss stand out.
-pub(crate) fn hint(hint: &Hint) -> Markup {
+pub(crate) fn hint(hint: &Hint) -> Html {
     let line = hint.command.as_deref();
     // A command in the middle of a sentence stays there.
     let words = hint.text.strip_suffix(line.unwrap_or_default());
@@ -158,7 +158,7 @@ pub(crate) fn hint(hint: &Hint) -> Markup {
 }
 
 /// Shows how long ago a time was. Both are in seconds since 1970.
-pub(crate) fn ago(time: u64, now: u64) -> Markup {
+pub(crate) fn ago(time: u64, now: u64) -> Html {
     let exact = rfc3339(time);
     html! {
         time datetime=(exact) title=(exact) {

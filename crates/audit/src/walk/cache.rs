@@ -193,7 +193,7 @@ impl<'a> CacheFile<'a> {
 
     fn write(&self, value: &impl Serialize) {
         if self.trust.writes()
-            && let Ok(body) = postcard::to_stdvec(value)
+            && let Ok(body) = postcard::to_vec(value)
         {
             let sum = xxh3_128(&body).to_le_bytes();
             let bytes = [self.header.as_bytes(), &sum, &body].concat();

@@ -15,7 +15,7 @@ use super::filter::{KeyHash, PART, filter};
 pub(super) const END: usize = size_of::<u32>();
 
 pub(super) fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(value).unwrap_or_default()
+    postcard::to_vec(value).unwrap_or_default()
 }
 
 /// The bytes of a layer.

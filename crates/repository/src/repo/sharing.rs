@@ -236,8 +236,6 @@ fn mode_of(path: &Path) -> io::Result<(u32, bool)> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt as _;
-
     use super::*;
     use crate::repo::testing::Sandbox;
 

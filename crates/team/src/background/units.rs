@@ -116,8 +116,8 @@ pub(super) fn launchd(unit: &Unit) -> String {
             }
             // Otherwise launchd throttles the processor and the disk, also for the tests.
             key { "ProcessType" } string { "Interactive" }
-            key { "RunAtLoad" } (maud::PreEscaped("<true/>"))
-            key { "KeepAlive" } dict { key { "SuccessfulExit" } (maud::PreEscaped("<false/>")) }
+            key { "RunAtLoad" } (maud::Html::from_already_escaped_const("<true/>"))
+            key { "KeepAlive" } dict { key { "SuccessfulExit" } (maud::Html::from_already_escaped_const("<false/>")) }
             @if unit.logs_output { key { "StandardOutPath" } string { (unit.log) } }
             key { "StandardErrorPath" } string { (unit.log) }
         } }

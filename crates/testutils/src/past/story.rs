@@ -177,6 +177,7 @@ impl Story {
         let path = format!("d{}/f{}", number % 16, number / 16 % 16);
         let tree = git2::build::TreeUpdateBuilder::new()
             .upsert(path, blob, git2::FileMode::Blob)
+            .unwrap()
             .create_updated(repository, &parent.peel_to_tree().unwrap())
             .unwrap();
         // The lab's clock advances by one second with each entry.

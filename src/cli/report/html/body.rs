@@ -1,6 +1,6 @@
 //! Lays out the verdict and the sections of a report.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::decisions::decisions;
 use super::inline::{Anchors, cell, said};
@@ -11,7 +11,7 @@ use crate::cli::style::Role;
 /// Dates and ids are at most this long, and stay in one line.
 const UNBROKEN: usize = 12;
 
-pub(crate) fn document(document: &Document, anchors: &Anchors) -> Markup {
+pub(crate) fn document(document: &Document, anchors: &Anchors) -> Html {
     let verdict = &document.verdict;
     html! {
         header {
@@ -26,7 +26,7 @@ pub(crate) fn document(document: &Document, anchors: &Anchors) -> Markup {
     }
 }
 
-pub(crate) fn section(section: &Section, anchors: &Anchors) -> Markup {
+pub(crate) fn section(section: &Section, anchors: &Anchors) -> Html {
     html! {
         section {
             h2 { (said(&section.heading)) }
@@ -51,11 +51,11 @@ fn class(role: Role) -> &'static str {
     }
 }
 
-fn list(lines: &[String]) -> Markup {
+fn list(lines: &[String]) -> Html {
     html! { @if !lines.is_empty() { ul { @for line in lines { li { (said(line)) } } } } }
 }
 
-fn item(item: &Item, anchors: &Anchors) -> Markup {
+fn item(item: &Item, anchors: &Anchors) -> Html {
     html! {
         article class=(class(item.role())) {
             strong { (item.label) }
@@ -65,7 +65,7 @@ fn item(item: &Item, anchors: &Anchors) -> Markup {
 }
 
 /// Each row is a group with its notes, so that no page break comes between them.
-fn table(table: &Table, anchors: &Anchors) -> Markup {
+fn table(table: &Table, anchors: &Anchors) -> Html {
     html! {
         div class="wide" tabindex="0" { table class="rows" {
             thead { tr { @for name in &table.head { th scope="col" { (name) } } } }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use git_quorum_core::consensus::Subject;
 use git_quorum_repository::quote;
 use git_quorum_team::evidence::wording::phrases::day;
-use maud::{Markup, html};
+use maud::{Html, html};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::inline::{Anchors, cell, said};
@@ -16,7 +16,7 @@ use crate::cli::report::document::{Decision, Emphasis};
 const CERTIFICATE_BYTES: usize = 2_000_000;
 
 /// The list, with a field that filters it.
-pub(crate) fn decisions(list: &[Decision], anchors: &Anchors) -> Markup {
+pub(crate) fn decisions(list: &[Decision], anchors: &Anchors) -> Html {
     let certificates = list.iter().filter_map(|it| it.certificate.as_ref());
     let with_certificates = certificates.map(String::len).sum::<usize>() <= CERTIFICATE_BYTES;
     html! {
@@ -32,7 +32,7 @@ pub(crate) fn decisions(list: &[Decision], anchors: &Anchors) -> Markup {
 }
 
 /// The search field, hidden until the page's script runs. It suggests exceptions, refs and authors.
-fn filter(list: &[Decision]) -> Markup {
+fn filter(list: &[Decision]) -> Html {
     let mut words = BTreeSet::new();
     for decision in list {
         words.extend(decision.tags.iter().map(|(it, _)| it.meaning().to_owned()));
@@ -54,7 +54,7 @@ fn filter(list: &[Decision]) -> Markup {
 }
 
 /// A decision. Its anchor is inside the collapsed part, because browsers open that part for a link.
-fn decision(decision: &Decision, anchors: &Anchors, with_certificate: bool) -> Markup {
+fn decision(decision: &Decision, anchors: &Anchors, with_certificate: bool) -> Html {
     html! {
         details {
             summary {

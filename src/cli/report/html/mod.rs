@@ -11,7 +11,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use git_quorum_core::id::Digest;
 use git_quorum_repository::quote;
-use maud::{DOCTYPE, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::document::{Block, Decisions, Document};
 use inline::Anchors;
@@ -34,7 +34,7 @@ pub(crate) fn page(document: &Document, is_unfolded: bool) -> String {
                 meta name="color-scheme" content="light dark";
                 meta name="referrer" content="no-referrer";
                 title { (quote::line(&document.title)) }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 main {
@@ -46,7 +46,7 @@ pub(crate) fn page(document: &Document, is_unfolded: bool) -> String {
                         @for part in &document.details { (body::section(part, &anchors)) }
                     }
                 }
-                script { (PreEscaped(SCRIPT)) }
+                script { (Html::from_already_escaped_const(SCRIPT)) }
             }
         }
     };

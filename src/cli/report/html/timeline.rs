@@ -9,7 +9,7 @@ use git_quorum_core::consensus::Subject;
 use git_quorum_repository::quote;
 use git_quorum_team::evidence::wording::phrases::day;
 use git_quorum_team::{parse_date, rfc3339};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cli::report::document::{Decision, Decisions, Emphasis};
 
@@ -136,7 +136,7 @@ fn tracks(rows: &[Decision]) -> Vec<Track<'_>> {
 }
 
 /// The section with the drawing. Empty if nothing was decided.
-pub(crate) fn timeline(decisions: &Decisions) -> Markup {
+pub(crate) fn timeline(decisions: &Decisions) -> Html {
     let times = decisions.list.iter().filter_map(|it| seconds(&it.time));
     let Some(axis) = Axis::around(times.collect()) else {
         return html! {};
@@ -176,7 +176,7 @@ pub(crate) fn timeline(decisions: &Decisions) -> Markup {
 }
 
 /// Draws a track. Marks in the same column are stacked.
-fn track_drawing(track: &Track<'_>, axis: Axis, changes: &[u64]) -> Markup {
+fn track_drawing(track: &Track<'_>, axis: Axis, changes: &[u64]) -> Html {
     let columns = track.columns(axis);
     let tallest = columns.values().map(Vec::len).max().unwrap_or(1) as f64;
     let step = (TRACK_HEIGHT / tallest).min(MARK_HEIGHT);
@@ -233,7 +233,7 @@ fn pile<T: Copy>(mut decisions: Vec<(Emphasis, T)>, bottom: f64, step: f64) -> V
 }
 
 /// Draws a mark, which leads to its first decision.
-fn drawn(mark: &Mark<&Decision>, column: u64, step: f64) -> Markup {
+fn drawn(mark: &Mark<&Decision>, column: u64, step: f64) -> Html {
     let height = step * mark.count as f64;
     html! {
         a href={ "#d" (mark.first.number) } tabindex="-1" {

@@ -5,7 +5,7 @@ use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_team::changes::reviewing::remark::{Lines, Remark};
 use git_quorum_team::changes::reviewing::threads::{SignedReply, Thread};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cli::web::frame::Place;
 use crate::cli::web::markdown::markdown;
@@ -49,7 +49,7 @@ pub(super) fn anchor(change: &Change, remark: &Remark) -> Option<String> {
 }
 
 impl Placed<'_> {
-    pub(super) fn render(&self, place: &Place<'_>) -> Markup {
+    pub(super) fn render(&self, place: &Place<'_>) -> Html {
         let Annotation {
             member,
             remark,
@@ -89,12 +89,12 @@ impl Placed<'_> {
 }
 
 /// Shows the lines that a remark is about.
-pub(super) fn quotation(source: &[String]) -> Markup {
+pub(super) fn quotation(source: &[String]) -> Html {
     let lines = Vec::from_iter(source.iter().map(|it| visible(it)));
     html! { @if !lines.is_empty() { pre.output.source { (lines.join("\n")) } } }
 }
 
-fn reply(reply: &SignedReply) -> Markup {
+fn reply(reply: &SignedReply) -> Html {
     html! {
         div.reply {
             p { b { (reply.member) } @if reply.is_done { " marked it as done" } @else { " replies:" } }
@@ -103,7 +103,7 @@ fn reply(reply: &SignedReply) -> Markup {
     }
 }
 
-fn actions(thread: &Thread, place: &Place<'_>) -> Markup {
+fn actions(thread: &Thread, place: &Place<'_>) -> Html {
     html! {
         @if let Some(desk) = place.desk {
             p.actions {

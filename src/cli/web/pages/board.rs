@@ -6,7 +6,7 @@ use git_quorum_panel::service::dashboard::progress::Progress;
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::Result;
 use git_quorum_team::changes::attention::{Need, NeedKind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::design::design_section;
 use super::findings::{findings, known_defects};
@@ -101,7 +101,7 @@ pub(crate) fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
 }
 
 /// Lists the pull requests that have no proposal, each with the words of its commit status.
-fn requests(board: &Board) -> Markup {
+fn requests(board: &Board) -> Html {
     let open = Vec::from_iter(
         board
             .health
@@ -156,7 +156,7 @@ fn waits_for_owner(change: &Progress, needs: &[Need]) -> bool {
     needs.iter().any(|it| it.change_id == id && !it.is_notice())
 }
 
-fn row(change: &Progress, board: &Board, place: &Place<'_>) -> Markup {
+fn row(change: &Progress, board: &Board, place: &Place<'_>) -> Html {
     let view = &change.view;
     let (tone, words) = label(view);
     let on_forge = board
@@ -193,7 +193,7 @@ fn row(change: &Progress, board: &Board, place: &Place<'_>) -> Markup {
 }
 
 /// Returns the first thing that stops a change, in the words of whoever says so.
-fn reason(change: &Progress) -> Option<Markup> {
+fn reason(change: &Progress) -> Option<Html> {
     let status = &change.view.status;
     if let Some(signed) = change.findings.first() {
         let finding = &signed.finding;

@@ -9,7 +9,7 @@ use git_quorum_repository::wording::duration;
 use git_quorum_team::Result;
 use git_quorum_team::evidence::facts::DecisionFact;
 use git_quorum_team::hints;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::controls::{bypasses, change_bar, live_state};
 use super::findings::findings;
@@ -78,13 +78,13 @@ pub(crate) fn change(
     if let Some(desk) = place.desk
         && view.subject.ref_name().is_some()
     {
-        document.controls = change_bar(&change, desk, place);
+        document.controls = Some(change_bar(&change, desk, place));
     }
     Ok(document)
 }
 
 /// Shows all but the patch. `description` is empty if it stands elsewhere.
-fn discussion(change: &Change, description: &Markup, place: &Place<'_>) -> Markup {
+fn discussion(change: &Change, description: &Html, place: &Place<'_>) -> Html {
     html! {
         div #discussion.columns {
             div {
@@ -101,7 +101,7 @@ fn discussion(change: &Change, description: &Markup, place: &Place<'_>) -> Marku
 }
 
 /// Lists the levels of the change's stack, from the top down.
-fn stack(change: &Change, place: &Place<'_>) -> Markup {
+fn stack(change: &Change, place: &Place<'_>) -> Html {
     html! {
         @if !change.levels.is_empty() {
             section #stack {
@@ -126,7 +126,7 @@ fn stack(change: &Change, place: &Place<'_>) -> Markup {
     }
 }
 
-fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Markup {
+fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Html {
     let record = &change.record;
     let voters = decision_record::signers(decision.votes.iter().map(|vote| &vote.member));
     let mut facts = decision_record::exception_words(record);
@@ -153,7 +153,7 @@ fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Markup {
 }
 
 /// Shows each step with the files that this machine has of it.
-fn steps(change: &Change, place: &Place<'_>) -> Markup {
+fn steps(change: &Change, place: &Place<'_>) -> Html {
     let id = change.progress.view.change_id;
     html! {
         section #steps {
@@ -180,7 +180,7 @@ fn steps(change: &Change, place: &Place<'_>) -> Markup {
 }
 
 /// Links to the other changes that the status names.
-fn relatives(change: &Change, place: &Place<'_>) -> Markup {
+fn relatives(change: &Change, place: &Place<'_>) -> Html {
     let view = &change.progress.view;
     let objections = view.status.objections.iter();
     let earlier = objections.filter(|it| !it.is_about_this_change);

@@ -4,7 +4,7 @@ use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_panel::service::dashboard::waiting::Waiting;
 use git_quorum_team::Bypass;
 use git_quorum_team::changes::state::proposal::ProposalView;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use crate::cli::web::desk::Desk;
@@ -34,7 +34,7 @@ const KEYS: [(&str, &str); 16] = [
 ];
 
 /// The bar of a change's page. It is outside of what updates replace, so it keeps its version.
-pub(crate) fn change_bar(change: &Change, desk: &Desk, place: &Place<'_>) -> Markup {
+pub(crate) fn change_bar(change: &Change, desk: &Desk, place: &Place<'_>) -> Html {
     let start = json!({
         "change": change.progress.view.change_id,
         "version": change.progress.view.id,
@@ -57,11 +57,11 @@ pub(crate) fn change_bar(change: &Change, desk: &Desk, place: &Place<'_>) -> Mar
 }
 
 /// The bar of the list.
-pub(crate) fn list_bar(desk: &Desk, place: &Place<'_>) -> Markup {
+pub(crate) fn list_bar(desk: &Desk, place: &Place<'_>) -> Html {
     bar(&json!({}), &html! {}, desk, place)
 }
 
-fn bar(start: &serde_json::Value, fields: &Markup, desk: &Desk, place: &Place<'_>) -> Markup {
+fn bar(start: &serde_json::Value, fields: &Html, desk: &Desk, place: &Place<'_>) -> Html {
     html! {
         footer #desk data-start=(start) data-address=(place.links.desk()) data-stays[desk.stays_open]
             data-owner={ (place.links.key()) "/" (desk.member) } {
@@ -89,7 +89,7 @@ pub(crate) fn live_state(
     shown: Option<&ProposalView>,
     place: &Place<'_>,
     desk: &Desk,
-) -> Markup {
+) -> Html {
     let changes = Vec::from_iter(waiting.changes.iter().map(|it| {
         let id = it.view.change_id;
         json!({"id": id, "title": it.view.title, "address": place.links.change(id)})
@@ -104,7 +104,7 @@ pub(crate) fn live_state(
     html! { div #state hidden data-state=(state) {} }
 }
 
-pub(crate) fn bypasses(waiting: &Waiting) -> Markup {
+pub(crate) fn bypasses(waiting: &Waiting) -> Html {
     html! {
         @for it in &waiting.bypasses {
             (notice(&format!("{}\n{}", it.sentence(), it.ways_out())))

@@ -4,7 +4,7 @@ use git_quorum_panel::service::dashboard::Reader;
 use git_quorum_team::design::DesignState;
 use git_quorum_team::excerpt::start_of;
 use git_quorum_team::questions::design_list::DesignDecisionView;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cli::texts;
 use crate::cli::web::frame::{Document, Place};
@@ -37,7 +37,7 @@ pub(crate) fn design(reader: &Reader, place: &Place<'_>, number: u16) -> Documen
 }
 
 /// Returns the latest design decisions for the board. Returns nothing if there are none.
-pub(super) fn design_section(reader: &Reader, place: &Place<'_>) -> Markup {
+pub(super) fn design_section(reader: &Reader, place: &Place<'_>) -> Html {
     let decisions = reader.design(0, LATEST);
     html! {
         @if !decisions.shown.is_empty() {
@@ -50,7 +50,7 @@ pub(super) fn design_section(reader: &Reader, place: &Place<'_>) -> Markup {
     }
 }
 
-fn row(decision: &DesignDecisionView, place: &Place<'_>, is_in_full: bool) -> Markup {
+fn row(decision: &DesignDecisionView, place: &Place<'_>, is_in_full: bool) -> Html {
     let tone = match decision.state {
         DesignState::InForce => Tone::Good,
         DesignState::Rejected => Tone::Bad,

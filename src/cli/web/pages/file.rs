@@ -9,7 +9,7 @@ use git_quorum_repository::repo::objects::patch::{
     FileStat, LineKind, NumberedFile, NumberedLine, visible,
 };
 use git_quorum_repository::wording::counted;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::annotation::{Placed, Spot};
 use super::changed_words::changed_words;
@@ -50,7 +50,7 @@ impl<'a> ShownFile<'a> {
     }
 
     /// Only its kind folds a file, so that no saved state can hide a line.
-    pub(super) fn render(&self, index: usize, change: &Change, place: &Place<'_>) -> Markup {
+    pub(super) fn render(&self, index: usize, change: &Change, place: &Place<'_>) -> Html {
         let stat = &self.patch.stat;
         let has_other_lines = stat.old_mode.is_some() && stat.new_mode.is_some() && !stat.is_binary;
         let remarks = self.annotations.len();
@@ -86,12 +86,12 @@ impl<'a> ShownFile<'a> {
     }
 }
 
-pub(super) fn name(stat: &FileStat) -> Markup {
+pub(super) fn name(stat: &FileStat) -> Html {
     html! { code { (line(&stat.label)) } " " span.fact { (file_facts(stat)) } }
 }
 
 /// Shows a picture before and after the change. Shows nothing for other files.
-fn pictures(stat: &FileStat, change: &Change, place: &Place<'_>) -> Markup {
+fn pictures(stat: &FileStat, change: &Change, place: &Place<'_>) -> Html {
     let version = change.progress.view.id;
     let old_path = stat.renamed_from.as_ref().unwrap_or(&stat.path);
     let mut sides = Vec::new();
@@ -125,7 +125,7 @@ fn digest(file: &NumberedFile) -> String {
     Digest::of(text.as_bytes()).to_string()
 }
 
-pub(super) fn table(file: &NumberedFile, annotations: &[Placed<'_>], place: &Place<'_>) -> Markup {
+pub(super) fn table(file: &NumberedFile, annotations: &[Placed<'_>], place: &Place<'_>) -> Html {
     let marks = changed_words(&file.lines);
     let respaced = respaced_lines(&file.lines);
     html! {
@@ -149,7 +149,7 @@ fn sign(kind: LineKind) -> &'static str {
     }
 }
 
-fn row(line: &NumberedLine, marks: &[Range<usize>], is_respaced: bool) -> Markup {
+fn row(line: &NumberedLine, marks: &[Range<usize>], is_respaced: bool) -> Html {
     let (class, old) = match line.kind {
         LineKind::Remark => ("hunk", None),
         LineKind::Kept { old, .. } => ("kept", Some(old)),

@@ -3,7 +3,7 @@
 use git_quorum_panel::service::dashboard::history::SEARCHED_FOR_DEFECTS;
 use git_quorum_team::changes::reviewing::finding_state::{FindingState, TrackedFinding};
 use git_quorum_team::evidence::records::defects::KnownDefect;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::status::location;
 use crate::cli::texts::defects;
@@ -14,7 +14,7 @@ use crate::cli::web::parts::{Tone, line, sentence};
 const SHOWN: (usize, usize) = (50, 10);
 
 /// Returns a section, or nothing if there is no finding.
-pub(crate) fn findings(heading: &str, findings: &[TrackedFinding], place: &Place<'_>) -> Markup {
+pub(crate) fn findings(heading: &str, findings: &[TrackedFinding], place: &Place<'_>) -> Html {
     html! {
         @if !findings.is_empty() {
             section #findings {
@@ -26,7 +26,7 @@ pub(crate) fn findings(heading: &str, findings: &[TrackedFinding], place: &Place
 }
 
 /// Returns a section, or nothing if there is no known defect.
-pub(crate) fn known_defects(defects: &[KnownDefect], place: &Place<'_>) -> Markup {
+pub(crate) fn known_defects(defects: &[KnownDefect], place: &Place<'_>) -> Html {
     html! {
         @if !defects.is_empty() {
             section #defects {
@@ -41,7 +41,7 @@ pub(crate) fn known_defects(defects: &[KnownDefect], place: &Place<'_>) -> Marku
     }
 }
 
-fn defect(defect: &KnownDefect, place: &Place<'_>) -> Markup {
+fn defect(defect: &KnownDefect, place: &Place<'_>) -> Html {
     html! {
         li.remark {
             (Tone::Attention.icon())
@@ -55,7 +55,7 @@ fn defect(defect: &KnownDefect, place: &Place<'_>) -> Markup {
     }
 }
 
-fn row(tracked: &TrackedFinding, place: &Place<'_>) -> Markup {
+fn row(tracked: &TrackedFinding, place: &Place<'_>) -> Html {
     let (tone, state) = match tracked.state {
         FindingState::Open if tracked.finding.blocking => (Tone::Bad, "open, and blocking"),
         FindingState::Open => (Tone::Attention, "open"),

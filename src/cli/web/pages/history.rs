@@ -6,7 +6,7 @@ use git_quorum_repository::wording::with_commas;
 use git_quorum_team::Result;
 use git_quorum_team::changes::forge::relayed::Relayed;
 use git_quorum_team::evidence::facts::{DecisionFact, ProposalFacts};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cli::texts::decision_record::signers;
 use crate::cli::web::frame::{Document, Place};
@@ -28,7 +28,7 @@ pub(crate) fn history(reader: &Reader, place: &Place<'_>, number: u16) -> Result
     Ok(Document::new(format!("Landed in {}", place.name), main))
 }
 
-pub(crate) fn landed_list(history: &History, place: &Place<'_>) -> Markup {
+pub(crate) fn landed_list(history: &History, place: &Place<'_>) -> Html {
     html! {
         @if history.landed.is_empty() {
             p.card.empty { "Nothing has landed yet." }
@@ -38,7 +38,7 @@ pub(crate) fn landed_list(history: &History, place: &Place<'_>) -> Markup {
     }
 }
 
-fn row(landed: &Landed, place: &Place<'_>) -> Markup {
+fn row(landed: &Landed, place: &Place<'_>) -> Html {
     let Landed {
         change_id, record, ..
     } = landed;
@@ -67,7 +67,7 @@ fn row(landed: &Landed, place: &Place<'_>) -> Markup {
 }
 
 /// Names who let a change in. The override of another part of its batch is not about this change.
-fn backing(record: &ProposalFacts, decision: &DecisionFact) -> Markup {
+fn backing(record: &ProposalFacts, decision: &DecisionFact) -> Html {
     let mut overriders = decision.overridden_by.clone();
     overriders.retain(|name| record.overrides.iter().any(|it| it.member == *name));
     html! {

@@ -7,7 +7,7 @@ use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::reviewing::remark::Remark;
 use git_quorum_team::changes::reviewing::thread_reply::ThreadReply;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::annotation::thread_anchor;
 use crate::cli::texts::judgements::{earlier_texts, earlier_verb, relation};
@@ -24,7 +24,7 @@ struct Words<'a> {
 }
 
 /// Shows the last rejections and comments about the whole change, and links to the rest.
-pub(super) fn latest_words(change: &Change) -> Markup {
+pub(super) fn latest_words(change: &Change) -> Html {
     let all = about_whole_change(change);
     let threads = change
         .annotations

@@ -5,7 +5,7 @@ use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::reviewing::commit_messages::CommitMessage;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cli::texts::cautions::{Quotation, all_cautions};
 use crate::cli::texts::question;
@@ -14,7 +14,7 @@ use crate::cli::web::markdown::markdown;
 use crate::cli::web::parts::{Tone, line, prose};
 
 /// Shows each warning and each computed fact, in the words of `show`.
-pub(crate) fn cautions(change: &Change) -> Markup {
+pub(crate) fn cautions(change: &Change) -> Html {
     html! {
         @for caution in all_cautions(&change.view, change.patch.as_ref()) {
             @let tone = Tone::from(caution.role);
@@ -42,7 +42,7 @@ fn description_of(change: &Change) -> &str {
 }
 
 /// Shows the description, and what the author has proposed beside files.
-pub(crate) fn authors_words(change: &Change) -> Markup {
+pub(crate) fn authors_words(change: &Change) -> Html {
     let Some(about) = &change.view.shown.about else {
         return html! {};
     };
@@ -61,7 +61,7 @@ pub(crate) fn authors_words(change: &Change) -> Markup {
 }
 
 /// Shows the messages of the commits and of a tag.
-pub(crate) fn commits(change: &Change, place: &Place<'_>) -> Markup {
+pub(crate) fn commits(change: &Change, place: &Place<'_>) -> Html {
     let said_above = format!(
         "{}\n\n{}",
         change.progress.view.title,
@@ -88,7 +88,7 @@ pub(crate) fn commits(change: &Change, place: &Place<'_>) -> Markup {
     }
 }
 
-fn commit(commit: &CommitMessage, said_above: &str) -> Markup {
+fn commit(commit: &CommitMessage, said_above: &str) -> Html {
     let message = commit.message.trim_end();
     let (subject, body) = message.split_once('\n').unwrap_or((message, ""));
     html! {

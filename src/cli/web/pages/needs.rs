@@ -6,7 +6,7 @@ use git_quorum_panel::service::dashboard::progress::Progress;
 use git_quorum_repository::hint::Hint;
 use git_quorum_team::changes::attention::{Need, NeedKind};
 use git_quorum_team::changes::state::next::{Task, TaskKind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::status::{STEPS, steps};
 use crate::cli::web::frame::Place;
@@ -21,7 +21,7 @@ pub(crate) struct Card<'a> {
     change: Option<EntryId>,
     /// How far the change is, if the page shows that nowhere else.
     progress: Option<&'a Progress>,
-    body: Markup,
+    body: Html,
     /// The step that settles it, and then the other choices.
     hints: Vec<Hint>,
 }
@@ -104,7 +104,7 @@ impl<'a> Card<'a> {
         }
     }
 
-    pub(crate) fn render(&self, place: &Place<'_>) -> Markup {
+    pub(crate) fn render(&self, place: &Place<'_>) -> Html {
         // An update pairs cards by this id, so a button that has the focus keeps its command.
         let subject = format!("{} {} {:?}", self.label, self.title, self.change);
         html! {

@@ -4,7 +4,7 @@ use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, visible};
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::reviewing::change_view::PatchView;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::annotation::{Placed, Spot};
@@ -28,7 +28,7 @@ fn key(change: &Change, place: &Place<'_>) -> String {
     format!("{version}-{}-{replies}", change.annotations.len())
 }
 
-pub(crate) fn content(change: &Change, place: &Place<'_>) -> Markup {
+pub(crate) fn content(change: &Change, place: &Place<'_>) -> Html {
     let key = key(change, place);
     if place.known_patch == Some(&key) {
         return html! { section #patch data-key=(key) data-kept { (fresh_threads(change, place)) } };
@@ -74,7 +74,7 @@ fn threads_elsewhere<'a>(change: &'a Change, files: &[ShownFile<'_>]) -> Vec<Pla
 }
 
 /// Lists the threads with their places, so that a script can update them in a pinned patch.
-fn fresh_threads(change: &Change, place: &Place<'_>) -> Markup {
+fn fresh_threads(change: &Change, place: &Place<'_>) -> Html {
     if place.desk.is_none() || change.annotations.is_empty() {
         return html! {};
     }
@@ -106,7 +106,7 @@ fn place_of(placed: &Placed<'_>, file: &NumberedFile) -> serde_json::Value {
     })
 }
 
-fn files(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup {
+fn files(change: &Change, patch: &PatchView, place: &Place<'_>) -> Html {
     let files = shown_files(change);
     let added: usize = patch.stat.iter().map(|it| it.added).sum();
     let removed: usize = patch.stat.iter().map(|it| it.removed).sum();
@@ -139,7 +139,7 @@ fn files(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup {
 }
 
 /// Lets the reader choose between the whole patch, and what is new since an earlier version.
-fn comparisons(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup {
+fn comparisons(change: &Change, patch: &PatchView, place: &Place<'_>) -> Html {
     let page = place.links.change(change.progress.view.change_id);
     let is_whole = patch.since.is_none();
     html! {
@@ -155,7 +155,7 @@ fn comparisons(change: &Change, patch: &PatchView, place: &Place<'_>) -> Markup 
 }
 
 /// Lists the files below the names of their directories.
-fn tree(files: &[ShownFile<'_>]) -> Markup {
+fn tree(files: &[ShownFile<'_>]) -> Html {
     fn split(file: &NumberedFile) -> (&str, &str) {
         let path = file.stat.path.as_str();
         path.rsplit_once('/').unwrap_or((".", path))
@@ -173,7 +173,7 @@ fn tree(files: &[ShownFile<'_>]) -> Markup {
     }
 }
 
-fn size(added: usize, removed: usize) -> Markup {
+fn size(added: usize, removed: usize) -> Html {
     html! {
         span.size {
             @if added > 0 { span.good { "+" (added) } } " "

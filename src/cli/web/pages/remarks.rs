@@ -11,7 +11,7 @@ use git_quorum_team::changes::reviewing::findings::Finding;
 use git_quorum_team::changes::reviewing::remark::Remark;
 use git_quorum_team::changes::reviewing::show::JudgementView;
 use git_quorum_team::changes::reviewing::thread_reply::ThreadReply;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::annotation::{anchor, quotation, thread_anchor};
 use crate::cli::texts::entry::check_result;
@@ -25,11 +25,11 @@ struct Row<'a> {
     tone: Tone,
     /// What follows the member's name.
     verb: String,
-    body: Markup,
+    body: Html,
     evidence: &'a [String],
 }
 
-pub(crate) fn remarks(change: &Change, place: &Place<'_>) -> Markup {
+pub(crate) fn remarks(change: &Change, place: &Place<'_>) -> Html {
     let Some(about) = &change.view.shown.about else {
         return html! {};
     };
@@ -53,7 +53,7 @@ pub(crate) fn remarks(change: &Change, place: &Place<'_>) -> Markup {
     }
 }
 
-fn earlier_change(other: &EarlierChange, change: &Change, place: &Place<'_>) -> Markup {
+fn earlier_change(other: &EarlierChange, change: &Change, place: &Place<'_>) -> Html {
     html! {
         section id={ "earlier-" (other.change_id.short()) } {
             h2.sentence {
@@ -81,7 +81,7 @@ fn are_remarks_of_one_review(a: &JudgementView, b: &JudgementView) -> bool {
 }
 
 /// Shows one statement, or the remarks of one review.
-fn judgement(group: &[Repeated<'_, JudgementView>], change: &Change, place: &Place<'_>) -> Markup {
+fn judgement(group: &[Repeated<'_, JudgementView>], change: &Change, place: &Place<'_>) -> Html {
     let [repeated, further @ ..] = group else {
         return html! {};
     };
@@ -186,7 +186,7 @@ fn review_row<'a>(judgement: &JudgementView, review: &'a Review, change: &Change
 }
 
 /// Shows a signed text. That of a remark or a reply gets a link to its place.
-fn words(text: &str, change: &Change) -> Markup {
+fn words(text: &str, change: &Change) -> Html {
     let mut threads = change
         .annotations
         .iter()
@@ -208,7 +208,7 @@ fn words(text: &str, change: &Change) -> Markup {
     }
 }
 
-fn at_place(remark: &Remark, is_blocking: bool, change: &Change) -> Markup {
+fn at_place(remark: &Remark, is_blocking: bool, change: &Change) -> Html {
     let name = html! { code { (line(&format!("{:#}", remark.place))) } };
     let annotation = change.annotations.iter().find(|it| it.remark == *remark);
     // The patch may no longer have the line of an earlier version, and a shortened one lacks old lines.

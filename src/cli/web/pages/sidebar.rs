@@ -7,14 +7,14 @@ use git_quorum_panel::service::health::{PanelHealth, PanelState};
 use git_quorum_panel::service::state::{Health, ReviewerHealth, ReviewerState};
 use git_quorum_repository::wording::{duration, with_commas};
 use git_quorum_team::changes::forge::roster::MachineRoster;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cli::panel::texts as words;
 use crate::cli::texts::machines::{NO_QUORUM, details, tolerance};
 use crate::cli::web::frame::Place;
 use crate::cli::web::parts::{Tone, ago, branch, line, seconds};
 
-pub(crate) fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
+pub(crate) fn sidebar(board: &Board, place: &Place<'_>) -> Html {
     html! {
         aside {
             @if let Some(health) = &board.health {
@@ -35,7 +35,7 @@ pub(crate) fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
     }
 }
 
-fn panel(health: &PanelHealth, now: u64) -> Markup {
+fn panel(health: &PanelHealth, now: u64) -> Html {
     let tone = match health.state {
         PanelState::Running => Tone::Good,
         PanelState::Starting => Tone::Busy,
@@ -55,7 +55,7 @@ fn panel(health: &PanelHealth, now: u64) -> Markup {
     }
 }
 
-fn checks(health: &Health, place: &Place<'_>) -> Markup {
+fn checks(health: &Health, place: &Place<'_>) -> Html {
     html! {
         section #checks {
             h2 { "Checks" }
@@ -76,7 +76,7 @@ fn checks(health: &Health, place: &Place<'_>) -> Markup {
     }
 }
 
-fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> Markup {
+fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> Html {
     let tone = match health.state {
         ReviewerState::Ready => Tone::Good,
         ReviewerState::Reviewing => Tone::Busy,
@@ -98,7 +98,7 @@ fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> Markup {
     }
 }
 
-fn mirror(mirror: &MirrorState, now: u64) -> Markup {
+fn mirror(mirror: &MirrorState, now: u64) -> Html {
     let (tone, words) = match mirror.condition {
         MirrorCondition::Current => (Tone::Good, "The forge is up to date"),
         MirrorCondition::Pending => (Tone::Waiting, "A push is due"),
@@ -119,7 +119,7 @@ fn mirror(mirror: &MirrorState, now: u64) -> Markup {
     }
 }
 
-fn machines(roster: &MachineRoster, now: u64) -> Markup {
+fn machines(roster: &MachineRoster, now: u64) -> Html {
     html! {
         section #machines {
             h2 { "Machines" }
@@ -139,7 +139,7 @@ fn machines(roster: &MachineRoster, now: u64) -> Markup {
     }
 }
 
-fn ledger(board: &Board) -> Markup {
+fn ledger(board: &Board) -> Html {
     html! {
         section #ledger {
             h2 { "Ledger" span.count { code { (board.ledger.short()) } } }

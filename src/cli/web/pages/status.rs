@@ -5,7 +5,7 @@ use git_quorum_team::changes::forge::relayed::RelayedAct;
 use git_quorum_team::changes::reviewing::findings::Finding;
 use git_quorum_team::changes::state::proposal::{ProposalState, ProposalView};
 use git_quorum_team::changes::state::status::Blocker;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cli::web::parts::{Tone, line};
 
@@ -47,7 +47,7 @@ fn tone_of(blocker: Blocker) -> Tone {
 }
 
 /// Shows the steps in order. Of more than `most`, shows those that say most.
-pub(crate) fn steps(steps: &[Step], most: usize) -> Markup {
+pub(crate) fn steps(steps: &[Step], most: usize) -> Html {
     let mut shown = Vec::from_iter(steps.iter().enumerate());
     shown.sort_by_key(|(_, step)| (step.kind == StepKind::Review, step.state));
     shown.truncate(most);
@@ -89,6 +89,6 @@ pub(crate) fn step_words(step: &Step) -> (Tone, &'static str) {
 }
 
 /// Shows the file and the line of a finding.
-pub(crate) fn location(finding: &Finding) -> Markup {
+pub(crate) fn location(finding: &Finding) -> Html {
     html! { code { (line(&finding.file)) @if let Some(number) = finding.line { ":" (number) } } }
 }

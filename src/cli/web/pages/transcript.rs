@@ -4,7 +4,7 @@ use git_quorum_panel::service::dashboard::Reader;
 use git_quorum_panel::service::dashboard::transcript::Kind;
 use git_quorum_panel::service::state::directory::Tail;
 use git_quorum_team::Result;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cli::web::frame::{Document, Place};
 use crate::cli::web::parts::{line, output};
@@ -33,7 +33,7 @@ pub(crate) fn branch_log(reader: &Reader, check: &str) -> Result<Document> {
     Ok(document(format!("The log of {check}"), about, &tail))
 }
 
-fn document(title: String, about: Markup, tail: &Tail) -> Document {
+fn document(title: String, about: Html, tail: &Tail) -> Document {
     let main = html! {
         header.heading {
             h1 { (title) }

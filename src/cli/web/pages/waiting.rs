@@ -6,7 +6,7 @@ use git_quorum_panel::service::dashboard::waiting::Waiting;
 use git_quorum_team::Result;
 use git_quorum_team::changes::state::proposal::ProposalView;
 use git_quorum_team::changes::state::status::Blocker;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::controls::{bypasses, list_bar, live_state};
 use super::needs::Card;
@@ -46,7 +46,7 @@ pub(crate) fn waiting(reader: &Reader, place: &Place<'_>, desk: &Desk) -> Result
     };
     Ok(Document {
         needs: waiting.count(),
-        controls: list_bar(desk, place),
+        controls: Some(list_bar(desk, place)),
         ..Document::new("Reviews", main)
     })
 }
@@ -66,7 +66,7 @@ pub(crate) fn headline(waiting: &Waiting) -> String {
 }
 
 /// Shows a change that is not hers to read now, with what it waits for.
-fn other_row(view: &ProposalView, waiting: &Waiting, place: &Place<'_>) -> Markup {
+fn other_row(view: &ProposalView, waiting: &Waiting, place: &Place<'_>) -> Html {
     let is_tested = waiting.untested.contains(&view.change_id) && view.failures.is_empty();
     let state = if is_tested {
         (Tone::Waiting, Blocker::Checks.label())
@@ -95,7 +95,7 @@ fn state_and_author(
     view: &ProposalView,
     (tone, words): (Tone, &str),
     branch: Option<&str>,
-) -> Markup {
+) -> Html {
     html! {
         span.state.(tone.class()) { (words) }
         code { (view.change_id.short()) }
@@ -103,7 +103,7 @@ fn state_and_author(
     }
 }
 
-fn row(change: &Progress, waiting: &Waiting, place: &Place<'_>, desk: &Desk) -> Markup {
+fn row(change: &Progress, waiting: &Waiting, place: &Place<'_>, desk: &Desk) -> Html {
     let view = &change.view;
     html! {
         li.row id={ "open-" (view.change_id.short()) } {

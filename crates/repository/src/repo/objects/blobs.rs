@@ -188,8 +188,7 @@ mod tests {
         let repo = sandbox.bare("r");
         let objects = repo.objects().unwrap();
         let large = |byte: u8| vec![byte; LARGE_BLOB as usize + 1];
-        let [one, other] =
-            [b'1', b'2'].map(|byte| objects.write(ObjectKind::Blob, &large(byte)).unwrap());
+        let [one, other] = b"12".map(|byte| objects.write(ObjectKind::Blob, &large(byte)).unwrap());
         assert_eq!(objects.blob_digest(one).unwrap(), Digest::of(&large(b'1')));
         let place = |oid: Oid| {
             let hex = oid.to_string();

@@ -4,7 +4,7 @@
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, Once, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use git_quorum_core::id::{ObjectFormat, Oid};
 use git2::{ErrorCode, ObjectType, Odb, Repository};
@@ -87,13 +87,6 @@ pub(super) fn tree_id(raw: &[u8], format: ObjectFormat) -> Result<Oid, RepoError
     from_git2(hashed.map_err(|e| database("hash a tree", &e))?)
 }
 
-/// Makes libgit2 keep no copies of what it reads, from now on and in the whole process. Otherwise
-/// it keeps up to 256 MiB. That only helps if objects are needed again soon.
-pub(crate) fn keep_no_copies() {
-    static TURNED_OFF: Once = Once::new();
-    TURNED_OFF.call_once(|| git2::opts::enable_caching(false));
-}
-
 impl Objects {
     /// Opens the object database of a repository.
     pub fn open(repo: &Repo) -> Result<Objects, RepoError> {
@@ -131,7 +124,8 @@ impl Objects {
         }
     }
 
-    /// Frees the memory into which libgit2 has mapped packs. The next use opens the database again.
+    /// Frees libgit2's copies of objects, and the memory into which it has mapped packs. The next use
+    /// opens the database again.
     ///
     /// Packs stay mapped as long as any database of this process has them open.
     pub(crate) fn close(&mut self) {

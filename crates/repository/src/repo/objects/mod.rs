@@ -38,5 +38,5 @@ pub(super) mod submodule_pointers;
 pub(crate) mod text_merge;
 mod tree;
 
+pub(crate) use database::blob_id;
 pub use database::{Object, ObjectKind, Objects, commit_id};
-pub(crate) use database::{blob_id, keep_no_copies};

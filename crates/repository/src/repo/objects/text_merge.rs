@@ -19,7 +19,8 @@ pub(super) fn merge_with_markers(
     [our_label, their_label]: &[String; 2],
 ) -> Option<Vec<u8>> {
     let mut options = MergeFileOptions::new();
-    options.our_label(our_label).their_label(their_label);
+    options.our_label(our_label).ok()?;
+    options.their_label(their_label).ok()?;
     merge([old, ours, theirs], &mut options)
 }
 

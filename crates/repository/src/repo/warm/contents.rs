@@ -123,7 +123,7 @@ impl Contents {
     /// Replaces the file, whole or not at all.
     pub(crate) fn write(&self, store: &Path) -> io::Result<()> {
         let draft = store.join(format!("{FILE}.new"));
-        fs::write(&draft, postcard::to_stdvec(self).map_err(io::Error::other)?)?;
+        fs::write(&draft, postcard::to_vec(self).map_err(io::Error::other)?)?;
         fs::rename(draft, store.join(FILE))
     }
 

@@ -30,7 +30,7 @@ impl WarmDirectory {
             started_with: self.present.clone(),
         };
         let path = self.store.join(FILE);
-        postcard::to_stdvec(&pass)
+        postcard::to_vec(&pass)
             .map_err(io::Error::other)
             .and_then(|bytes| fs::write(&path, bytes))
             .map_err(RepoError::io(&path))

@@ -218,7 +218,7 @@ fn write(
         layers: layers.clone(),
         tables,
     };
-    let body = postcard::to_stdvec(&content).map_err(io::Error::other)?;
+    let body = postcard::to_vec(&content).map_err(io::Error::other)?;
     let mut file = sharing.temporary(&directory, UNFINISHED, FileKind::Plain)?;
     file.write_all(HEADER.as_bytes())?;
     file.write_all(&xxh3_128(&body).to_le_bytes())?;

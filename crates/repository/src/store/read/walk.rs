@@ -12,7 +12,7 @@ use super::loaded::{BadEntry, LaneProblem, Loaded};
 use super::read_ahead::read_in_order;
 use super::reading::{ReadEntry, read_and_parse};
 use crate::parallel::processors;
-use crate::repo::{ObjectKind, RepoError, keep_no_copies};
+use crate::repo::{ObjectKind, RepoError};
 use crate::store::caches::cache::Trust;
 use crate::store::caches::spill::Spilled;
 
@@ -24,8 +24,8 @@ const HELD_BYTES: usize = if cfg!(test) { 1 << 12 } else { 1 << 26 };
 /// The number of entry bytes whose signatures are checked together, on several threads.
 const QUEUED_BYTES: usize = if cfg!(test) { 1 << 11 } else { 1 << 23 };
 
-/// How many entries are read in order before the databases are closed once. libgit2 keeps the packs
-/// mapped until then.
+/// How many entries are read in order before the databases are closed once. Until then, libgit2 keeps
+/// the packs mapped, and a copy of each entry.
 const STRETCH: usize = if cfg!(test) { 7 } else { 1 << 15 };
 
 /// A ledger with at most this many entries is read without asking git for their order. Starting git
@@ -302,7 +302,6 @@ impl Loaded {
         if !self.lead_to_many(&tips) {
             return;
         }
-        keep_no_copies();
         self.deferred = Some(Vec::new());
         let repo = self.objects.repo().clone();
         let Ok(commits) = repo.parents_first(&tips) else {

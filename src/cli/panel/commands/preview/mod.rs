@@ -86,8 +86,9 @@ pub(crate) fn run(args: PreviewArgs) -> CommandResult {
     if !view.interrupted {
         return result;
     }
-    // After a signal, the process prints nothing once the command has returned.
-    output::render("preview", result, shell::is_json());
+    // After a signal, the process prints nothing once the command has returned. The signal
+    // decides its exit status.
+    let _ = output::render("preview", result, shell::is_json());
     Err(Failure::silent())
 }
 

@@ -62,15 +62,15 @@ fn a_clean_update_needs_a_new_proposal_only_before_the_reviews() {
     let unreviewed = world.site.open("b:1", "good");
     world.time_until(|it| !it.proposals(unreviewed).is_empty());
     world.site.push_directly("c:1", "pushed");
-    for index in 1..4 {
-        world.panels[index].stop();
+    for panel in &mut world.panels[1..4] {
+        panel.stop();
     }
     for number in [reviewed, unreviewed] {
         assert!(world.site.update(number));
     }
     world.wait();
-    for index in 1..4 {
-        world.panels[index].restart();
+    for panel in &mut world.panels[1..4] {
+        panel.restart();
     }
     world.time_until(|it| it.is_green(reviewed) && it.is_green(unreviewed));
     assert_eq!(world.all_proposals(reviewed).len(), 1);
