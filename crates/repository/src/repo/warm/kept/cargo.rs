@@ -1,7 +1,14 @@
 //! Finds the compiled forms of downloaded crates among the files of a job.
 //!
 //! Cargo builds in *units*, such as a library or one run of a build script. A profile's directory,
-//! such as `target/debug`, has these files for a unit:
+//! such as `target/debug`, has a directory for each:
+//!
+//! ```text
+//! build/PACKAGE/HASH/fingerprint/
+//! build/PACKAGE/HASH/out/CRATE-HASH.d, libCRATE-HASH.rlib and so on
+//! ```
+//!
+//! A project can pin an older Cargo, which spreads the files of a unit:
 //!
 //! ```text
 //! .fingerprint/PACKAGE-HASH/
@@ -11,42 +18,43 @@
 //!
 //! The file that ends in `.d` lists the sources. With any other layout, nothing is found.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::{children, has_name, is_file};
+use super::{children, has_name, is_directory, is_file};
 
 const FINGERPRINTS: &str = ".fingerprint";
 
 struct Unit {
-    package: String,
-    hash: String,
+    package: OsString,
     /// Its files and directories.
     paths: Vec<PathBuf>,
+    /// The files among which its list of sources is.
+    outputs: Vec<PathBuf>,
 }
 
 /// Returns the files and directories of the packages whose sources all lie in `cache`.
 ///
-/// `directory` is any directory of the job. The result is empty unless it holds Cargo's fingerprints.
+/// `directory` is any directory of the job. The result is empty unless it holds Cargo's units.
 pub(in crate::repo::warm) fn compiled_downloads(
     directory: &Path,
     cache: &Path,
 ) -> io::Result<Vec<PathBuf>> {
-    let Some(profile) = directory.parent() else {
-        return Ok(Vec::new());
+    let mut units = match directory.parent() {
+        Some(profile) if directory.ends_with(FINGERPRINTS) => spread_units(profile)?,
+        Some(parent) if parent.ends_with("build") => units_of_package(directory)?,
+        _ => return Ok(Vec::new()),
     };
-    if !directory.ends_with(FINGERPRINTS) {
-        return Ok(Vec::new());
-    }
-    let mut units = units_of(profile)?;
     // The run of a build script has no list of sources, so packages are judged as a whole.
     let mut downloaded = BTreeSet::new();
     let mut own = BTreeSet::new();
     for unit in &units {
-        for list in unit.source_lists()? {
-            if begins_in(&list, cache)? {
+        let outputs = unit.outputs.iter();
+        for list in outputs.filter(|path| has_name(path, "*.d") && is_file(path)) {
+            if begins_in(list, cache)? {
                 downloaded.insert(unit.package.clone());
             } else {
                 own.insert(unit.package.clone());
@@ -57,44 +65,57 @@ pub(in crate::repo::warm) fn compiled_downloads(
     Ok(units.into_iter().flat_map(|unit| unit.paths).collect())
 }
 
-fn units_of(profile: &Path) -> io::Result<Vec<Unit>> {
+fn units_of_package(package: &Path) -> io::Result<Vec<Unit>> {
     let mut units = Vec::new();
+    for path in children(package)? {
+        if !is_directory(&path.join("fingerprint")) {
+            continue;
+        }
+        // What a build script writes is no list of Cargo's, whatever its name.
+        let outputs = if is_directory(&path.join("run")) {
+            Vec::new()
+        } else {
+            children(&path.join("out"))?
+        };
+        units.push(Unit {
+            package: package.into(),
+            paths: vec![path],
+            outputs,
+        });
+    }
+    Ok(units)
+}
+
+fn spread_units(profile: &Path) -> io::Result<Vec<Unit>> {
+    let mut by_hash = BTreeMap::new();
     for path in children(&profile.join(FINGERPRINTS))? {
         if let Some((package, hash)) = name_and_hash(&path) {
-            units.push(Unit {
-                package: package.to_owned(),
-                hash: hash.to_owned(),
+            let unit = Unit {
+                package: package.into(),
                 paths: vec![path.clone()],
-            });
+                outputs: Vec::new(),
+            };
+            by_hash.insert(hash.to_owned(), unit);
         }
     }
     for part in ["build", "deps"] {
         for path in children(&profile.join(part))? {
             if let Some((_, hash)) = name_and_hash(&path)
-                && let Some(unit) = units.iter_mut().find(|unit| unit.hash == hash)
+                && let Some(unit) = by_hash.get_mut(hash)
             {
-                unit.paths.push(path.clone());
+                unit.outputs.extend(children(&path)?);
+                unit.outputs.push(path.clone());
+                unit.paths.push(path);
             }
         }
     }
-    Ok(units)
+    Ok(by_hash.into_values().collect())
 }
 
 /// Splits a file name of the form `NAME-HASH` or `NAME-HASH.REST`.
 fn name_and_hash(path: &Path) -> Option<(&str, &str)> {
     let stem = path.file_name()?.to_str()?.split('.').next()?;
     stem.rsplit_once('-')
-}
-
-impl Unit {
-    fn source_lists(&self) -> io::Result<Vec<PathBuf>> {
-        let mut lists = self.paths.clone();
-        for path in &self.paths {
-            lists.extend(children(path)?);
-        }
-        lists.retain(|path| has_name(path, "*.d") && is_file(path));
-        Ok(lists)
-    }
 }
 
 /// Returns whether the first source of a list, the root of the crate, lies in a directory.

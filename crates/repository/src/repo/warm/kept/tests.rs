@@ -149,6 +149,36 @@ fn no_link_is_followed() {
 #[test]
 fn a_package_stays_compiled_only_if_all_its_units_come_from_downloads() {
     let top = tempfile::tempdir().unwrap();
+    let downloaded = "out.d: /cache/cargo/registry/src/lib.rs\n";
+    write_all(
+        top.path(),
+        &[
+            ("build/a-sys/01/fingerprint/lib", ""),
+            ("build/a-sys/01/out/a_sys-01.d", downloaded),
+            ("build/a-sys/02/fingerprint/run", ""),
+            ("build/a-sys/02/run/stdout", ""),
+            ("build/a-sys/02/out/native.d", "native.o: native.c\n"),
+            // The project has a crate with the name of one that it downloads.
+            ("build/app/03/fingerprint/lib", ""),
+            ("build/app/03/out/app-03.d", downloaded),
+            ("build/app/04/fingerprint/lib", ""),
+            ("build/app/04/out/app-04.d", "out.d: src/lib.rs\n"),
+            ("build/other-tool/05/out/a.d", downloaded),
+        ],
+    );
+    let mut found = Vec::new();
+    for package in children(&top.path().join("build")).unwrap() {
+        found.extend(compiled_downloads(&package, Path::new("/cache")).unwrap());
+    }
+    assert_eq!(
+        relative(top.path(), found),
+        ["build/a-sys/01", "build/a-sys/02"]
+    );
+}
+
+#[test]
+fn the_same_holds_for_the_layout_of_an_older_cargo() {
+    let top = tempfile::tempdir().unwrap();
     let downloaded = "out.d: /the\\ cache/cargo/registry/src/lib.rs\n";
     write_all(
         top.path(),
