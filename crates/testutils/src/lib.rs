@@ -44,11 +44,12 @@ use std::sync::LazyLock;
 /// Returns the path of the `git-quorum` that Cargo has built for the running test.
 pub fn program() -> &'static str {
     static PROGRAM: LazyLock<String> = LazyLock::new(|| {
-        // The variable is missing with an older Cargo, and if you start a test program yourself.
+        // The variable is missing if you start a test program yourself, and a shell may drop it.
         env::var("CARGO_BIN_EXE_git-quorum").unwrap_or_else(|_| {
             let test_program = env::current_exe().unwrap();
-            let deps = test_program.parent().unwrap();
-            deps.with_file_name("git-quorum").display().to_string()
+            let mut places = test_program.ancestors().map(|it| it.join("git-quorum"));
+            let program = places.find(|it| it.is_file()).unwrap();
+            program.display().to_string()
         })
     });
     &PROGRAM
