@@ -133,7 +133,11 @@ impl Gitea {
     /// Merges a request. Gitea refuses that while it is still checking for conflicts.
     pub fn merge(&self, solo: &Solo, number: u64) {
         let path = format!("pulls/{number}/merge");
-        solo.wait(|| self.call("POST", &path, r#"{"Do": "squash"}"#).is_ok());
+        solo.wait(|| {
+            // After a week without activity, Gitea checks a request for conflicts only when it is read.
+            self.call("GET", &format!("pulls/{number}"), "").unwrap();
+            self.call("POST", &path, r#"{"Do": "squash"}"#).is_ok()
+        });
     }
 
     /// A later release may change the words or the link, so only an identical status is repeated.
