@@ -247,7 +247,7 @@ impl Objects {
         Ok(())
     }
 
-    /// Stores an object in a repository that libgit2 cannot open, such as one with reftable.
+    /// Stores an object in a repository that libgit2 cannot open.
     fn write_through_git(&self, kind: ObjectKind, raw: &[u8]) -> Result<Oid, RepoError> {
         let command = self.repo.git("hash-object").args([
             "-w",
