@@ -18,6 +18,8 @@ pub(crate) enum Kind {
     Text,
     /// A list of strings, each as `--NAME=VALUE`.
     Texts,
+    /// A list of strings `ID: TEXT`, each as `--NAME ID TEXT`.
+    TextsById,
     /// A whole number, as `--NAME=VALUE`.
     Seconds,
     /// The number of a page of the output. The command does not get it.
@@ -154,7 +156,7 @@ impl Parameter {
     fn schema(&self) -> Value {
         let mut schema = rmcp::model::object(match self.kind {
             Kind::Operand | Kind::Text => json!({"type": "string"}),
-            Kind::Texts => json!({"type": "array", "items": {"type": "string"}}),
+            Kind::Texts | Kind::TextsById => json!({"type": "array", "items": {"type": "string"}}),
             Kind::Seconds => json!({"type": "integer", "minimum": 0, "maximum": MAX_SECONDS}),
             Kind::PageNumber => json!({"type": "integer", "minimum": 1}),
             Kind::Flag => json!({"type": "boolean"}),
@@ -175,6 +177,18 @@ impl Parameter {
                     .iter()
                     .map(|item| Some(format!("--{name}={}", item.as_str()?)))
                     .collect();
+            }
+            (Kind::TextsById, Value::Array(items)) => {
+                let mut words = Vec::new();
+                for item in items {
+                    let (id, text) = item.as_str()?.split_once(':')?;
+                    if id.starts_with('-') {
+                        return None;
+                    }
+                    // The command trims the text, and the space keeps it from being an option.
+                    words.extend([format!("--{name}"), id.to_owned(), format!(" {text}")]);
+                }
+                return Some(words);
             }
             (Kind::Seconds, Value::Number(seconds)) if seconds.as_u64()? <= MAX_SECONDS => {
                 format!("--{name}={seconds}")
@@ -199,6 +213,7 @@ impl Kind {
             Self::Operand => "a string that does not start with a hyphen".into(),
             Self::Text => "a string".into(),
             Self::Texts => "a list of strings".into(),
+            Self::TextsById => "a list of strings, each 'ID: text'".into(),
             Self::Seconds => format!("a whole number from 0 to {MAX_SECONDS}"),
             Self::PageNumber => "a whole number from 1".into(),
             Self::Flag => "true or false".into(),

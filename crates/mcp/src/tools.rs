@@ -5,7 +5,7 @@
 
 use rmcp::model::ToolAnnotations;
 
-use crate::arguments::Kind::{Choice, Flag, Operand, PageNumber, Seconds, Text, Texts};
+use crate::arguments::Kind::{Choice, Flag, Operand, PageNumber, Seconds, Text, Texts, TextsById};
 use crate::arguments::{self, Parameter, optional, required};
 
 pub(crate) struct Tool {
@@ -56,6 +56,8 @@ const REMARK: Parameter = optional(
     Texts,
     "Each 'FILE:LINE: text'. LINE can be 7-9, a removed line -7, or absent",
 );
+const REPLY: Parameter = optional("reply", TextsById, "Each 'ID: text', with a remark's id");
+const DONE: Parameter = optional("done", Texts, "The ids of your remarks that are settled");
 const EVIDENCE: Parameter = optional("evidence", Texts, "Commands that you ran, links, digests");
 
 pub(crate) const TOOLS: &[Tool] = &[
@@ -130,6 +132,8 @@ pub(crate) const TOOLS: &[Tool] = &[
                 Flag,
                 "Neither squash nor wait for a lower change",
             ),
+            optional("squash", Flag, "Also squash history that you have merged"),
+            optional("new", Flag, "Make a new change, and revise none"),
             optional(
                 "replaces",
                 Text,
@@ -155,6 +159,8 @@ pub(crate) const TOOLS: &[Tool] = &[
             ),
             required("message", Text, "What you checked, or what to fix"),
             REMARK,
+            REPLY,
+            DONE,
             EVIDENCE,
             optional("seen", Text, "For a charter: the digest of its changes"),
             optional(
@@ -173,7 +179,13 @@ pub(crate) const TOOLS: &[Tool] = &[
         name: "comment",
         description: "Ask or reply about a proposal, without a verdict.",
         effect: Effect::Appends,
-        parameters: &[ID, optional("message", Text, "The comment"), REMARK],
+        parameters: &[
+            ID,
+            optional("message", Text, "The comment"),
+            REMARK,
+            REPLY,
+            DONE,
+        ],
     },
     Tool {
         name: "check",

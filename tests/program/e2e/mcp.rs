@@ -228,3 +228,30 @@ fn the_review_tool_answers_an_objection_and_cannot_override() {
     );
     assert!(server.wait().unwrap().success());
 }
+
+#[test]
+fn an_author_replies_to_a_remark_and_its_writer_marks_it_as_done() {
+    let team = Team::with_options(&["alice", "bob"], &["--format=5"]);
+    let alice = &team.seats[0];
+    let bob = &team.seats[1];
+    let id = alice.propose("one");
+    bob.ok(&["comment", &id, "--remark=one:1: Why?"]);
+    alice.sync();
+    let thread = || alice.ok(&["show", &id])["threads"][0].take();
+    let remark = thread()["id"].as_str().unwrap().to_owned();
+
+    let mut author = start(alice);
+    let without_id = json!({"id": id, "reply": ["It is needed."]});
+    let refusal = call(&mut author, "comment", without_id).unwrap_err();
+    assert!(refusal.contains("ID: text"), "{refusal}");
+    let reply = json!({"id": id, "reply": [format!("{remark}:--local")]});
+    call(&mut author, "comment", reply).unwrap();
+    assert!(thread().to_string().contains("\"--local\""), "{}", thread());
+
+    let mut reviewer = start(bob);
+    let done = json!({"id": id, "done": [remark]});
+    call(&mut reviewer, "comment", done).unwrap();
+    alice.sync();
+    assert_eq!(thread()["is_done"], true, "{}", thread());
+    assert!(author.wait().unwrap().success() && reviewer.wait().unwrap().success());
+}
