@@ -21,9 +21,43 @@ pub(super) fn complete_next_step(answer: &mut CommandResult, args: &[OsString]) 
     if let Some(git) = hint.repeats_with.take() {
         hint.command = repetition(&git, args);
     }
+    *hint = hint.clone().map_command(|it| by_same_member(it, args));
     if let Some(repo) = shell::opened_repo() {
         *hint = hint.clone().map_command(|it| repo.as_user_names_it(it));
     }
+}
+
+/// Adds the member and the key that the user has named to a command that signs a verdict. Without
+/// them, it would speak for the member of the directory.
+fn by_same_member(command: &str, args: &[OsString]) -> String {
+    let mut line = command.to_owned();
+    let words = Vec::from_iter(command.split(' '));
+    let is_verdict = matches!(
+        words.as_slice(),
+        ["git", "quorum", "approve" | "reject" | "review", ..]
+    );
+    if is_verdict && !words.contains(&"--as") {
+        for option in ["--as", "--key"] {
+            if let Some(value) = value_of(option, args) {
+                line += &format!(" {option} {}", shell_word(value));
+            }
+        }
+    }
+    line
+}
+
+/// Returns the value that a command line gives to a long option.
+fn value_of<'a>(option: &str, args: &'a [OsString]) -> Option<&'a str> {
+    let words = args.iter().filter_map(|it| it.to_str());
+    let mut options = words.take_while(|it| *it != "--");
+    while let Some(word) = options.next() {
+        match word.split_once('=') {
+            Some((name, value)) if name == option => return Some(value),
+            None if word == option => return options.next(),
+            _ => {}
+        }
+    }
+    None
 }
 
 /// Returns the user's command without `--json`, so that text and JSON name the same one. `None` if
@@ -113,6 +147,18 @@ mod tests {
     fn repeated(words: &[&str]) -> Option<String> {
         let args = ["git-quorum"].iter().chain(words).map(OsString::from);
         repetition("git", &Vec::from_iter(args))
+    }
+
+    #[test]
+    fn only_a_verdict_keeps_the_member_that_the_user_has_named() {
+        let args = ["approve", "1", "--as=ann", "--key", "my key"].map(OsString::from);
+        assert_eq!(
+            by_same_member("git quorum approve 1 --seen 2", &args),
+            "git quorum approve 1 --seen 2 --as ann --key 'my key'"
+        );
+        for command in ["git quorum sync", "git quorum reject 1 --as bob"] {
+            assert_eq!(by_same_member(command, &args), command);
+        }
     }
 
     #[test]

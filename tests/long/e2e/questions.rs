@@ -112,6 +112,9 @@ fn nobody_approves_a_charter_that_they_have_not_seen() {
     let approve = ["review", &proposal, "--approve"];
     let refused = bob.no(6, "NOT_SEEN", &approve);
     let seen = refused["data"]["seen"].as_str().unwrap();
+    let named = bob.no(6, "NOT_SEEN", &[&approve[..], &["--as", "bob"]].concat());
+    let next = format!("git quorum approve {proposal:.12} --seen {seen:.12} --as bob");
+    assert_eq!(named["next"], next);
     let other = "0".repeat(seen.len());
     bob.no(6, "NOT_SEEN", &[&approve[..], &["--seen", &other]].concat());
     assert_eq!(bob.ok(&["show", &proposal])["proposal"]["state"], "open");
