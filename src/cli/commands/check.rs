@@ -54,9 +54,9 @@ use crate::cli::{CommandResult, panel, texts};
 /// Report whether a proposal passed a check, and push.
 ///
 /// The charter says which checks there are, and who may report on them. Without a command, --pass or
-/// --fail, this runs the command that the charter names. A failure is reported only if that command
-/// passes without the change. Otherwise a comment tells the author. If no other member could outweigh
-/// a failure, the command runs once more first.
+/// --fail, this runs the command that the charter names. A failure is reported only if a second run
+/// fails too, and the command passes without the change. If it fails there as well, a comment tells
+/// the author.
 ///
 /// With a command after `--`, this runs that command, and reports a pass if its exit status is 0. In
 /// confinement, its failure is confirmed in the same way.
