@@ -1,6 +1,7 @@
-//! Secrets go only to a change that lacks nothing but its checks.
+//! Secrets go only to a change that lacks nothing but its checks, and a closed change gets no run.
 
 use testutils::fixtures::checks::reports;
+use testutils::fixtures::confinement::{by_default, watch};
 use testutils::world::{Seat, Team, id};
 
 fn watch_with_secret(seat: &Seat) {
@@ -48,4 +49,22 @@ fn a_change_gets_no_secret_while_an_objection_stands() {
     carol.approve(&change);
     team.seats.iter().for_each(watch_with_secret);
     assert_ne!(reports(&team, &change), 0);
+}
+
+#[test]
+#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock of Linux 7.1")]
+fn a_watcher_tests_no_closed_change() {
+    let team = team();
+    by_default(&team.world);
+    let [alice, bob, carol] = &team.seats[..] else {
+        unreachable!()
+    };
+    let closed = alice.propose("a");
+    carol.ok(&["reject", &closed, "--close", "-m", "We do not want it."]);
+    let open = bob.propose("b");
+    for seat in [bob, carol, alice, bob, carol] {
+        watch(seat, &[]);
+    }
+    assert_eq!(reports(&team, &closed), 0);
+    assert_ne!(reports(&team, &open), 0);
 }

@@ -16,6 +16,7 @@ use crate::changes::checks::giving_way::{cause, is_called_slow, is_set_apart, yi
 use crate::changes::checks::no_result::notices_with_cause;
 use crate::changes::checks::retry::requested_runs;
 use crate::changes::landing::renew::{Merges, orders_steps};
+use crate::changes::reviewing::closing::closed_by;
 use crate::changes::state::former_members::is_closed_now;
 pub use crate::changes::state::stacks::is_approved;
 use crate::changes::state::stacks::{has_approvers, is_tested_in_stack, waiting_in_stacks};
@@ -286,7 +287,8 @@ fn is_worth_a_run(tally: &Tally, member: &MemberName, id: EntryId) -> bool {
         .version_that_cannot_pass(id)
         .is_some_and(|it| it != id);
     let is_split = !tally.parts(id).is_empty() && is_set_apart(tally, member, id);
-    !has_failed_before && !is_split && !is_closed_now(tally, id)
+    let is_closed = is_closed_now(tally, id) || closed_by(tally, id).is_some();
+    !has_failed_before && !is_split && !is_closed
 }
 
 fn gets_early_test(tally: &Tally, id: EntryId) -> bool {
