@@ -8,7 +8,6 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_team::detection::test_variables::test_variables;
 use git_quorum_team::detection::tool_settings::ToolSettings;
 use git_quorum_team::host::Host;
-use git_quorum_team::host::network::proxy_ports;
 use git_quorum_team::runtime::jobs::JobEnvironment;
 use git_quorum_team::runtime::jobs::{Confine, Launcher, Protector, RunOptions};
 use git_quorum_team::{Error, Result};
@@ -67,7 +66,6 @@ impl RunArgs<'_> {
             }
         }
         Ok(Launcher {
-            proxy_ports: proxy_ports(&environment),
             options: RunOptions {
                 environment,
                 time_limit: Duration::from_secs(self.seconds),

@@ -1,5 +1,6 @@
 //! Decides what keeps the jobs of a panel away from keys and clone, and what a reviewer's home is.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -169,18 +170,20 @@ impl Isolation {
 
     /// Returns the words before the command of a job that may also read these paths.
     pub(crate) fn prefix(&self, read: &[PathBuf]) -> Result<Vec<OsString>> {
-        self.prefix_writing(read, &[])
+        self.prefix_of_test(read, &[], BTreeSet::new())
     }
 
-    /// The same for a job that may also write some paths.
-    pub(crate) fn prefix_writing(
+    /// The same for a job that may also write some paths, and must not connect to some TCP ports.
+    pub(crate) fn prefix_of_test(
         &self,
         read: &[PathBuf],
         write: &[PathBuf],
+        closed_ports: BTreeSet<u16>,
     ) -> Result<Vec<OsString>> {
         let Some(confinement) = &self.confinement else {
             return Ok(self.runner.clone());
         };
+        let confinement = confinement.clone().closing_ports(closed_ports);
         let prefix = confinement.prefix(read, write);
         prefix.map_err(|error| Error::new(Code::BadConfig, error.to_string()))
     }

@@ -43,7 +43,7 @@ pub fn without_login(address: &str) -> String {
 }
 
 /// Returns the ports of the proxies that these variables name.
-pub fn proxy_ports(variables: &[(OsString, OsString)]) -> BTreeSet<u16> {
+pub(crate) fn proxy_ports(variables: &[(OsString, OsString)]) -> BTreeSet<u16> {
     let mut ports = BTreeSet::new();
     for (name, value) in variables {
         let name = name.to_string_lossy();

@@ -4,6 +4,7 @@ use std::net::TcpListener;
 
 use testutils::fixtures::checks::reports;
 use testutils::fixtures::confinement::{team, watch};
+use testutils::fixtures::panel::Panel;
 
 /// Returns a service of this machine, and a command that connects to it.
 fn service() -> (TcpListener, String) {
@@ -66,4 +67,31 @@ fn multipath_tcp_does_not_get_around_a_closed_port() {
     let check = format!("git quorum check {} tests", team.seats[0].propose("a"));
     let said = team.seats[1].works(&check);
     assert!(said.contains("OSError"), "{said}");
+}
+
+#[test]
+#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock of Linux 7.1")]
+fn the_early_test_of_a_panel_reaches_no_service() {
+    let (_listener, connect) = service();
+    let panel = Panel::with("", "sh check", &[("check", "true")]);
+    let _serving = panel.serve_with(&[]);
+    let change = panel.propose("check", &connect);
+    panel.until(&change, |proposal| {
+        assert_ne!(proposal["state"], "landed");
+        proposal["blocker"] == "failed-check"
+    });
+}
+
+#[test]
+#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock of Linux 7.1")]
+fn a_panel_whose_tests_need_a_service_reviews_first_and_stays_healthy() {
+    let (_listener, connect) = service();
+    let panel = Panel::with("", &connect, &[]);
+    let _serving = panel.serve_with(&[]);
+    let change = panel.propose("code", "fine");
+    panel.lands(&change);
+    assert_ne!(panel.events("unchecked").len(), 0);
+    assert_eq!(panel.events("red").len(), 0);
+    let shown = panel.ann.run(&["show", &change]).out;
+    assert!(!shown.contains("could not check"), "{shown}");
 }

@@ -8,11 +8,13 @@ use std::sync::{Arc, LazyLock};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, Oid};
 use git_quorum_repository::repo::{Checkout, Keeping};
+use git_quorum_team::changes::checks::no_result::FailedInConfinement;
 use git_quorum_team::host::Host;
 use git_quorum_team::runtime::jobs::reruns::Candidate;
+use git_quorum_team::runtime::jobs::schedule::is_approved;
 use git_quorum_team::runtime::jobs::{
     CheckCommand, CheckFiles, CheckId, CheckRun, Checks, FixedDirectory, JobEnvironment, Location,
-    Logs, Reuse, RunOptions, Tested, shell_command,
+    Logs, Reuse, RunOptions, Tested, ports_of_early_test, shell_command,
 };
 use git_quorum_team::session::Session;
 use git_quorum_team::{Error, Result};
@@ -174,7 +176,7 @@ impl Testers {
             files,
             tested: Tested::Proposal(candidate),
             main: main_branch(session)?.map(|main| main.commit),
-            is_approved: tally.is_reviewed(id.proposal),
+            is_approved: is_approved(tally, id.proposal),
         };
         self.prepare(session, order)
     }
@@ -216,6 +218,9 @@ impl Testers {
             command = options.command_with_cache(&session.repo, &words, order.is_approved)?;
             command.files = tester.files.clone();
             cache = self.give_cache(&mut command, (name, tester), order.check)?;
+        }
+        if self.is_confined(name) {
+            self.confine(&mut command, tester, order.is_approved)?;
         }
         let commit = order.files.tested;
         let mut check = CheckRun::new(order.check, command, order.files, order.tested, &self.logs)?;
@@ -299,12 +304,6 @@ impl Testers {
         directory.may_be_warm = tester.warm != Some(false) && !is_turned_off;
         let cache = ("XDG_CACHE_HOME".into(), directory.files.cache().into());
         request.environment.push(cache);
-        if self.is_confined(name) {
-            // One rule for the files and the cache, because no hard link leads from one rule to another.
-            let read = [tester.read.as_slice(), &[directory.files.history()]].concat();
-            let prefix = self.isolation.prefix_writing(&read, &[top])?;
-            request.command.splice(..0, prefix);
-        }
         command.directory = Some(directory);
         Ok(())
     }
@@ -318,10 +317,7 @@ impl Testers {
     ) -> Result<Option<CacheCopy>> {
         // Only a copy can be pruned while other jobs run.
         let is_pruned = tester.keeping() == Keeping::Dependencies && !self.isolation.has_runner();
-        if self.is_confined(name) {
-            let prefix = self.isolation.prefix(&tester.read)?;
-            command.request.command.splice(..0, prefix);
-        } else if !is_pruned {
+        if !self.is_confined(name) && !is_pruned {
             return Ok(None);
         }
         let copy = self.caches.new_copy(check)?;
@@ -331,5 +327,30 @@ impl Testers {
             command.pruned_cache = Some(copy.path().to_owned());
         }
         Ok(Some(copy))
+    }
+
+    fn confine(
+        &self,
+        command: &mut CheckCommand,
+        tester: &TesterSettings,
+        is_approved: bool,
+    ) -> Result<()> {
+        let mut read = tester.read.clone();
+        let mut write = Vec::new();
+        if let Some(directory) = &command.directory {
+            read.push(directory.files.history());
+            // One rule for the files and the cache, because no hard link leads from one rule to another.
+            write.push(directory.files.top());
+        }
+        let mut closed_ports = BTreeSet::new();
+        if !is_approved {
+            closed_ports = ports_of_early_test(&command.request.environment)?;
+        }
+        if !closed_ports.is_empty() {
+            command.limitation = Some(FailedInConfinement::ClosedPorts);
+        }
+        let prefix = self.isolation.prefix_of_test(&read, &write, closed_ports)?;
+        command.request.command.splice(..0, prefix);
+        Ok(())
     }
 }

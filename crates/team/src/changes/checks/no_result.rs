@@ -76,7 +76,7 @@ pub(crate) fn output_of(error: &Error) -> Option<&str> {
 
 /// A possible cause of a failure that a change is not to blame for.
 #[derive(Debug, Clone, Copy, thiserror::Error)]
-pub(crate) enum FailedInConfinement {
+pub enum FailedInConfinement {
     #[error(
         "The confinement may also be the cause, because it hides files outside the repository and \
          the system. Commit what the command needs, set quorum.runner, or add --unconfined."
@@ -89,6 +89,12 @@ pub(crate) enum FailedInConfinement {
 }
 
 impl FailedInConfinement {
+    /// Adds this cause to the error of a run.
+    pub(crate) fn explain(self, mut error: Error) -> Error {
+        error.message += &format!(" {self}");
+        error.caused_by(self)
+    }
+
     pub(crate) fn behind(error: &Error) -> Option<&Self> {
         error.source()?.downcast_ref()
     }
@@ -137,6 +143,9 @@ pub fn no_result_notices(
     let mut cause = match FailedInConfinement::behind(error) {
         Some(FailedInConfinement::HiddenFiles) => {
             format!("it fails in confinement, which may hide a file. Or {branch} is red.")
+        }
+        Some(FailedInConfinement::ClosedPorts) if error.code == Code::NotConfirmed => {
+            "the tester's machine has a web server, so only approved code runs there.".to_owned()
         }
         Some(FailedInConfinement::ClosedPorts) => format!(
             "it fails on {branch} too. Before the approvals, it cannot reach the tester's services."

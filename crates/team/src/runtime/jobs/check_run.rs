@@ -145,10 +145,7 @@ impl Running<'_> {
             ))
         })?;
         match (result, self.job.command.limitation) {
-            (Err(mut error), Some(cause)) => {
-                error.message += &format!(" {cause}");
-                Err(error.caused_by(cause))
-            }
+            (Err(error), Some(cause)) => Err(cause.explain(error)),
             (Ok(mut outcome), Some(FailedInConfinement::ClosedPorts)) if !outcome.passed => {
                 outcome.text += CLOSED_PORTS;
                 Ok(outcome)

@@ -17,6 +17,7 @@ use git_quorum_repository::repo::Obstacle;
 
 use super::check_run::{CheckRun, Tested};
 use super::ci::{CiTester, ConnectCi, RunResult};
+use super::closed_ports::waits_for_approvals;
 use super::deletions::{due_on_deletions, nothing_to_test};
 use super::due::CheckId;
 use super::files::CheckFiles;
@@ -30,12 +31,10 @@ use super::reruns::Candidate;
 use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
 use crate::changes::checks::check::check;
-use crate::changes::checks::no_result::{
-    FailedInConfinement, FilesNotFetched, announce_no_result, output_of,
-};
+use crate::changes::checks::no_result::{FilesNotFetched, announce_no_result, output_of};
 use crate::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::changes::checks::unusual_passes::changes_setup_after_failure;
-use crate::changes::state::stacks::{has_closed_review, is_tested_as_it_is};
+use crate::changes::state::stacks::is_tested_as_it_is;
 use crate::changes::state::status::can_go_on;
 use crate::error::{Error, Result};
 use crate::session::Session;
@@ -318,8 +317,17 @@ impl Checker {
         let proposal = check.0;
         let name = &check.1;
         let tally = &writer.session().loaded.tally;
-        if let Some(FailedInConfinement::ClosedPorts) = FailedInConfinement::behind(error) {
-            return self.wait_for_approvals(writer, check, error);
+        if waits_for_approvals(tally, proposal, error) {
+            self.postponed
+                .insert(tally.first_version(proposal), Postponed::OnceApproved);
+            return Ok(CheckNews {
+                proposal,
+                stage: CheckStage::GivenUp,
+                text: format!(
+                    "{name} waits for the approvals. Without the services of this machine, it also \
+                     fails without the change."
+                ),
+            });
         }
         self.pause(tally, check, error, now);
         announce_no_result(writer, proposal, name, error)?;
@@ -352,35 +360,6 @@ impl Checker {
             proposal,
             stage: CheckStage::GivenUp,
             text,
-        })
-    }
-
-    /// Postpones a test that may need a service of this machine. That is news to its author only if the
-    /// reviews wait for it.
-    fn wait_for_approvals(
-        &mut self,
-        writer: &mut Writer,
-        check: &CheckOf,
-        error: &Error,
-    ) -> Result<CheckNews> {
-        let proposal = check.0;
-        let name = &check.1;
-        let tally = &writer.session().loaded.tally;
-        self.postponed
-            .insert(tally.first_version(proposal), Postponed::OnceApproved);
-        if tally
-            .report(proposal)
-            .is_some_and(|it| has_closed_review(tally, &it))
-        {
-            announce_no_result(writer, proposal, name, error)?;
-        }
-        Ok(CheckNews {
-            proposal,
-            stage: CheckStage::GivenUp,
-            text: format!(
-                "{name} waits for the approvals. Without the services of this machine, it also fails \
-                 without the change."
-            ),
         })
     }
 

@@ -91,8 +91,8 @@ pub struct CheckCommand {
     pub directory: Option<FixedDirectory>,
     /// A cache from which each run gets only the dependencies.
     pub pruned_cache: Option<PathBuf>,
-    /// What a member's confinement keeps from it. That may explain a failure without the change.
-    pub(super) limitation: Option<FailedInConfinement>,
+    /// What its confinement keeps from it. That may explain a failure without the change.
+    pub limitation: Option<FailedInConfinement>,
     /// The lines with which a report says how it ran.
     pub evidence: Vec<String>,
 }

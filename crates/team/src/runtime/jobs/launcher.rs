@@ -9,10 +9,11 @@ use std::path::{Path, PathBuf};
 use git_quorum_audit::evidence_line::EvidenceLine;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, EntryId, Oid};
-use git_quorum_repository::confine::{Confinement, listening_ports};
+use git_quorum_repository::confine::Confinement;
 use git_quorum_repository::repo::{Checkout, Keeping, Repo};
 
 use super::checks_directory;
+use super::closed_ports::{ports_of_early_test, ports_to_close};
 use super::command::{CheckCommand, RunOptions, shell_command};
 use super::files::landed_value;
 use super::fixed_directory::{FixedDirectory, Location, Reuse};
@@ -34,10 +35,6 @@ const STORES: &str = "confined";
 /// The file in that directory with the path at which they run.
 const PLACE: &str = "place";
 
-/// The ports from which tests download their dependencies. Landlock knows no addresses, so closing a
-/// port of this machine closes that port of every host.
-const WEB_PORTS: [u16; 2] = [80, 443];
-
 /// Why a command runs.
 #[derive(Debug, Clone, Copy)]
 pub enum Purpose<'a> {
@@ -57,8 +54,6 @@ pub struct Launcher {
     pub environment: JobEnvironment,
     /// Whether the options have variables of `--env`, whose values may be secrets.
     pub has_secrets: bool,
-    /// The ports of the proxies that the options name, which stay open.
-    pub proxy_ports: BTreeSet<u16>,
 }
 
 /// A command, and the files on which it runs.
@@ -172,9 +167,9 @@ impl Launcher {
             _ if self.has_secrets => false,
             Protection::Runner(_) => true,
             // Through the socket of systemd or Docker, code could start outside of the confinement.
-            Protection::Confined(confinement) if confinement.holds().sockets => self
-                .ports_to_close()
-                .is_ok_and(|closed| !WEB_PORTS.iter().any(|it| closed.contains(it))),
+            Protection::Confined(confinement) if confinement.holds().sockets => {
+                ports_of_early_test(&self.options.environment).is_ok()
+            }
             _ => false,
         }
     }
@@ -187,7 +182,7 @@ impl Launcher {
     ) -> Result<CheckCommand> {
         let mut closed_ports = BTreeSet::new();
         if matches!(launch.purpose, Purpose::Charter(_)) && !launch.is_approved {
-            closed_ports = self.ports_to_close()?;
+            closed_ports = ports_to_close(&self.options.environment)?;
         }
         let limitation = if closed_ports.is_empty() {
             FailedInConfinement::HiddenFiles
@@ -209,12 +204,6 @@ impl Launcher {
             limitation: Some(limitation),
             ..CheckCommand::new(request)
         })
-    }
-
-    /// Returns the ports of this machine's services, except for a proxy that the tests are to use.
-    fn ports_to_close(&self) -> Result<BTreeSet<u16>> {
-        let in_use = listening_ports().map_err(|error| Error::file("/proc/net".as_ref(), error))?;
-        Ok(&in_use - &self.proxy_ports)
     }
 
     fn take_directory(&self, launch: Launch<'_>) -> Result<FixedDirectory> {

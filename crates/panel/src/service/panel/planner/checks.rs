@@ -14,14 +14,15 @@ use git_quorum_team::changes::checks::check::CheckOutcome;
 use git_quorum_team::changes::checks::giving_way::allowed_time;
 use git_quorum_team::changes::checks::no_result::no_result_notices;
 use git_quorum_team::changes::checks::retry::{due_retries, evidence_of_retry};
-use git_quorum_team::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
+use git_quorum_team::runtime::jobs::schedule::is_approved;
+use git_quorum_team::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report, waits_for_approvals};
 use git_quorum_team::{Code, Result};
 
 use super::change_queue::ChangeQueue;
 use super::load::Priority;
 use super::plan::{Planning, Work};
 use super::remembered::repeat_failures;
-use super::situation::OpenChange;
+use super::situation::{OpenChange, Tester};
 use crate::service::state::MainCheck;
 
 /// Whether a change has passed the tests that run before its reviews.
@@ -59,6 +60,8 @@ pub(super) struct Checks {
     usual: BTreeMap<MemberName, Duration>,
     /// The proposals whose last run had no result, also those that have lost their slot.
     without_result: BTreeSet<EntryId>,
+    /// The changes whose tests wait for the approvals, because they may need a closed port.
+    postponed: BTreeSet<EntryId>,
     /// Why the last run of all had no result, unless its change is to blame.
     last_error: Option<String>,
     queue: ChangeQueue,
@@ -119,6 +122,14 @@ impl Checks {
         id: &CheckId,
         result: Result<CheckOutcome>,
     ) {
+        if let Err(error) = &result
+            && waits_for_approvals(planning.tally, id.proposal, error)
+        {
+            self.runs.remove(id);
+            self.postponed
+                .insert(planning.tally.first_version(id.proposal));
+            return;
+        }
         let Some(run) = self.runs.get_mut(id) else {
             return;
         };
@@ -145,6 +156,8 @@ impl Checks {
         let (tally, changes) = (planning.tally, &planning.situation.changes);
         self.without_result
             .retain(|id| changes.iter().any(|it| it.id == tally.first_version(*id)));
+        self.postponed
+            .retain(|id| changes.iter().any(|it| it.id == *id));
         self.runs.retain(|id, run| {
             let first = tally.first_version(id.proposal);
             let is_early = changes.iter().any(|it| it.id == first) && !tally.is_reviewed(first);
@@ -190,11 +203,9 @@ impl Checks {
         let situation = planning.situation;
         let changes = situation.changes.iter();
         for retry in changes.flat_map(|it| due_retries(tally, it.id)) {
-            let report = tally.report(retry.version);
-            let is_approved = report.is_some_and(|it| it.meets_approval_rule());
             let priority = match planning.roster.testers.get(&retry.tester) {
-                Some(_) if is_approved => Priority::Landing,
-                Some(tester) if tester.runs_early => Priority::Early,
+                Some(_) if is_approved(tally, retry.version) => Priority::Landing,
+                Some(tester) if self.may_run(tally, tester, retry.version) => Priority::Early,
                 _ => continue,
             };
             let id = CheckId::new(tally, retry.version, &retry.check, &retry.tester);
@@ -320,7 +331,7 @@ impl Checks {
         let (tally, mut activity) = (planning.tally, Activity::None);
         for due in tally.due_checks(report).iter().filter(|it| it.has_command) {
             let (mut at_work, mut idle) = (0, Vec::new());
-            for tester in testers_of(planning, due, priority) {
+            for tester in self.testers_of(planning, due, report.id) {
                 activity = activity.max(Activity::Resting);
                 let mut id = CheckId::new(tally, report.id, &due.name, tester);
                 id.head = head_to_check(planning, report.id);
@@ -342,6 +353,30 @@ impl Checks {
             }
         }
         activity
+    }
+
+    /// Returns the holders of a check that the panel runs now. Stand-ins wait for the testers.
+    fn testers_of<'a>(
+        &self,
+        planning: &Planning<'_>,
+        due: &'a DueCheck,
+        proposal: EntryId,
+    ) -> Vec<&'a MemberName> {
+        let mut own = Vec::new();
+        for name in &due.holders {
+            own.extend(planning.roster.testers.get(name).map(|it| (name, it)));
+        }
+        if own.iter().any(|(_, tester)| !tester.is_reviewer) {
+            own.retain(|(_, tester)| !tester.is_reviewer);
+        }
+        own.retain(|(_, tester)| self.may_run(planning.tally, tester, proposal));
+        own.into_iter().map(|(name, _)| name).collect()
+    }
+
+    /// Returns whether a proposal has the approvals that a tester needs to run its code.
+    fn may_run(&self, tally: &Tally, tester: &Tester, proposal: EntryId) -> bool {
+        let is_postponed = self.postponed.contains(&tally.first_version(proposal));
+        (tester.runs_early && !is_postponed) || is_approved(tally, proposal)
     }
 
     /// Returns whether as many tests of a change's author run as one author may have.
@@ -400,23 +435,6 @@ fn report_on_head(planning: &Planning<'_>, id: EntryId) -> Option<ProposalReport
     planning
         .tally
         .report_on_head(id, head_to_check(planning, id)?)
-}
-
-/// Returns the holders of a check that the panel runs now. Stand-ins wait for the testers.
-fn testers_of<'a>(
-    planning: &Planning<'_>,
-    due: &'a DueCheck,
-    priority: Priority,
-) -> Vec<&'a MemberName> {
-    let mut own = Vec::new();
-    for name in &due.holders {
-        own.extend(planning.roster.testers.get(name).map(|it| (name, it)));
-    }
-    if own.iter().any(|(_, tester)| !tester.is_reviewer) {
-        own.retain(|(_, tester)| !tester.is_reviewer);
-    }
-    own.retain(|(_, tester)| priority == Priority::Landing || tester.runs_early);
-    own.into_iter().map(|(name, _)| name).collect()
 }
 
 /// Returns the proposals that have a quorum and can still be decided as they are. A check for

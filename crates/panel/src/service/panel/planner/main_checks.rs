@@ -8,7 +8,7 @@ use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::id::Oid;
 use git_quorum_team::changes::checks::check::CheckOutcome;
 use git_quorum_team::runtime::events::{Event, EventKind};
-use git_quorum_team::runtime::jobs::CheckId;
+use git_quorum_team::runtime::jobs::{CheckId, waits_for_approvals};
 use git_quorum_team::{Code, Result};
 
 use super::load::Priority;
@@ -49,6 +49,7 @@ impl MainChecks {
     pub(crate) fn observe(&mut self, tally: &Tally, run: &CheckId, result: &Result<CheckOutcome>) {
         let passed_on_base = match result {
             Ok(outcome) if !outcome.passed => true,
+            Err(error) if waits_for_approvals(tally, run.proposal, error) => return,
             Err(error) if error.code == Code::CommandFailed => false,
             _ => return,
         };

@@ -241,3 +241,23 @@ fn a_batch_that_loses_an_approval_gets_no_early_test() {
             .all(|it| it.priority == Priority::Landing)
     );
 }
+
+#[test]
+fn a_tester_with_secrets_or_without_confinement_waits_for_the_owner_too() {
+    let with_secrets = Setup {
+        has_secrets: true,
+        ..Setup::default()
+    };
+    let unconfined = Setup {
+        is_confined: false,
+        ..Setup::default()
+    };
+    for setup in [with_secrets, unconfined] {
+        let mut world = panel(setup);
+        let id = world.propose("ann", Quality::ForOwner);
+        assert!(matches!(world.settle(id), Fate::Owner(_)));
+        assert_eq!(world.checks(id).len(), 0);
+        world.say(OWNER, vec![review(id, Verdict::Approve)]);
+        assert_eq!(world.settle(id), Fate::Landed);
+    }
+}
