@@ -119,6 +119,9 @@ pub(crate) const EXAMPLES: Examples = &[
 
 pub(crate) const DATA: Data = Data::either::<Joined, JoinRequest>();
 
+const NOT_LISTED: &str = "The charter does not list the key of your request yet. Join again when \
+                          the members have added it.";
+
 pub(crate) fn run(args: JoinArgs) -> CommandResult {
     let mut options = WriteOptions::from(args.write);
     options.key = options.key.as_deref().map(shell::absolute).transpose()?;
@@ -148,7 +151,10 @@ pub(crate) fn run(args: JoinArgs) -> CommandResult {
             step_of_member(&session, member)?,
             presentation::of(&repo)?.advice_for_member(repo, member)?,
         ),
-        None => (Hint::command("git quorum status"), None),
+        None => (
+            Hint::command("git quorum status"),
+            OwnKey::requested(&repo)?.map(|_| NOT_LISTED.to_owned()),
+        ),
     };
     let (_, charter) = session.charter()?;
     let joined = reply(answer, |it| text(it, charter), incomplete)?.with_notes(advice);

@@ -122,6 +122,20 @@ fn the_command_for_members_elsewhere_lasts() {
 }
 
 #[test]
+fn whoever_joins_before_her_key_is_listed_learns_why_she_only_observes() {
+    let app = app();
+    app.ok(&NEW);
+    let join = format!(
+        "git quorum join --genesis {}",
+        app.git(&["config", "quorum.ledger"])
+    );
+    let carol = clone_for(&app, "carol");
+    assert!(!carol.works(&join).contains("Join again"));
+    carol.ok(&["join", "--as", "carol", "--request"]);
+    prints(&carol, &join, &["as an observer", "Join again"]);
+}
+
+#[test]
 fn members_here_and_elsewhere_make_one_team() {
     let app = app();
     let carol = clone_for(&app, "carol");
