@@ -50,10 +50,10 @@ pub(crate) fn run(trial: &BranchTrial, launcher: &Launcher) -> Result<Option<Fai
     })
 }
 
-/// Says what has failed, with the end of the output and the likely cause.
+/// Says what has failed, with the end of the output and the likely cause. Whoever prints this marks its
+/// further lines, as for every note and error.
 pub(crate) fn describe(trial: &BranchTrial, failed: &FailedTrial) -> String {
-    let output = quote::continued(&failed.output);
-    let first = format!("{} {output}", headline(trial, failed));
+    let first = format!("{} {}", headline(trial, failed), failed.output);
     [vec![first], explanations(failed)].concat().join("\n")
 }
 

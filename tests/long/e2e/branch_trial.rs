@@ -35,6 +35,10 @@ fn no_team_is_made_with_tests_that_cannot_run_and_none_is_ready_on_a_red_branch(
         told.contains("fails on main") && told.contains("1 is not 2"),
         "{told}"
     );
+    assert!(
+        told.contains("| 1 is not 2") && !told.contains("|   |"),
+        "{told}"
+    );
     assert!(!told.contains("is ready") && has_ledger(&app), "{told}");
     let doctor = app.run(&["doctor", "--all"]);
     assert_eq!(doctor.code, 7);

@@ -87,13 +87,13 @@ pub(super) fn try_out(
     let cure = branch_trial::cure(&trial, &failed);
     let hint = format!("{cure}\nto create the team without a trial, add --no-trial");
     if failed.cannot_run {
-        let message = format!("{text}\nNothing was created.");
+        let message = format!("Nothing was created. {text}");
         return Err(Error::new(Code::NoCommand, message).hint(hint));
     }
     if !shell::has_person() {
         return Ok(Readiness::Red(format!("{text}\nNext, {cure}")));
     }
-    terminal::tell(&text);
+    terminal::tell(&quote::continued(&text));
     if !terminal::confirm("Create the team all the same?")? {
         return Err(Error::new(Code::CheckFailed, "Nothing was created.").hint(hint));
     }
