@@ -252,7 +252,8 @@ impl Wishes<'_> {
 
 fn other_key(name: &MemberName) -> git_quorum_team::Error {
     let message = format!("The charter lists {name} with a key that is not here.");
-    let next = "choose another name; after a lost key, run: git quorum start --again";
+    let next = "restore its key from a backup, or give a new member another name; if the key is \
+                lost, run: git quorum start --again";
     usage(message, next)
 }
 
