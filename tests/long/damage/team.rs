@@ -5,12 +5,13 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use testutils::formats::Formats;
-use testutils::world::{Run, Seat, Team, World, id};
+use testutils::world::{Run, Seat, Team, World, id, write_program};
 
 use super::{Case, Harm, one_of_each_kind, try_cases};
 
-/// Commands whose output must stay the same.
-const READERS: [&str; 4] = ["verify", "log", "why loose:1", "diff $OPEN"];
+/// Commands whose output must stay the same. `verify` is last, because the others would show whether
+/// its fetch has succeeded.
+const READERS: [&str; 4] = ["log", "why loose:1", "diff $OPEN", "verify"];
 
 /// Commands of Alice that must succeed.
 const WRITERS: [&str; 4] = ["sync", "status", "approve $OPEN -m Fine", "propose -m Mine"];
@@ -172,6 +173,18 @@ fn damage_in_a_clone_is_harmless_or_named() {
         }
         scene.check_cure("git", "../intact/alice/.git", case)
     });
+}
+
+#[test]
+fn verify_does_not_succeed_if_its_fetch_has_left_out_a_ref() {
+    let scene = Scene::new();
+    let ledger = scene.alice.git(&["config", "quorum.ledger"]);
+    let hook = scene.alice.dir.join(".git/hooks/reference-transaction");
+    write_program(&hook, "#!/bin/sh\n! grep -q lane/bob\n");
+    for options in ["", "--wait 0", &format!("--genesis {ledger}")] {
+        let run = scene.run("git", &format!("verify {options}"));
+        assert!(run.code == 1 && run.out.contains("STALE"), "{run:?}");
+    }
 }
 
 #[test]

@@ -49,16 +49,15 @@ pub(super) fn verify_waiting(
                     Some((known, answer)) if known == fetched => answer,
                     _ => {
                         let refresh = Refresh {
-                            notes: [&published.notes[..], &fetched.of_forge.notes].concat(),
+                            notes: [&published.notes[..], &fetched.refresh.notes].concat(),
                             has_fetched: true,
-                            ..fetched.of_forge.clone()
+                            ..fetched.refresh.clone()
                         };
                         check(repo.clone(), context, request, &refresh)?
                     }
                 };
                 if left.is_zero() || answer.view.examination.failing_branch().is_none() {
-                    let problems = session.notes.into_iter().filter(|it| it.is_not_fetched());
-                    return Ok(answer.notes(problems));
+                    return Ok(answer);
                 }
                 last = Some((fetched, answer));
             }
@@ -73,7 +72,7 @@ pub(super) fn verify_waiting(
 struct Fetched {
     ledger: BTreeMap<String, Oid>,
     branches: Vec<Option<Oid>>,
-    of_forge: Refresh,
+    refresh: Refresh,
 }
 
 /// Fetches the ledger first. A branch that is older than the ledger would look rewritten.
@@ -82,7 +81,9 @@ fn fetch(session: &mut Session, remote: Option<&str>) -> Result<Fetched> {
         session.fetch(remote)?;
     }
     let ledger = session.repo.list(&[session.loaded.refs.prefix()])?;
-    let of_forge = session.fetch_from_forge()?;
+    let mut refresh = session.fetch_from_forge()?;
+    let problems = session.notes.iter().filter(|it| it.is_not_fetched());
+    refresh.notes.extend(problems.cloned());
     let source = session.backend()?.source_of_branches(remote);
     let mut branches = Vec::new();
     for period in session.loaded.tally.periods() {
@@ -92,6 +93,6 @@ fn fetch(session: &mut Session, remote: Option<&str>) -> Result<Fetched> {
     Ok(Fetched {
         ledger,
         branches,
-        of_forge,
+        refresh: refresh.failed_if_incomplete(),
     })
 }

@@ -69,6 +69,18 @@ impl Refresh {
         }
     }
 
+    /// Counts a fetch as failed if it has left out a ref, because that ref may show a bypass.
+    pub(crate) fn failed_if_incomplete(mut self) -> Self {
+        if self.failure.is_none() {
+            self.failure = self
+                .notes
+                .iter()
+                .find_map(Note::why_not_fetched)
+                .map(quote::line);
+        }
+        self
+    }
+
     /// Puts a sync before the advice on a forge branch that does not pass, unless the ledger was
     /// just fetched. `git pull` fetches a merge without its receipt, which looks like a gap.
     pub(crate) fn sync_first(&self, repo: &Repo, next: Hint) -> Result<Hint> {
@@ -118,7 +130,7 @@ fn fetch_own_ledger(repo: &Repo, context: &Context) -> Result<Refresh> {
         Err(error) => fetched.failure = Refresh::failed(&error).failure,
     }
     fetched.notes.splice(..0, session.notes);
-    Ok(fetched)
+    Ok(fetched.failed_if_incomplete())
 }
 
 /// Fetches the ledger that an auditor names.
@@ -186,12 +198,13 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
             quote::first_few(successors.iter().map(EntryId::to_string), LEDGERS_NAMED)
         )));
     }
-    Ok(Refresh {
+    let fetched = Refresh {
         notes,
         failure: is_lost.then(|| format!("{} no longer has it.", quote::line(remote))),
         has_fetched: !is_lost,
         is_ledger_lost: is_lost,
-    })
+    };
+    Ok(fetched.failed_if_incomplete())
 }
 
 impl Session {
