@@ -38,6 +38,7 @@ pub mod instructions;
 mod list;
 pub mod logs;
 pub mod masking;
+pub mod network;
 pub mod note;
 pub mod overview;
 mod pasted_key;

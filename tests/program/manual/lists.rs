@@ -137,7 +137,7 @@ fn the_names_that_matter_to_a_review_are_listed() {
         "renamed files",
         words(&renamed),
     );
-    let network = constants("crates/team/src/host/network.rs", "NETWORK");
+    let network = constants("crates/team/src/network.rs", "NETWORK");
     check_list(
         "panels/reference/reviewer-environment",
         "network",

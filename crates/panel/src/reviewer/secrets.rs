@@ -3,9 +3,9 @@
 use std::ffi::OsString;
 
 use git_quorum_repository::reader::to_text_lossy;
-use git_quorum_team::host::network::proxy_secrets;
 use git_quorum_team::logs::masked;
 use git_quorum_team::masking::{SecretValues, is_name_of_secret, mask_suspected};
+use git_quorum_team::network::proxy_secrets;
 
 /// The bytes of the shortest value that counts as an API key.
 const SHORTEST_KEY: usize = 10;

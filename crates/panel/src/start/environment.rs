@@ -5,8 +5,8 @@ use std::path::Path;
 use git_quorum_repository::confine::MANAGERS;
 use git_quorum_team::detection::test_variables::{TOOLS, tool_variables};
 use git_quorum_team::file::with_real_directory;
-use git_quorum_team::host::network::NETWORK;
 use git_quorum_team::host::toolchains::manager_roots;
+use git_quorum_team::network::NETWORK;
 
 use super::request::Site;
 

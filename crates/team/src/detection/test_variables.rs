@@ -12,8 +12,8 @@ use git_quorum_repository::repo::Repo;
 use super::tool_settings::ToolSettings;
 use crate::Result;
 use crate::host::Host;
-use crate::host::network::{NETWORK, is_proxy, without_login};
 use crate::host::toolchains::manager_roots;
+use crate::network::{NETWORK, is_proxy, without_login};
 use crate::runtime::jobs::runner;
 
 /// The variables that lead jobs to their toolchains, and choose the encoding of file names.

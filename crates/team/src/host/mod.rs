@@ -2,7 +2,6 @@
 //! toolchains, and the files of a command.
 
 mod installation;
-pub mod network;
 mod notifier;
 pub mod toolchains;
 mod words;

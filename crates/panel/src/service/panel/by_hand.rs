@@ -13,8 +13,8 @@ use git_quorum_team::changes::reviewing::withdrawn::check_not_withdrawn;
 use git_quorum_team::changes::state::stopped::kind_for_person;
 use git_quorum_team::hints;
 use git_quorum_team::host::Host;
-use git_quorum_team::host::network::NETWORK;
 use git_quorum_team::host::toolchains::manager_roots;
+use git_quorum_team::network::NETWORK;
 use git_quorum_team::session::Session;
 use git_quorum_team::{Answer, Code, Context, Error, Result, WriteOptions, Writer, parse_name};
 

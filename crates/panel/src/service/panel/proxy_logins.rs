@@ -8,7 +8,7 @@ use std::path::Path;
 
 use git_quorum_team::Result;
 use git_quorum_team::host::Host;
-use git_quorum_team::host::network::{addresses_with_login, without_login};
+use git_quorum_team::network::{addresses_with_login, without_login};
 
 use crate::service::state::StateFile;
 

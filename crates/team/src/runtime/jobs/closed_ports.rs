@@ -10,7 +10,7 @@ use git_quorum_repository::confine::listening_ports;
 
 use crate::changes::checks::no_result::FailedInConfinement;
 use crate::changes::state::stacks::has_closed_review;
-use crate::host::network::proxy_ports;
+use crate::network::proxy_ports;
 use crate::{Code, Error, Result};
 
 /// The ports from which tests download their dependencies. Landlock knows no addresses, so closing a
