@@ -93,6 +93,6 @@ fn fetch(session: &mut Session, remote: Option<&str>) -> Result<Fetched> {
     Ok(Fetched {
         ledger,
         branches,
-        refresh: refresh.failed_if_incomplete(),
+        refresh,
     })
 }

@@ -18,9 +18,8 @@ use crate::{Code, Context, Error, Note, Result};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Refresh {
     pub notes: Vec<Note>,
-    /// Why the clone has only an earlier copy of the ledger or of a branch. `None` unless the fetch
-    /// has failed, or the remote has lost the ledger.
-    pub failure: Option<String>,
+    /// Why the whole fetch has failed, or that the remote has lost the ledger.
+    pub(crate) error: Option<String>,
     /// Whether the ledger was fetched.
     pub has_fetched: bool,
     /// Whether the remote has lost the ledger, so that its branches came without their entries.
@@ -53,7 +52,7 @@ impl Refresh {
         is_offline: bool,
     ) -> Result<Self> {
         let fetched = Self::before_audit(repo, context, None, is_offline)?;
-        match &fetched.failure {
+        match fetched.failure() {
             Some(why) => {
                 let message = format!("The fetch has failed, so nothing was written: {why}");
                 Err(Error::new(Code::ExchangeIncomplete, message).hint(after_failed_fetch()))
@@ -64,21 +63,16 @@ impl Refresh {
 
     fn failed(error: &Error) -> Self {
         Self {
-            failure: Some(quote::line(&error.message)),
+            error: Some(quote::line(&error.message)),
             ..Self::default()
         }
     }
 
-    /// Counts a fetch as failed if it has left out a ref, because that ref may show a bypass.
-    pub(crate) fn failed_if_incomplete(mut self) -> Self {
-        if self.failure.is_none() {
-            self.failure = self
-                .notes
-                .iter()
-                .find_map(Note::why_not_fetched)
-                .map(quote::line);
-        }
-        self
+    /// Returns why the clone has only an earlier copy of the ledger or of a branch. One ref that the
+    /// fetch has left out is enough, because that ref may show a bypass.
+    pub fn failure(&self) -> Option<String> {
+        let left_out = self.notes.iter().find_map(Note::why_not_fetched);
+        self.error.clone().or(left_out.map(quote::line))
     }
 
     /// Puts a sync before the advice on a forge branch that does not pass, unless the ledger was
@@ -127,10 +121,10 @@ fn fetch_own_ledger(repo: &Repo, context: &Context) -> Result<Refresh> {
     let mut fetched = session.fetch_from_forge()?;
     match of_ledger {
         Ok(_) => fetched.has_fetched = true,
-        Err(error) => fetched.failure = Refresh::failed(&error).failure,
+        Err(error) => fetched.error = Refresh::failed(&error).error,
     }
     fetched.notes.splice(..0, session.notes);
-    Ok(fetched.failed_if_incomplete())
+    Ok(fetched)
 }
 
 /// Fetches the ledger that an auditor names.
@@ -198,13 +192,12 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
             quote::first_few(successors.iter().map(EntryId::to_string), LEDGERS_NAMED)
         )));
     }
-    let fetched = Refresh {
+    Ok(Refresh {
         notes,
-        failure: is_lost.then(|| format!("{} no longer has it.", quote::line(remote))),
+        error: is_lost.then(|| format!("{} no longer has it.", quote::line(remote))),
         has_fetched: !is_lost,
         is_ledger_lost: is_lost,
-    };
-    Ok(fetched.failed_if_incomplete())
+    })
 }
 
 impl Session {

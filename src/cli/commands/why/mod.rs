@@ -76,7 +76,7 @@ pub(crate) const DATA: Data = Data::of::<WhyView>();
 pub(crate) fn run(args: WhyArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let mut fetched = fetch_published(&repo, &shell::context(), args.genesis.as_deref())?;
-    if let Some(why) = &fetched.failure {
+    if let Some(why) = fetched.failure() {
         let note = format!("The fetch has failed, so this result may be out of date: {why}");
         fetched.notes.push(Note::ToDo(note));
     }

@@ -105,8 +105,8 @@ pub(crate) fn of_copy(session: &Session, fetched: &Refresh) -> Result<Vec<AuditF
         let basis = Basis::Damage(damage);
         findings.push(AuditFinding::new(FindingKind::LedgerDamaged, basis));
     }
-    if let Some(why) = &fetched.failure {
-        let basis = Basis::FailedFetch(why.clone());
+    if let Some(why) = fetched.failure() {
+        let basis = Basis::FailedFetch(why);
         findings.push(AuditFinding::new(FindingKind::NotSynced, basis));
     }
     Ok(findings)

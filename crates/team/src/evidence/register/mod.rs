@@ -136,7 +136,7 @@ pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Au
         None if may_be_old => Some(hints::sync()),
         None => (!violations.is_empty()).then_some(verify),
     };
-    let answer = match fetched.failure {
+    let answer = match fetched.failure() {
         Some(_) => Answer::no(Code::ExchangeIncomplete, view).next(after_failed_fetch()),
         None => Answer::yes(view).next(next),
     };
