@@ -42,14 +42,22 @@ fn by_same_member(command: &str, args: &[OsString]) -> String {
                 line += &format!(" {option} {}", shell_word(value));
             }
         }
+        if before_dashes(args).any(|it| it == "--agent") {
+            line += " --agent";
+        }
     }
     line
 }
 
+/// Returns the words of a command line that can be options.
+fn before_dashes(args: &[OsString]) -> impl Iterator<Item = &str> {
+    let words = args.iter().filter_map(|it| it.to_str());
+    words.take_while(|it| *it != "--")
+}
+
 /// Returns the value that a command line gives to a long option.
 fn value_of<'a>(option: &str, args: &'a [OsString]) -> Option<&'a str> {
-    let words = args.iter().filter_map(|it| it.to_str());
-    let mut options = words.take_while(|it| *it != "--");
+    let mut options = before_dashes(args);
     while let Some(word) = options.next() {
         match word.split_once('=') {
             Some((name, value)) if name == option => return Some(value),
@@ -151,10 +159,10 @@ mod tests {
 
     #[test]
     fn only_a_verdict_keeps_the_member_that_the_user_has_named() {
-        let args = ["approve", "1", "--as=ann", "--key", "my key"].map(OsString::from);
+        let args = ["approve", "1", "--as=ann", "--agent", "--key", "my key"].map(OsString::from);
         assert_eq!(
             by_same_member("git quorum approve 1 --seen 2", &args),
-            "git quorum approve 1 --seen 2 --as ann --key 'my key'"
+            "git quorum approve 1 --seen 2 --as ann --key 'my key' --agent"
         );
         for command in ["git quorum sync", "git quorum reject 1 --as bob"] {
             assert_eq!(by_same_member(command, &args), command);
