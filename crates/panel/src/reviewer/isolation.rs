@@ -1,6 +1,5 @@
 //! Decides what keeps the jobs of a panel away from keys and clone, and what a reviewer's home is.
 
-use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -143,6 +142,10 @@ impl Isolation {
         self.confinement.as_ref()?.holds().gaps()
     }
 
+    pub(crate) fn confinement(&self) -> Option<&Confinement> {
+        self.confinement.as_ref()
+    }
+
     pub(crate) fn is_confined(&self) -> bool {
         self.confinement.is_some()
     }
@@ -170,21 +173,10 @@ impl Isolation {
 
     /// Returns the words before the command of a job that may also read these paths.
     pub(crate) fn prefix(&self, read: &[PathBuf]) -> Result<Vec<OsString>> {
-        self.prefix_of_test(read, &[], BTreeSet::new())
-    }
-
-    /// The same for a job that may also write some paths, and must not connect to some TCP ports.
-    pub(crate) fn prefix_of_test(
-        &self,
-        read: &[PathBuf],
-        write: &[PathBuf],
-        closed_ports: BTreeSet<u16>,
-    ) -> Result<Vec<OsString>> {
         let Some(confinement) = &self.confinement else {
             return Ok(self.runner.clone());
         };
-        let confinement = confinement.clone().closing_ports(closed_ports);
-        let prefix = confinement.prefix(read, write);
+        let prefix = confinement.prefix(read, &[]);
         prefix.map_err(|error| Error::new(Code::BadConfig, error.to_string()))
     }
 }

@@ -32,7 +32,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 pub use caches::CACHES;
-pub(crate) use error::ConfineError;
+pub use error::ConfineError;
 pub(crate) use holds::Holds;
 use paths::{Secrets, absolute, resolve};
 use policy::Restrictions;

@@ -5,6 +5,7 @@ use std::net::TcpListener;
 use testutils::fixtures::checks::reports;
 use testutils::fixtures::confinement::{team, watch};
 use testutils::fixtures::panel::Panel;
+use testutils::world::id;
 
 /// Returns a service of this machine, and a command that connects to it.
 fn service() -> (TcpListener, String) {
@@ -49,6 +50,24 @@ fn tests_that_need_a_service_wait_for_the_approvals_and_then_pass() {
 
     bob.approve(&change);
     assert!(watch(bob, &[]).contains("tests passed"));
+}
+
+#[test]
+#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock of Linux 7.1")]
+fn the_author_hears_of_closed_ports_if_the_reviews_wait_for_the_tests() {
+    let (_listener, connect) = service();
+    let team = team(&["alice", "bob"], &connect);
+    let [alice, bob] = &team.seats[..] else {
+        unreachable!()
+    };
+    let order = id(&alice.ok(&["charter", "set", "--review-after", "tests"]));
+    bob.approve(&order);
+    team.settle(&order);
+    let change = alice.propose("a");
+    watch(bob, &[]);
+    alice.sync();
+    let shown = alice.run(&["show", &change]).out;
+    assert!(shown.contains("cannot reach the tester's"), "{shown}");
 }
 
 #[test]

@@ -7,8 +7,8 @@ use std::sync::{Arc, LazyLock};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, Oid};
+use git_quorum_repository::confine::Confinement;
 use git_quorum_repository::repo::{Checkout, Keeping};
-use git_quorum_team::changes::checks::no_result::FailedInConfinement;
 use git_quorum_team::host::Host;
 use git_quorum_team::runtime::jobs::reruns::Candidate;
 use git_quorum_team::runtime::jobs::schedule::is_approved;
@@ -17,7 +17,7 @@ use git_quorum_team::runtime::jobs::{
     Logs, Reuse, RunOptions, Tested, ports_of_early_test, shell_command,
 };
 use git_quorum_team::session::Session;
-use git_quorum_team::{Error, Result};
+use git_quorum_team::{Code, Error, Result};
 
 use super::cache::{CacheCopy, Caches};
 use super::planner::{MainBranch, TestEnvironment, Tester};
@@ -142,10 +142,13 @@ impl Testers {
     }
 
     /// A runner takes the place of the confinement, because it needs the socket of its engine.
+    fn confinement_of(&self, name: &MemberName) -> Option<&Confinement> {
+        let is_wanted = self.settings_of(name)?.confine && !self.isolation.has_runner();
+        self.isolation.confinement().filter(|_| is_wanted)
+    }
+
     fn is_confined(&self, name: &MemberName) -> bool {
-        self.settings_of(name).is_some_and(|tester| tester.confine)
-            && self.isolation.is_confined()
-            && !self.isolation.has_runner()
+        self.confinement_of(name).is_some()
     }
 
     /// Prepares a run on a proposal. After an update from its branch, the `head` of a pull request has
@@ -208,6 +211,10 @@ impl Testers {
             return Err(Error::internal("A run has no tester, or no command."));
         };
         let (options, words) = self.invocation(tester, line)?;
+        let mut closed_ports = BTreeSet::new();
+        if self.is_confined(name) && !order.is_approved {
+            closed_ports = ports_of_early_test(&options.environment)?;
+        }
         let mut cache = None;
         let mut command;
         if self.has_fixed_directories(name) {
@@ -219,8 +226,10 @@ impl Testers {
             command.files = tester.files.clone();
             cache = self.give_cache(&mut command, (name, tester), order.check)?;
         }
-        if self.is_confined(name) {
-            self.confine(&mut command, tester, order.is_approved)?;
+        if let Some(confinement) = self.confinement_of(name) {
+            command
+                .confine(confinement, &tester.read, closed_ports)
+                .map_err(|error| Error::new(Code::BadConfig, error.to_string()))?;
         }
         let commit = order.files.tested;
         let mut check = CheckRun::new(order.check, command, order.files, order.tested, &self.logs)?;
@@ -327,30 +336,5 @@ impl Testers {
             command.pruned_cache = Some(copy.path().to_owned());
         }
         Ok(Some(copy))
-    }
-
-    fn confine(
-        &self,
-        command: &mut CheckCommand,
-        tester: &TesterSettings,
-        is_approved: bool,
-    ) -> Result<()> {
-        let mut read = tester.read.clone();
-        let mut write = Vec::new();
-        if let Some(directory) = &command.directory {
-            read.push(directory.files.history());
-            // One rule for the files and the cache, because no hard link leads from one rule to another.
-            write.push(directory.files.top());
-        }
-        let mut closed_ports = BTreeSet::new();
-        if !is_approved {
-            closed_ports = ports_of_early_test(&command.request.environment)?;
-        }
-        if !closed_ports.is_empty() {
-            command.limitation = Some(FailedInConfinement::ClosedPorts);
-        }
-        let prefix = self.isolation.prefix_of_test(&read, &write, closed_ports)?;
-        command.request.command.splice(..0, prefix);
-        Ok(())
     }
 }

@@ -76,7 +76,7 @@ pub(crate) fn output_of(error: &Error) -> Option<&str> {
 
 /// A possible cause of a failure that a change is not to blame for.
 #[derive(Debug, Clone, Copy, thiserror::Error)]
-pub enum FailedInConfinement {
+pub(crate) enum FailedInConfinement {
     #[error(
         "The confinement may also be the cause, because it hides files outside the repository and \
          the system. Commit what the command needs, set quorum.runner, or add --unconfined."
@@ -86,6 +86,8 @@ pub enum FailedInConfinement {
         "Until the change has its approvals, its tests cannot connect to the services of this machine."
     )]
     ClosedPorts,
+    #[error("So the tests wait until the change has its approvals.")]
+    WebServer,
 }
 
 impl FailedInConfinement {
@@ -144,7 +146,7 @@ pub fn no_result_notices(
         Some(FailedInConfinement::HiddenFiles) => {
             format!("it fails in confinement, which may hide a file. Or {branch} is red.")
         }
-        Some(FailedInConfinement::ClosedPorts) if error.code == Code::NotConfirmed => {
+        Some(FailedInConfinement::WebServer) => {
             "the tester's machine has a web server, so only approved code runs there.".to_owned()
         }
         Some(FailedInConfinement::ClosedPorts) => format!(

@@ -37,7 +37,7 @@ fn without_web_ports(ports: BTreeSet<u16>) -> Result<BTreeSet<u16>> {
         return Ok(ports);
     };
     let message = format!("This machine listens on port {port}, which downloads need.");
-    Err(FailedInConfinement::ClosedPorts.explain(Error::new(Code::NotConfirmed, message)))
+    Err(FailedInConfinement::WebServer.explain(Error::new(Code::NotConfirmed, message)))
 }
 
 /// Returns whether a run without a result is repeated only once its change is approved. That would be
@@ -52,7 +52,7 @@ pub fn waits_for_approvals(tally: &Tally, proposal: EntryId, error: &Error) -> b
 fn is_about_ports(error: &Error) -> bool {
     matches!(
         FailedInConfinement::behind(error),
-        Some(FailedInConfinement::ClosedPorts)
+        Some(FailedInConfinement::ClosedPorts | FailedInConfinement::WebServer)
     )
 }
 

@@ -1,5 +1,6 @@
 //! The command that runs on proposed files: its shell, its runner and its caches.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
@@ -14,7 +15,7 @@ use crate::changes::checks::no_result::FailedInConfinement;
 use crate::error::{Error, Result};
 pub use crate::session::test_settings::runner;
 use git_quorum_core::id::Oid;
-use git_quorum_repository::confine;
+use git_quorum_repository::confine::{self, ConfineError, Confinement};
 use git_quorum_repository::repo::{
     IsolatedCommand, Prepared, Repo, RepoError, Warmth, prune_cache, remove_all, runner_prefix,
 };
@@ -92,7 +93,7 @@ pub struct CheckCommand {
     /// A cache from which each run gets only the dependencies.
     pub pruned_cache: Option<PathBuf>,
     /// What its confinement keeps from it. That may explain a failure without the change.
-    pub limitation: Option<FailedInConfinement>,
+    pub(super) limitation: Option<FailedInConfinement>,
     /// The lines with which a report says how it ran.
     pub evidence: Vec<String>,
 }
@@ -109,6 +110,29 @@ impl CheckCommand {
             limitation: None,
             evidence: Vec::new(),
         }
+    }
+
+    /// Confines the command to its directory and the paths in `read`, and closes some TCP ports.
+    pub fn confine(
+        &mut self,
+        confinement: &Confinement,
+        read: &[PathBuf],
+        closed_ports: BTreeSet<u16>,
+    ) -> std::result::Result<(), ConfineError> {
+        let mut read = read.to_vec();
+        let mut write = Vec::new();
+        if let Some(directory) = &self.directory {
+            read.push(directory.files.history());
+            // One rule for the files and the cache, because no hard link leads from one rule to another.
+            write.push(directory.files.top());
+        }
+        if !closed_ports.is_empty() {
+            self.limitation = Some(FailedInConfinement::ClosedPorts);
+        }
+        let confinement = confinement.clone().closing_ports(closed_ports);
+        let prefix = confinement.prefix(&read, &write)?;
+        self.request.command.splice(..0, prefix);
+        Ok(())
     }
 
     pub fn is_confined(&self) -> bool {

@@ -130,7 +130,7 @@ impl Launcher {
         if is_of_charter && !matches!(protection, Protection::Runner(_)) {
             words.splice(..0, self.environment.prefix(&self.options.environment));
         }
-        if let Protection::Confined(confinement) = protection {
+        if let Protection::Confined(confinement) = &protection {
             return self.confined(launch, confinement, words);
         }
         let repo = &launch.checkout.repo;
@@ -177,33 +177,27 @@ impl Launcher {
     fn confined(
         &self,
         launch: Launch<'_>,
-        confinement: Confinement,
+        confinement: &Confinement,
         words: Vec<OsString>,
     ) -> Result<CheckCommand> {
         let mut closed_ports = BTreeSet::new();
         if matches!(launch.purpose, Purpose::Charter(_)) && !launch.is_approved {
             closed_ports = ports_to_close(&self.options.environment)?;
         }
-        let limitation = if closed_ports.is_empty() {
-            FailedInConfinement::HiddenFiles
-        } else {
-            FailedInConfinement::ClosedPorts
-        };
         let directory = self.take_directory(launch)?;
-        // One rule for the files and the cache, because no hard link leads from one rule to another.
-        let prefix = confinement
-            .closing_ports(closed_ports)
-            .prefix(&[directory.files.history()], &[directory.files.top()])
-            .map_err(|error| Error::new(Code::NoCommand, error.to_string()))?;
-        let mut request = self.options.plain_request([prefix, words].concat());
+        let mut request = self.options.plain_request(words);
         let cache = ("XDG_CACHE_HOME".into(), directory.files.cache().into());
         request.environment.insert(0, cache);
         self.protector.hide_in_path(&mut request.environment);
-        Ok(CheckCommand {
+        let mut command = CheckCommand {
             directory: Some(directory),
-            limitation: Some(limitation),
+            limitation: Some(FailedInConfinement::HiddenFiles),
             ..CheckCommand::new(request)
-        })
+        };
+        command
+            .confine(confinement, &[], closed_ports)
+            .map_err(|error| Error::new(Code::NoCommand, error.to_string()))?;
+        Ok(command)
     }
 
     fn take_directory(&self, launch: Launch<'_>) -> Result<FixedDirectory> {
