@@ -17,14 +17,22 @@ use testutils::world::{Seat, World};
 /// Is set for a test that runs in its namespaces.
 const INSIDE: &str = "GIT_QUORUM_TEST_IN_NAMESPACES";
 
-/// Empties `/srv`, brings the loopback interface up (`SIOCSIFFLAGS`), and runs its arguments. The
-/// shell stays, because the first process must reap the ended services.
+/// Empties `/srv`, brings the loopback interface up (`SIOCSIFFLAGS`), and runs a command. The shell
+/// stays, because the first process must reap the ended services.
 ///
-/// `/var/tmp` is private too, unless the tests are there. Other tests cannot see this `/srv`, and would
-/// remove the checks directory of a panel that they take for deleted.
+/// `/var/tmp` is private too. Other tests cannot see this `/srv`, and would remove the checks directory
+/// of a panel that they take for deleted.
+///
+/// The first two arguments are the sources and the build, which stay visible wherever they are.
 const PREPARE: &str = r#"
-mount -t tmpfs tmpfs /srv
-case $1 in /var/tmp/*) ;; *) mount -t tmpfs tmpfs /var/tmp ;; esac
+{
+    mount -t tmpfs tmpfs /srv
+    mount -t tmpfs tmpfs /var/tmp
+    mkdir -p "$1" "$2"
+    mount --no-canonicalize --rbind /proc/self/fd/3 "$1"
+    mount --no-canonicalize --rbind /proc/self/fd/4 "$2"
+} 3<"$1" 4<"$2"
+shift 2
 /usr/bin/python3 -c 'import fcntl, socket, struct
 fcntl.ioctl(socket.socket(), 0x8914, struct.pack("16sH22x", b"lo", 1))'
 "$@"
@@ -38,10 +46,13 @@ pub(super) fn in_namespaces(body: impl FnOnce()) {
         return body();
     }
     let test = std::thread::current().name().unwrap().to_owned();
+    let program = Path::new(env!("CARGO_BIN_EXE_git-quorum"));
     let output = Command::new("timeout")
         .args(["--signal=KILL", "600", "unshare"])
         .args(["--map-root-user", "--mount", "--net", "--pid"])
         .args(["--kill-child", "--mount-proc", "sh", "-ec", PREPARE, "sh"])
+        .arg(env!("CARGO_MANIFEST_DIR"))
+        .arg(program.parent().unwrap())
         .arg(std::env::current_exe().unwrap())
         .args([&test, "--exact", "--include-ignored"])
         .env(INSIDE, "1")
