@@ -13,7 +13,7 @@
 //! | character | means |
 //! | --- | --- |
 //! | `*` | the entry. The line from above in its column ends here |
-//! | `-` | connects the entry with other characters of its row. In `-|-` it only crosses a line |
+//! | `-` | connects the entry with other characters of its row. In `-\|-` it only crosses a line |
 //! | `.` | from here a line leads down to an entry that this one cites |
 //! | `+` | the same, for an entry that newer entries cite too. Their line comes from above |
 //! | `'` | the line from above ends here, at this entry |
