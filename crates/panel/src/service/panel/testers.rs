@@ -143,8 +143,10 @@ impl Testers {
 
     /// A runner takes the place of the confinement, because it needs the socket of its engine.
     fn confinement_of(&self, name: &MemberName) -> Option<&Confinement> {
-        let is_wanted = self.settings_of(name)?.confine && !self.isolation.has_runner();
-        self.isolation.confinement().filter(|_| is_wanted)
+        if !self.settings_of(name)?.confine || self.isolation.has_runner() {
+            return None;
+        }
+        self.isolation.confinement()
     }
 
     fn is_confined(&self, name: &MemberName) -> bool {
