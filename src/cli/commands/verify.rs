@@ -71,7 +71,7 @@ pub(crate) struct VerifyArgs {
     /// List every change, value and decision. In JSON, lift the limit of fifty of each.
     #[arg(long)]
     all: bool,
-    /// While a branch in pull-request mode does not pass, fetch and verify again for up
+    /// While the fetch fails, or a branch in pull-request mode does not pass, try again for up
     /// to this many seconds. A fresh merge is a gap until its receipt arrives.
     #[arg(long, value_name = "SECONDS")]
     wait: Option<u64>,

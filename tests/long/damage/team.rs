@@ -185,6 +185,32 @@ fn verify_does_not_succeed_if_its_fetch_has_left_out_a_ref() {
         let run = scene.run("git", &format!("verify {options}"));
         assert!(run.code == 1 && run.out.contains("STALE"), "{run:?}");
     }
+
+    // One fetch tries twice, so only a later fetch brings the lane.
+    let refuses_three_times = r#"#!/bin/sh
+        grep -q lane/bob && [ "$1" = prepared ] || exit 0
+        echo >>"$0.calls"
+        [ "$(wc -l <"$0.calls")" -gt 3 ]
+    "#;
+    write_program(&hook, refuses_three_times);
+    let run = scene.run("git", &format!("verify --wait 50 --genesis {ledger}"));
+    assert_eq!(run.code, 0, "{run:?}");
+}
+
+#[test]
+fn verify_does_not_succeed_if_the_remote_has_lost_the_ledger() {
+    let team = Team::new(&["alice", "bob"]);
+    team.decide("one");
+    let alice = &team.seats[0];
+    let ledger = alice.git(&["config", "quorum.ledger"]);
+    let server = alice.at(team.world.path("server.git"));
+    server.works(
+        "git for-each-ref --format='delete %(refname)' refs/quorum | git update-ref --stdin",
+    );
+    for wait in [&[][..], &["--wait", "0"]] {
+        let run = alice.run(&[&["verify", "--genesis", &ledger], wait].concat());
+        assert!(run.code == 1 && run.out.contains("STALE"), "{run:?}");
+    }
 }
 
 #[test]

@@ -43,6 +43,5 @@ pub mod unexplained;
 mod values;
 pub mod verification;
 pub mod verify;
-mod verify_wait;
 pub mod violation;
 pub mod wording;

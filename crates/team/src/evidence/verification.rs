@@ -55,8 +55,8 @@ pub struct Verify {
     pub is_strict: bool,
     /// The date or the entry before which exceptions do not count.
     pub from: Option<String>,
-    /// How long to fetch and verify again while a branch that a forge merges does not pass. `None`
-    /// verifies once.
+    /// How long to try again while the fetch fails, or a branch that a forge merges does not pass.
+    /// `None` verifies once.
     pub wait: Option<Duration>,
     /// Whether to judge what this clone has, without a fetch.
     pub is_offline: bool,

@@ -101,12 +101,6 @@ pub trait Backend {
         false
     }
 
-    /// Returns the remote that must still be asked for forge branches, after the ledger was fetched
-    /// from `remote` and the protected branches from the forge.
-    fn source_of_branches<'a>(&self, remote: Option<&'a str>) -> Option<&'a str> {
-        remote
-    }
-
     /// Returns whether the user's own branches follow the landings. She runs no `git pull` where her
     /// agents and her tester work in her clone.
     fn follows_landings(&self, repo: &Repo) -> Result<bool> {
@@ -258,11 +252,6 @@ impl Backend for Panel {
 
     fn has_panel(&self) -> bool {
         true
-    }
-
-    /// The clone has both the forge's value and the panel's copy by then.
-    fn source_of_branches<'a>(&self, _: Option<&'a str>) -> Option<&'a str> {
-        None
     }
 
     /// Authors share their fetches under a lock, so one that waits for a `git pull` would hold up all.

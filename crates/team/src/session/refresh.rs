@@ -15,7 +15,7 @@ use super::{Session, check_whole, choose_remote, configured_member, find_id, pin
 use crate::{Code, Context, Error, Note, Result};
 
 /// The result of a fetch before an audit.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default)]
 pub struct Refresh {
     pub notes: Vec<Note>,
     /// Why the whole fetch has failed, or that the remote has lost the ledger.
@@ -131,7 +131,7 @@ fn fetch_own_ledger(repo: &Repo, context: &Context) -> Result<Refresh> {
 ///
 /// Uses no network on a server, or in a clone that pins another ledger. A failed fetch is an
 /// error only if no earlier one has brought the ledger.
-pub(crate) fn fetch_for_auditor(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
+fn fetch_for_auditor(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
     let Some(asked) = asked else {
         return Ok(Refresh::default());
     };
@@ -202,7 +202,7 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
 
 impl Session {
     /// Fetches the protected branches from the forge, in a clone of `start` that has one.
-    pub(crate) fn fetch_from_forge(&self) -> Result<Refresh> {
+    fn fetch_from_forge(&self) -> Result<Refresh> {
         let mut fetched = Refresh::default();
         let Some(forge) = self.forge_remote()? else {
             return Ok(fetched);
