@@ -94,24 +94,27 @@ pub use git_quorum_repository::{
     hint::Hint,
     repo::{Environment, Repo},
 };
+pub use git_quorum_team::changes::agenda::next::{Agenda, Task, TaskKind, next};
+pub use git_quorum_team::changes::landing::land::{LandAnswer, land};
+pub use git_quorum_team::changes::proposing::propose::{Propose, Proposed, Target, propose};
+pub use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+pub use git_quorum_team::changes::reviewing::review::review;
+pub use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
+pub use git_quorum_team::changes::standing::proposal::ProposalView;
+pub use git_quorum_team::changes::standing::status::{
+    Duty, ProposalState, StackStatus, Status, Turn,
+};
+pub use git_quorum_team::changes::versions::blocker::Blocker;
+pub use git_quorum_team::evidence::explanation::model::Why;
+pub use git_quorum_team::evidence::json::verify::Verified;
+pub use git_quorum_team::evidence::json::why::{WhyView, why};
+pub use git_quorum_team::evidence::verification::Verify;
+pub use git_quorum_team::evidence::verify::verify;
+pub use git_quorum_team::runtime::sync::{Synced, sync};
+pub use git_quorum_team::runtime::wait::{Wait, Waited, wait};
+pub use git_quorum_team::runtime::watch::{Event, EventKind, News, Watch, Watched, watch};
 #[doc(inline)]
 pub use git_quorum_team::{
     Answer, Bounded, Code, Context, Error, Note, Outcome, Participant, Result, Session,
     WriteOptions, Writer,
-    changes::landing::land::{LandAnswer, land},
-    changes::proposing::propose::{Propose, Proposed, Target, propose},
-    changes::reviewing::response::ProposalAnswer,
-    changes::reviewing::review::review,
-    changes::reviewing::review_request::ReviewRequest,
-    changes::state::next::{Agenda, Task, TaskKind, next},
-    changes::state::proposal::ProposalView,
-    changes::state::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn},
-    evidence::explanation::model::Why,
-    evidence::json::verify::Verified,
-    evidence::json::why::{WhyView, why},
-    evidence::verification::Verify,
-    evidence::verify::verify,
-    runtime::sync::{Synced, sync},
-    runtime::wait::{Wait, Waited, wait},
-    runtime::watch::{Event, EventKind, News, Watch, Watched, watch},
 };

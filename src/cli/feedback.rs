@@ -5,7 +5,7 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::reviewing::feedback::{Feedback, Message};
+use git_quorum_team::changes::agenda::feedback::{Feedback, Message};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::reviewing::remark::{Place, Remark};
+use git_quorum_team::changes::discussion::remark::{Place, Remark};
+use git_quorum_team::changes::discussion::remark_list::{TypedRemark, parse_remarks};
+use git_quorum_team::changes::discussion::thread_reply::ThreadReply;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
-use git_quorum_team::changes::reviewing::remark_list::{TypedRemark, parse_remarks};
-use git_quorum_team::changes::reviewing::thread_reply::ThreadReply;
 use git_quorum_team::{Code, Session};
 
 use super::Failure;

@@ -9,11 +9,12 @@ use std::sync::{Arc, OnceLock};
 use git_quorum_core::id::LedgerNonce;
 use git_quorum_repository::repo::{Environment, Repo};
 use git_quorum_repository::signer;
+use git_quorum_team::changes::landing::queue_refresh::refresh_queue;
 use git_quorum_team::session::backend;
 use git_quorum_team::{Code, Context, Participant, Session, SystemClock, Terminal, WriteOptions};
 
+use super::forge_ci::EXAMINE_CI;
 use super::output::note_if_possible;
-use super::panel::examine_ci::EXAMINE_CI;
 use super::signing_terminal::SigningTerminal;
 use super::{Failure, environment, other_ledger, progress, style};
 
@@ -170,7 +171,7 @@ pub(crate) fn fetch(session: &mut Session) -> git_quorum_team::Result<()> {
     match Participant::observe(polling, &WriteOptions::default()) {
         Ok(observer) => {
             *session = observer.into_session();
-            session.refresh_queue()?;
+            refresh_queue(session)?;
         }
         Err(error) => note_if_possible(format!("This may be out of date. {error}")),
     }

@@ -5,7 +5,7 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::charter_changes;
-use git_quorum_team::changes::reviewing::show::charter_difference;
+use git_quorum_team::changes::discussion::charter_difference::charter_difference;
 use git_quorum_team::excerpt::{REASON, start_of};
 use git_quorum_team::{Result, Terminal};
 

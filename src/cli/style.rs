@@ -10,7 +10,7 @@ use anstream::ColorChoice;
 use anstyle::{AnsiColor, Effects, Style};
 use clap::builder::Styles;
 use git_quorum_repository::repo::{Repo, RepoError};
-use git_quorum_team::changes::state::status::ProposalState;
+use git_quorum_team::changes::standing::status::ProposalState;
 
 use super::clean::clean;
 

@@ -19,6 +19,7 @@ use testutils::{SOURCES, project_root};
 const PAGE: &str = "docs/internals/layers.md";
 const MODULES: &str = "## What each module may know";
 const ORDER: &str = "## The order inside the crate team";
+const FLOORS: &str = "## The floors of changes";
 const PURE: &str = "## Pure code in the service";
 const WORDS: &str = "## Groups of words";
 
@@ -94,7 +95,7 @@ fn as_one_crate(root: &[String], text: &str) -> String {
     for name in NAMED_CRATES {
         text = text.replace(&format!("git_quorum_{name}"), &format!("crate::{name}"));
     }
-    for name in ["core", "repository", "panel"] {
+    for name in ["core", "repository", "forge_ci", "panel"] {
         text = text.replace(&format!("git_quorum_{name}"), "crate");
     }
     text
@@ -359,6 +360,34 @@ impl Crate {
             }
         }
         uses
+    }
+
+    /// Returns the uses by which a directory of `parent` reaches up, a line each. `floors` has the
+    /// highest directory first.
+    fn upward_uses(&self, parent: &str, floors: &[String]) -> Vec<String> {
+        let floor_of = |module: &ModulePath| {
+            let path = module.join("/");
+            let directory = path
+                .strip_prefix(&format!("{parent}/"))?
+                .split('/')
+                .next()?;
+            let floor = floors.iter().position(|floor| floor == directory);
+            Some(floor.unwrap_or_else(|| panic!("{path} is on no floor of {PAGE}")))
+        };
+        let mut lines = Vec::new();
+        for (module, file) in &self.files {
+            let Some(own_floor) = floor_of(module) else {
+                continue;
+            };
+            let paths = file.paths.iter().chain(file.exports.values());
+            let imported = paths.filter_map(|path| self.file_of(path));
+            for target in imported.chain(self.homes_of_session_methods(file)) {
+                if floor_of(target).is_some_and(|floor| floor < own_floor) {
+                    lines.push(format!("{} uses {}", module.join("/"), target.join("/")));
+                }
+            }
+        }
+        lines
     }
 
     /// Returns the circles of files inside modules: sets of files that reach each other.
@@ -665,6 +694,13 @@ fn directories_of_the_large_modules_import_each_other_in_no_circle() {
 }
 
 #[test]
+fn a_directory_of_changes_uses_only_the_floors_below_it() {
+    let floors = Vec::from_iter(table(FLOORS).iter().flat_map(|row| code_in(&row[0])));
+    let lines = Crate::ours().upward_uses("team/changes", &floors);
+    assert!(lines.is_empty(), "\n{}\n", lines.join("\n"));
+}
+
+#[test]
 fn only_the_edges_of_commands_use_the_json_views_of_evidence() {
     let program = Crate::ours();
     let is_view = |module: &ModulePath| module.join("/").starts_with("team/evidence/json");
@@ -812,6 +848,20 @@ mod proofs_that_the_test_can_fail {
         let rules = rules(&[("team/low", &[], &[]), ("team/high", &["team/low"], &[])]);
         let expected = "team/low must not know team/high, but team/low.rs uses it";
         assert_eq!(broken_rules(&program, &rules), [expected]);
+    }
+
+    #[test]
+    fn a_floor_that_uses_a_higher_one_is_found() {
+        let program = program(&[
+            ("a", "mod low; mod high;"),
+            ("a/low", "fn f(session: &Session) { session.above() }"),
+            (
+                "a/high",
+                "use super::low::f; impl Session { fn above() {} }",
+            ),
+        ]);
+        let floors = ["high", "low"].map(str::to_owned);
+        assert_eq!(program.upward_uses("a", &floors), ["a/low uses a/high"]);
     }
 
     #[test]

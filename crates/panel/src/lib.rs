@@ -17,5 +17,3 @@ pub mod service;
 #[cfg(feature = "ci")]
 mod simulator;
 pub mod start;
-pub mod team_ci;
-mod workflows;

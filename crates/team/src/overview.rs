@@ -9,24 +9,28 @@ use git_quorum_repository::wording::{discount_detail, discount_reason};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::SHOWN;
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
-use crate::changes::forge::inherited::is_inheritance;
+use crate::changes::agenda::next::own_name;
+use crate::changes::discussion::former_members::present_name;
 use crate::changes::messages::pause::is_pause;
-use crate::changes::state::dormant::Dormant;
-use crate::changes::state::former_members::present_name;
-use crate::changes::state::lost::LostProposal;
-use crate::changes::state::next::own_name;
-use crate::changes::state::origins::Origins;
-use crate::changes::state::proposal::{ProposalState, ProposalView};
+use crate::changes::planning::proposal_step::{for_own_branch, next_step, should_land};
+use crate::changes::refs::bypass::named_refs;
+use crate::changes::refs::ref_standing::progress_of;
+use crate::changes::standing::dormant::Dormant;
+use crate::changes::standing::lists::{lost_changes, lost_here, open_below_stacks};
+use crate::changes::standing::lost::{LostProposal, explain_lost, notes_on_setback};
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::private_stack::stacks;
+use crate::changes::standing::proposal::{ProposalState, ProposalView};
+use crate::changes::versions::inherited::is_inheritance;
 use crate::charter::warnings::charter_warnings;
 use crate::error::Result;
 use crate::evidence::fault_view::{FaultView, evidence_of, first_faults};
-use crate::hints;
 use crate::list::Bounded;
 use crate::note::{CharterWarning, Note};
 use crate::session::Session;
+use crate::{SHOWN, hints};
 
 /// The state of the ledger here.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -162,13 +166,13 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let origins = Origins::of(session)?;
     let mut proposals = if mine {
         let own = own_name(session)?;
-        let mut all = session.open_below_stacks(usize::MAX)?.shown;
+        let mut all = open_below_stacks(session, usize::MAX)?.shown;
         all.retain(|proposal| {
             proposal.proposer == own && !origins.is_elsewhere(proposal.change_id)
         });
         Bounded::first(all, limit)
     } else {
-        session.open_below_stacks(limit)?
+        open_below_stacks(session, limit)?
     };
     let member = session.member()?.map(|it| it.to_string());
     let author = member.as_ref().and_then(|name| name.parse().ok());
@@ -177,22 +181,25 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         _ => Dormant::Hidden,
     };
     let lost = match &author {
-        Some(author) => session.explain_lost(origins.lost_here(session, author, limit, dormant)?),
+        Some(author) => explain_lost(
+            session,
+            lost_here(session, &origins, author, limit, dormant)?,
+        ),
         None => Bounded::default(),
     };
     let mut waiting_for_authors = Bounded::default();
     if !mine {
-        waiting_for_authors = session.lost_changes(limit, dormant, |it| {
+        waiting_for_authors = lost_changes(session, limit, dormant, |it| {
             present_name(tally, &it.author) != author.as_ref()
                 || origins.is_elsewhere(session.change_id(it.id))
         })?;
     }
     let only = if mine { author.as_ref() } else { None };
-    let stacks = session.stacks(only, author.as_ref(), limit)?;
+    let stacks = stacks(session, only, author.as_ref(), limit)?;
     proposals.more += stacks.more;
     let mut stacked = stacks.shown;
     stacked.retain(|it| !mine || !origins.is_elsewhere(it.id));
-    let next = if proposals.shown.iter().any(|it| session.should_land(it)) {
+    let next = if proposals.shown.iter().any(|it| should_land(session, it)) {
         Some(ChangeStep::Land(None))
     } else {
         let own = stacked
@@ -205,7 +212,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
                 let view = session.view(first.change_id)?;
                 Some(match view.status.needs_person {
                     Some(_) => ChangeStep::Other(hints::ask_owner(view.change_id)),
-                    None => session.for_own_branch(first.next(), &view, author.as_ref()),
+                    None => for_own_branch(session, first.next(), &view, author.as_ref()),
                 })
             }
             None => stuck.map(|it| it.step.clone()),
@@ -254,8 +261,8 @@ pub(crate) fn proposal_status(
 ) -> Result<Answer<ProposalStatus>> {
     let proposal = Origins::of(session)?.label(session.view(id)?);
     let report = session.report(id)?;
-    let next = session.next_step(&proposal, session.member()?.as_ref());
-    let notes = session.notes_on_setback(&proposal)?;
+    let next = next_step(session, &proposal, session.member()?.as_ref());
+    let notes = notes_on_setback(session, &proposal)?;
     let view = ProposalStatus {
         id,
         change_id: proposal.change_id,
@@ -278,7 +285,7 @@ pub fn change_status(session: &Session, typed: &str) -> Result<Answer<ProposalSt
         return proposal_status(session, session.change(typed)?, SHOWN);
     };
     let proposal = Origins::of(session)?.label(stacked);
-    let next = session.next_step(&proposal, session.member()?.as_ref());
+    let next = next_step(session, &proposal, session.member()?.as_ref());
     let view = ProposalStatus {
         id: proposal.id,
         change_id: proposal.change_id,
@@ -344,7 +351,7 @@ fn forks(session: &Session) -> Vec<ForkView> {
 /// Each protected ref that exists or has decisions, with its value and what is decided.
 fn subjects(session: &Session, limit: usize) -> Result<Bounded<SubjectView>> {
     let mut views = Vec::new();
-    for (name, value) in session.named_refs()? {
+    for (name, value) in named_refs(session)? {
         views.extend(subject_view(session, &name, value, limit));
     }
     Ok(Bounded::first(views, limit))
@@ -357,7 +364,7 @@ fn subject_view(
     limit: usize,
 ) -> Option<SubjectView> {
     let tally = &session.loaded.tally;
-    let progress = session.progress_of(name, value)?;
+    let progress = progress_of(session, name, value)?;
     let subject = Subject::Ref(name.clone());
     let newest_first = tally.decisions_back(&subject)?.take(limit.max(SHOWN));
     let mut latest: Vec<_> = newest_first.map(|proposal| proposal.id).collect();

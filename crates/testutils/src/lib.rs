@@ -56,12 +56,13 @@ pub fn program() -> &'static str {
 }
 
 /// The directories that hold the top-level modules of the program, from the top of the sources.
-pub const SOURCES: [&str; 7] = [
+pub const SOURCES: [&str; 8] = [
     "crates/core/src",
     "crates/repository/src",
     "crates/audit/src",
     "crates/gate/src",
     "crates/team/src",
+    "crates/forge-ci/src",
     "crates/panel/src",
     "src",
 ];

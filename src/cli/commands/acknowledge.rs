@@ -2,7 +2,7 @@
 
 use git_quorum_core::charter::PathPattern;
 use git_quorum_repository::wording::{counted, with_and};
-use git_quorum_team::changes::reviewing::change_view::Extent;
+use git_quorum_team::changes::reading::change_view::Extent;
 use git_quorum_team::charter::workflow::parse_paths;
 use git_quorum_team::evidence::acknowledge::{
     AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,

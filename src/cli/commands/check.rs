@@ -17,16 +17,15 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Lacking;
 use git_quorum_repository::wording::with_commas;
 use git_quorum_team::changes::checks::by_hand::{is_waiver, mark_if_by_hand, replaces_command};
-use git_quorum_team::changes::checks::check::CheckRequest;
-use git_quorum_team::changes::checks::check::{
-    check, check_is_tested, check_may_report, check_name_is_known,
-};
 use git_quorum_team::changes::checks::no_result::announce_no_result;
 use git_quorum_team::changes::checks::unusual_passes::changes_setup_after_failure;
 use git_quorum_team::changes::landing::renew::renew_for_check;
+use git_quorum_team::changes::reviewing::check::{
+    CheckRequest, check, check_is_tested, check_may_report, check_name_is_known,
+};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::reviewing::review::note_on_renewal;
-use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::file::digest_and_size;
 use git_quorum_team::runtime::jobs::ci::{CiRun, RunResult, ScratchBranches};
 use git_quorum_team::runtime::jobs::reruns::Candidate;
@@ -49,7 +48,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, panel, texts};
+use crate::cli::{CommandResult, forge_ci, texts};
 
 /// Report whether a proposal passed a check, and push.
 ///
@@ -365,7 +364,7 @@ fn prepare_ci(
     let seconds = args.timeout.or(watcher.map(|it| it.timeout));
     let time_limit = Duration::from_secs(seconds.unwrap_or(TIMEOUT));
     let check = (report.proposal, report.name.clone());
-    CiRun::of(writer, &check, panel::connect_ci, time_limit)
+    CiRun::of(writer, &check, forge_ci::connect, time_limit)
 }
 
 /// Lets the forge test the proposal, and puts the result into the report.

@@ -3,17 +3,16 @@
 use std::path::PathBuf;
 
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::Writer;
 use git_quorum_team::approver::only_proposes;
+use git_quorum_team::changes::discussion::remark::Place;
+use git_quorum_team::changes::planning::proposal_step::waits_for_others;
+use git_quorum_team::changes::planning::shared_key::check_speaks_for;
 use git_quorum_team::changes::reviewing::comment::comment;
-use git_quorum_team::changes::reviewing::remark::Place;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
-use git_quorum_team::changes::state::proposal_step::waits_for_others;
-use git_quorum_team::changes::state::shared_key::check_speaks_for;
-use git_quorum_team::changes::state::status::Duty;
-use git_quorum_team::hints;
+use git_quorum_team::changes::standing::status::Duty;
+use git_quorum_team::{Writer, hints};
 use schemars::JsonSchema;
 use serde::Serialize;
 

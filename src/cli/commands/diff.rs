@@ -5,10 +5,9 @@ use std::io::IsTerminal as _;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
-use git_quorum_team::changes::reviewing::change_view::PATCH_BYTES;
-use git_quorum_team::changes::reviewing::diff::{ProposalDiff, diff, step_after_look};
-use git_quorum_team::hints;
-use git_quorum_team::{Code, Error};
+use git_quorum_team::changes::reading::change_view::PATCH_BYTES;
+use git_quorum_team::changes::reading::diff::{ProposalDiff, diff, step_after_look};
+use git_quorum_team::{Code, Error, hints};
 
 use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};

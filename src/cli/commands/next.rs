@@ -11,18 +11,20 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::analysis::absences::describe_absences;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::counted;
+use git_quorum_team::changes::agenda::feedback::Feedback;
+use git_quorum_team::changes::agenda::next::{
+    Agenda, TASKS_SHOWN, Task, TaskKind, next, outvotable_among, start_of,
+};
 use git_quorum_team::changes::attention::needs_in_ledger;
-use git_quorum_team::changes::forge::branches::ForgeBranchView;
-use git_quorum_team::changes::reviewing::feedback::Feedback;
-use git_quorum_team::changes::reviewing::show::charter_difference;
-use git_quorum_team::changes::state::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
-use git_quorum_team::changes::state::outvotable::Outvotable;
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::discussion::charter_difference::charter_difference;
+use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches};
+use git_quorum_team::changes::standing::dormant::dormant_count;
+use git_quorum_team::changes::standing::outvotable::Outvotable;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::excerpt::start_with_quotations;
-use git_quorum_team::hints;
 use git_quorum_team::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
 use git_quorum_team::session::watch_mark::{Mark, is_watching};
-use git_quorum_team::{Answer, Bounded, Session, WriteOptions, configured_owner};
+use git_quorum_team::{Answer, Bounded, Session, WriteOptions, configured_owner, hints};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -274,7 +276,7 @@ impl Listed {
             self.tasks = Bounded::first(Vec::new(), 0);
         }
         let tasks = &mut self.tasks.shown;
-        tasks.retain(|listed| !needs.iter().any(|need| need.repeats(&listed.task)));
+        tasks.retain(|listed| !needs.iter().any(|need| listed.task.is_covered_by(need)));
         let listed = needs.into_iter().map(ListedNeed::from);
         self.for_owner = Some(Bounded::first(listed.collect(), limit));
         Ok(())
@@ -346,7 +348,7 @@ pub(crate) fn run(args: NextArgs) -> CommandResult {
         (asked, _) => asked,
     };
     let found = next(&session, member.as_deref(), limit)?;
-    let outvotable = session.outvotable_among(&found.view.tasks.shown)?;
+    let outvotable = outvotable_among(&session, &found.view.tasks.shown)?;
     let mut answer = found.map(|agenda| Listed::of(agenda, &outvotable));
     answer.view.is_synced = is_on_terminal;
     if answer.view.tasks.shown.is_empty() && answer.view.waiting > 0 {
@@ -355,8 +357,8 @@ pub(crate) fn run(args: NextArgs) -> CommandResult {
             .add_own(&session.open_proposals(usize::MAX)?.shown);
     }
     answer.view.add_charters(&session.loaded.tally);
-    answer.view.dormant = NonZeroUsize::new(session.dormant_count(Some(&answer.view.member)));
-    answer.view.forge_branches = session.forge_branches()?;
+    answer.view.dormant = NonZeroUsize::new(dormant_count(&session, Some(&answer.view.member)));
+    answer.view.forge_branches = forge_branches(&session)?;
     if let Some(owner) = owner {
         answer
             .view

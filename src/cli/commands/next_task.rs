@@ -2,6 +2,7 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::hint::Hint;
+use git_quorum_team::changes::agenda::next::outvotable_among;
 use git_quorum_team::runtime::after_review::{AfterReview, after_review};
 use git_quorum_team::{Result, Session};
 
@@ -29,7 +30,7 @@ impl NextInLoop {
             Some(AfterReview::Wait(wait)) => (wait, None),
             Some(AfterReview::Task(task)) => {
                 let hint = task.hint();
-                let outvotable = session.outvotable_among(std::slice::from_ref(&task))?;
+                let outvotable = outvotable_among(session, std::slice::from_ref(&task))?;
                 let listed = next::with_command(*task, &outvotable);
                 let text = next::advice(&listed);
                 (Hint { text, ..hint }, Some(listed))

@@ -4,11 +4,10 @@ use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::describe_approvals;
 use git_quorum_team::approver::{approvers, only_proposes};
-use git_quorum_team::changes::forge::branches::ForgeBranchView;
-use git_quorum_team::changes::state::next::{TASKS_SHOWN, next};
-use git_quorum_team::hints;
+use git_quorum_team::changes::agenda::next::{TASKS_SHOWN, next, outvotable_among};
+use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches};
 use git_quorum_team::setup::install::configured_remote;
-use git_quorum_team::{Answer, Bounded, Session};
+use git_quorum_team::{Answer, Bounded, Session, hints};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -147,7 +146,7 @@ pub(crate) fn run(args: PrimeArgs) -> CommandResult {
     }
     let mut due = None;
     if let Some(agenda) = agenda {
-        let outvotable = session.outvotable_among(&agenda.tasks.shown)?;
+        let outvotable = outvotable_among(&session, &agenda.tasks.shown)?;
         let listed = due.insert(Listed::of(agenda, &outvotable));
         listed.is_synced = step.is_some();
     }
@@ -160,7 +159,7 @@ pub(crate) fn run(args: PrimeArgs) -> CommandResult {
         quorum: charter.threshold().q,
         approvals: threshold.rule().map(|_| describe_approvals(threshold)),
         due,
-        forge_branches: session.forge_branches()?,
+        forge_branches: forge_branches(&session)?,
     };
     let notes = session.daily_notes(primer.member.as_ref());
     reply(Answer::yes(primer).next(step).notes(notes), text, never)

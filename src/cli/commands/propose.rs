@@ -8,29 +8,27 @@ use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
+use git_quorum_team::changes::agenda::progress::Stage;
+use git_quorum_team::changes::planning::branch_change::{Head, pin_target, stopped_halfway};
+use git_quorum_team::changes::planning::proposal_step::waits_for_others;
 use git_quorum_team::changes::proposing::owners_override::OwnersOverride;
 use git_quorum_team::changes::proposing::plan_view::{LeftBehind, PlanView};
 use git_quorum_team::changes::proposing::propose::{Propose, Proposed, Target, submit};
 use git_quorum_team::changes::proposing::propose_branch::{
     NewCommits, plan_branch, propose_branch,
 };
-use git_quorum_team::changes::state::origins::Origins;
-use git_quorum_team::changes::state::pending::record_owed;
-use git_quorum_team::changes::state::progress::Stage;
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::proposal_step::waits_for_others;
-use git_quorum_team::changes::state::status::Blocker;
-use git_quorum_team::hints;
+use git_quorum_team::changes::standing::origins::Origins;
+use git_quorum_team::changes::standing::pending::record_owed;
+use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use git_quorum_team::session::author::with_proposer;
-use git_quorum_team::{Answer, Code, Context, Note, Outcome, Session, WriteOptions};
+use git_quorum_team::{Answer, Code, Context, Note, Outcome, Session, WriteOptions, hints};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::cli::feedback;
 use crate::cli::output::note_if_possible;
 use crate::cli::panel::{self, Panel};
 use crate::cli::panel_health::WithPanel;
@@ -39,7 +37,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, presentation, progress, texts};
+use crate::cli::{CommandResult, feedback, presentation, progress, texts};
 
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;

@@ -5,8 +5,8 @@ use git_quorum_repository::quote;
 use git_quorum_repository::wording::and_more;
 use git_quorum_team::SHOWN;
 use git_quorum_team::changes::landing::queue::{Conflict, Queue, QueuedChange, queue};
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::versions::blocker::Blocker;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;

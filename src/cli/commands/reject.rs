@@ -2,7 +2,7 @@
 
 pub(crate) use super::approve::DATA;
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::changes::reviewing::remark::Place;
+use git_quorum_team::changes::discussion::remark::Place;
 
 use super::review::{ApprovalArgs, JudgementArgs, judge};
 use crate::cli::CommandResult;

@@ -4,16 +4,16 @@ use git_quorum_core::charter::limits::COMMAND_BYTES;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_team::changes::checks::unusual_passes::unusual_passes;
-use git_quorum_team::changes::reviewing::closing::closing_text;
-use git_quorum_team::changes::reviewing::earlier_changes::check_rejections_were_shown;
-use git_quorum_team::changes::reviewing::remark::Place;
+use git_quorum_team::changes::discussion::closing::closing_text;
+use git_quorum_team::changes::discussion::remark::Place;
+use git_quorum_team::changes::reading::earlier_changes::check_rejections_were_shown;
+use git_quorum_team::changes::reading::shown_commits::check_names_what_was_shown;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::reviewing::review::note_on_renewal;
 use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
-use git_quorum_team::changes::reviewing::shown_commits::check_names_what_was_shown;
 use git_quorum_team::changes::reviewing::whole_review::sign_reviews;
-use git_quorum_team::changes::state::pending::record_owed;
+use git_quorum_team::changes::standing::pending::record_owed;
 use git_quorum_team::charter::workflow::parse_names;
 use git_quorum_team::runtime::jobs::{Confine, TriedReview, review_after_trial, shell_command};
 use git_quorum_team::{Answer, Code, Error, Writer, check_may_judge};
@@ -25,10 +25,11 @@ use super::next_task::NextInLoop;
 use super::trial::{TrialArgs, say_if_no_review_is_needed};
 use crate::cli::notes::{add_new, describe};
 use crate::cli::output::note_if_possible;
-use crate::cli::panel::{self, PageReview, ProgramReview};
+use crate::cli::panel::{self, ProgramReview};
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::remark_args::{RemarkArgs, check_text_at, echo};
 use crate::cli::reply::{never, reply};
+use crate::cli::review_page::{PageReview, review_in_page};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
@@ -251,7 +252,7 @@ fn open_page(args: ReviewArgs) -> CommandResult {
                     her browser";
         return Err(Failure::of_code(Code::Usage, message).hint(hint));
     }
-    panel::review_in_page(PageReview {
+    review_in_page(PageReview {
         proposal: args.id,
         waits: args.page.wait,
         port: args.page.port.unwrap_or(0),

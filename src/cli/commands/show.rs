@@ -2,13 +2,13 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::changes::reviewing::change_view::{
+use git_quorum_team::changes::planning::proposal_step::waits_for_others;
+use git_quorum_team::changes::reading::change_view::{
     ChangeView, Extent, PatchView, Reader, change_view,
 };
+use git_quorum_team::changes::reading::since::{Since, since};
+use git_quorum_team::changes::reading::unchanged_levels::is_unchanged;
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::changes::reviewing::since::{Since, since};
-use git_quorum_team::changes::reviewing::unchanged_levels::is_unchanged;
-use git_quorum_team::changes::state::proposal_step::waits_for_others;
 use git_quorum_team::{Code, Session, parse_name};
 use schemars::JsonSchema;
 use serde::Serialize;

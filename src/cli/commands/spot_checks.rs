@@ -1,7 +1,7 @@
 //! `git quorum spot-checks`: sets the share of spot checks, and lists those that are due.
 
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::changes::reviewing::spot_checks::{SpotChecks, spot_checks};
+use git_quorum_team::changes::discussion::spot_checks::{SpotChecks, spot_checks};
 use git_quorum_team::setup::spot_checks::set_spot_checks;
 
 use crate::cli::reply::{never, reply};

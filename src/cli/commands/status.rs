@@ -6,10 +6,11 @@ use git_quorum_core::charter::RefName;
 use git_quorum_repository::hint::Rank;
 use git_quorum_repository::store::charter_in_force;
 use git_quorum_repository::wording::{counted, describe_threshold};
-use git_quorum_team::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::changes::agenda::standing_out::{StandsOut, standing_out};
+use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches};
 use git_quorum_team::changes::forge::roster::MachineRoster;
-use git_quorum_team::changes::state::pending::{Knowledge, Owed, Waits};
-use git_quorum_team::changes::state::standing_out::{StandsOut, standing_out};
+use git_quorum_team::changes::standing::dormant::dormant_count;
+use git_quorum_team::changes::standing::pending::{Knowledge, Owed, Waits};
 use git_quorum_team::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use git_quorum_team::{Answer, Bounded, Result, SHOWN, Session};
 use schemars::JsonSchema;
@@ -124,7 +125,7 @@ pub(crate) fn run(args: StatusArgs) -> CommandResult {
     let mut answer = overview(&session, limit, args.mine)?;
     let open = &answer.view.proposals.shown;
     let waits = Waits::record(&session, &*context.clock, open, Knowledge::Cached);
-    let branches = session.forge_branches()?;
+    let branches = forge_branches(&session)?;
     presentation.drop_old_warnings(&mut answer.notes, args.all || shell::is_json());
     let plain = presentation.plain_status(&session, &answer.view, panel.as_deref())?;
     let mut lines = if let Some(lines) = plain {
@@ -142,7 +143,7 @@ pub(crate) fn run(args: StatusArgs) -> CommandResult {
         None
     } else {
         let member = if args.mine { session.member()? } else { None };
-        NonZeroUsize::new(session.dormant_count(member.as_ref()))
+        NonZeroUsize::new(dormant_count(&session, member.as_ref()))
     };
     lines.extend(dormant.map(texts::proposal::dormant));
     lines.extend(texts::request::branch_lines(&branches));

@@ -3,7 +3,7 @@
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::Participant;
-use git_quorum_team::changes::state::pending::{Knowledge, Waits};
+use git_quorum_team::changes::standing::pending::{Knowledge, Waits};
 use git_quorum_team::runtime::sync::{Synced, WaitingView, sync_ledger};
 
 use crate::cli::reply::{incomplete, reply};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_team::changes::reviewing::feedback::Feedback;
+use git_quorum_team::changes::agenda::feedback::Feedback;
 use git_quorum_team::runtime::wait::{Wait, Waited, wait};
 use git_quorum_team::{Session, parse_name};
 

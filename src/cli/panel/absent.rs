@@ -4,19 +4,15 @@
 
 use std::path::Path;
 
-use git_quorum_core::charter::CiNames;
-use git_quorum_core::id::Oid;
-use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
+use git_quorum_team::changes::agenda::progress::Progress;
 use git_quorum_team::changes::attention::Need;
 use git_quorum_team::changes::attention::takeover::notice;
 use git_quorum_team::changes::forge::roster::MachineRoster;
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
-use git_quorum_team::changes::state::progress::Progress;
-pub(crate) use git_quorum_team::runtime::jobs::ci::without_forges as connect_ci;
 use git_quorum_team::{Answer, Code, Error, Result, Session};
 
-use super::interface::{PageReview, Panel, ProgramReview};
+use super::interface::{Panel, ProgramReview};
 use crate::cli::style::Text;
 use crate::cli::{CommandResult, shell};
 
@@ -53,22 +49,6 @@ pub(crate) fn await_delivery(_: &Repo, _: &Progress) -> Vec<Text> {
 
 pub(crate) fn finish_moves() {}
 
-pub(crate) fn examine_workflows(
-    _: &Repo,
-    _: &str,
-    _: &CiNames,
-    _: Oid,
-    _: &str,
-) -> Result<Vec<String>> {
-    let warning = "This build of git-quorum can neither examine workflows nor wait for them, so a \
-                   tester needs the full build.";
-    Ok(vec![warning.to_owned()])
-}
-
-pub(crate) fn try_ci_token(repo: &Repo, remote: &str, _: &CiNames, _: Oid, _: &Path) -> Result<()> {
-    connect_ci(repo, remote).map(drop)
-}
-
 pub(crate) fn require() -> Result<()> {
     Err(refusal())
 }
@@ -79,19 +59,6 @@ pub(crate) fn prompt(_: ProgramReview<'_>) -> Result<String> {
 
 pub(crate) fn review(_: ProgramReview<'_>) -> Result<(Answer<ProposalAnswer>, String)> {
     Err(refusal())
-}
-
-pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
-    let id = request
-        .proposal
-        .as_deref()
-        .map_or("ID".to_owned(), quote::shell_word);
-    let message = "This build of git-quorum has no pages for a browser.";
-    let hint = format!(
-        "review in the terminal:\n  git quorum next\n  git quorum show {id}\n  \
-         git quorum approve {id} -m WHY\n  git quorum reject {id} -m WHY --remarks FILE"
-    );
-    Err(Error::new(Code::Usage, message).hint(hint).into())
 }
 
 pub(crate) fn stop_service() -> CommandResult {

@@ -7,9 +7,9 @@ use git_quorum_core::id::EntryId;
 use git_quorum_gate::doctor::Finding;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
+use git_quorum_team::changes::agenda::progress::Progress;
 use git_quorum_team::changes::attention::Need;
-use git_quorum_team::changes::state::progress::Progress;
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::{Note, Result, Session, WriteOptions};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -117,17 +117,4 @@ pub(crate) struct ProgramReview<'a> {
     pub write: WriteOptions,
     /// The first digits of the proposal's id.
     pub proposal: &'a str,
-}
-
-/// What `review` without a verdict asks for.
-#[cfg_attr(not(feature = "panel"), expect(dead_code, reason = "it is refused"))]
-pub(crate) struct PageReview {
-    /// The first digits of the proposal's id. `None` for all that wait.
-    pub proposal: Option<String>,
-    /// Whether to go on when nothing waits any more.
-    pub waits: bool,
-    /// 0 lets the system choose.
-    pub port: u16,
-    pub opens_browser: bool,
-    pub write: WriteOptions,
 }

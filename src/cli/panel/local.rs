@@ -12,11 +12,11 @@ use git_quorum_panel::start;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
+use git_quorum_team::changes::agenda::progress::{Progress, Stage};
 use git_quorum_team::changes::attention::Need;
 use git_quorum_team::changes::forge::roster::MachineRoster;
-use git_quorum_team::changes::state::progress::{Progress, Stage};
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::{Note, Result, Session};
 use serde_json::Value;
 

@@ -3,18 +3,16 @@
 //! The other commands reach a panel through the items below. In a program without the feature
 //! `panel`, they come from `absent.rs`, and no clone has a panel on this machine.
 
-pub(crate) mod examine_ci;
 mod interface;
 
-pub(crate) use interface::{PageReview, Panel, ProgramReview};
+pub(crate) use interface::{Panel, ProgramReview};
 
 #[cfg(not(feature = "panel"))]
 mod absent;
 #[cfg(not(feature = "panel"))]
 pub(crate) use absent::{
-    Health, await_delivery, commands, connect_ci, examine_workflows, export, finish_moves,
-    has_directory, of_clone, prompt, remove, require, review, review_in_page, roster, stop_service,
-    takeover, try_ci_token,
+    Health, await_delivery, commands, export, finish_moves, has_directory, of_clone, prompt,
+    remove, require, review, roster, stop_service, takeover,
 };
 
 #[cfg(feature = "panel")]
@@ -32,8 +30,6 @@ mod person;
 #[cfg(feature = "panel")]
 mod program_review;
 #[cfg(feature = "panel")]
-mod review;
-#[cfg(feature = "panel")]
 mod stop;
 #[cfg(feature = "panel")]
 pub(crate) mod texts;
@@ -42,10 +38,5 @@ pub(crate) use self::{
     forge_wait::await_delivery,
     local::{Health, finish_moves, of_clone, require, roster, takeover},
     program_review::{prompt, review},
-    review::review_in_page,
     stop::{export, has_directory, remove, stop_service},
-};
-#[cfg(feature = "panel")]
-pub(crate) use git_quorum_panel::team_ci::{
-    connect as connect_ci, examine_workflows, try_token as try_ci_token,
 };

@@ -10,7 +10,7 @@ use git_quorum_panel::service::state::{
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{counted, duration};
 use git_quorum_team::Bounded;
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 
 use crate::cli::style::{Role, Text};
 

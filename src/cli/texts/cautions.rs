@@ -4,8 +4,8 @@
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::reviewing::change_view::{ChangeView, PatchView, ReviewMaterial};
-use git_quorum_team::changes::reviewing::changed_below::{ChangeBelow, EventBelow};
+use git_quorum_team::changes::reading::change_view::{ChangeView, PatchView, ReviewMaterial};
+use git_quorum_team::changes::reading::changed_below::{ChangeBelow, EventBelow};
 
 use super::patch;
 use crate::cli::style::Role;

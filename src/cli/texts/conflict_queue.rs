@@ -2,8 +2,8 @@
 
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::landing::conflict_queue::{Ahead, QueuePlace};
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::refs::conflict_queue::{Ahead, QueuePlace};
+use git_quorum_team::changes::standing::proposal::ProposalView;
 
 /// What the author of a change in the conflict queue must know. An agent may have read nothing else
 /// about it.

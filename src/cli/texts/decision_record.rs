@@ -10,8 +10,8 @@ use git_quorum_repository::wording::{
     approved_by, kind_name, override_clause, with_and, with_commas, with_or,
 };
 use git_quorum_team::Bounded;
-use git_quorum_team::changes::forge::repeated::Repeated;
-use git_quorum_team::changes::reviewing::merged::MergeFact;
+use git_quorum_team::changes::messages::repeated::Repeated;
+use git_quorum_team::changes::reading::merged::MergeFact;
 use git_quorum_team::evidence::amendments::{AmendmentFact, ObjectionFact};
 use git_quorum_team::evidence::facts::{
     CheckFact, DecisionFact, ProposalFacts, ReviewFact, Signer,

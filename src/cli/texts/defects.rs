@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::forge::relayed::accepted_over;
+use git_quorum_team::changes::messages::relayed::accepted_over;
 use git_quorum_team::evidence::records::defects::{KnownDefect, LineNow, by_line};
 
 use super::claims;

@@ -6,12 +6,12 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::forge::relayed::Relayed;
-use git_quorum_team::changes::forge::repeated::Repeated;
-use git_quorum_team::changes::reviewing::earlier_changes::{EarlierChange, SignedText};
-use git_quorum_team::changes::reviewing::earlier_rejections::Link;
-use git_quorum_team::changes::reviewing::show::JudgementView;
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::discussion::earlier_rejections::Link;
+use git_quorum_team::changes::messages::relayed::Relayed;
+use git_quorum_team::changes::messages::repeated::Repeated;
+use git_quorum_team::changes::reading::earlier_changes::{EarlierChange, SignedText};
+use git_quorum_team::changes::reading::show::JudgementView;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 
 use super::entry;
 use super::page::{Page, REASON_CHARS, TEXT_CHARS};

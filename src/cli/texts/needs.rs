@@ -2,8 +2,8 @@
 
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_team::Bounded;
+use git_quorum_team::changes::agenda::next::start_of;
 use git_quorum_team::changes::attention::{Need, NeedKind};
-use git_quorum_team::changes::state::next::start_of;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -3,10 +3,10 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_team::changes::reviewing::change_view::{Extent, ReviewMaterial};
-use git_quorum_team::changes::reviewing::cited_lines::CitedLine;
-use git_quorum_team::changes::reviewing::thread_reply::{ThreadReply, thread_id};
-use git_quorum_team::changes::reviewing::threads::Thread;
+use git_quorum_team::changes::discussion::thread_reply::{ThreadReply, thread_id};
+use git_quorum_team::changes::discussion::threads::Thread;
+use git_quorum_team::changes::reading::change_view::{Extent, ReviewMaterial};
+use git_quorum_team::changes::reading::cited_lines::CitedLine;
 use git_quorum_team::logs::FailureLog;
 
 use super::patch;

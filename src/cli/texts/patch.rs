@@ -3,7 +3,7 @@
 use git_quorum_repository::repo::objects::patch::{Coverage, FileStat, visible};
 use git_quorum_repository::store::NamedCommit;
 use git_quorum_repository::wording::{counted, with_commas};
-use git_quorum_team::changes::reviewing::background::{Background, ContainedChange};
+use git_quorum_team::changes::reading::background::{Background, ContainedChange};
 
 use super::proposal::ref_value;
 use crate::cli::shell;

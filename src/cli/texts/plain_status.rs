@@ -3,8 +3,8 @@
 use git_quorum_core::charter::RefName;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::state::origins::Origins;
-use git_quorum_team::changes::state::progress::{Progress, Stage};
+use git_quorum_team::changes::agenda::progress::{Progress, Stage};
+use git_quorum_team::changes::standing::origins::Origins;
 use git_quorum_team::design::{Design, is_design_decision};
 use git_quorum_team::overview::Overview;
 use git_quorum_team::{Result, Session};

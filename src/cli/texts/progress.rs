@@ -7,13 +7,13 @@ use git_quorum_core::consensus::ConditionKind;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::with_and;
+use git_quorum_team::changes::agenda::progress::{Complaint, Progress, Stage};
 use git_quorum_team::changes::checks::test_result::{TestResult, TestedAs};
-use git_quorum_team::changes::forge::relayed::Relayed;
+use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::changes::forge::request::RequestView;
-use git_quorum_team::changes::reviewing::findings::Finding;
-use git_quorum_team::changes::state::progress::{Complaint, Progress, Stage};
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::changes::messages::relayed::Relayed;
+use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::runtime::propose_wait::Awaited;
 
 use crate::cli::feedback;

@@ -7,13 +7,14 @@ use git_quorum_core::consensus::{ConditionKind, ConditionReport, Need, RoundRepo
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{approval_count, counted, with_and, with_commas, with_or};
-use git_quorum_team::changes::forge::relayed::Relayed;
-use git_quorum_team::changes::state::lost::LostProposal;
-use git_quorum_team::changes::state::objection::{FailedCheck, ObjectionView};
-use git_quorum_team::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
-use git_quorum_team::changes::state::status::Blocker;
-use git_quorum_team::hints;
-use git_quorum_team::{Bounded, Result, Session};
+use git_quorum_team::changes::checks::failures::FailedCheck;
+use git_quorum_team::changes::discussion::objection::ObjectionView;
+use git_quorum_team::changes::messages::relayed::Relayed;
+use git_quorum_team::changes::planning::needed_rebase::needed_rebase;
+use git_quorum_team::changes::standing::lost::LostProposal;
+use git_quorum_team::changes::standing::proposal::{ForcedMove, ProposalState, ProposalView};
+use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::{Bounded, Result, Session, hints};
 
 use crate::cli::style::{Role, Text};
 
@@ -418,7 +419,7 @@ pub(crate) fn lost(session: &Session, lost: &Bounded<LostProposal>) -> Result<Ve
     let mut texts = Vec::new();
     for one in &lost.shown {
         let view = session.view(one.id)?;
-        let refers_to_next = is_shared || session.needed_rebase(&view).is_some();
+        let refers_to_next = is_shared || needed_rebase(session, &view).is_some();
         texts.push(lost_line(one, &view, refers_to_next));
     }
     let what = "more that are rejected, stale or superseded: git quorum status --all";

@@ -4,8 +4,8 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{counted, with_and};
 use git_quorum_team::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::changes::forge::request::RequestView;
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::runtime::events::{Event, EventKind};
 
 use crate::cli::style::{Role, Text};

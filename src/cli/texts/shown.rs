@@ -11,13 +11,13 @@ use git_quorum_core::ledger::Statement;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_repository::wording::{counted, with_commas};
-use git_quorum_team::changes::forge::repeated::Repeated;
-use git_quorum_team::changes::reviewing::base::review_base;
-use git_quorum_team::changes::reviewing::change_view::{
+use git_quorum_team::changes::messages::repeated::Repeated;
+use git_quorum_team::changes::reading::base::review_base;
+use git_quorum_team::changes::reading::change_view::{
     ChangeView, Extent, PatchView, ReviewMaterial,
 };
-use git_quorum_team::changes::reviewing::show::AboutProposal;
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::reading::show::AboutProposal;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::{Bounded, SHOWN};
 
 use super::cautions::{self, Caution, Quotation};

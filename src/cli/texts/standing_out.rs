@@ -1,7 +1,7 @@
 //! The line of `status` about a member that behaves unlike the others.
 
 use git_quorum_repository::wording::{counted, with_and};
-use git_quorum_team::changes::state::standing_out::{Habit, StandsOut};
+use git_quorum_team::changes::agenda::standing_out::{Habit, StandsOut};
 
 use crate::cli::style::Text;
 

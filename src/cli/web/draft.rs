@@ -7,7 +7,7 @@
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::reviewing::remark::Remark;
+use git_quorum_team::changes::discussion::remark::Remark;
 use serde::{Deserialize, Serialize};
 
 /// The state of one item.

@@ -1,7 +1,7 @@
 //! Reads the drafts of releases up to 0.10, which saved each review as a whole.
 
 use git_quorum_core::id::EntryId;
-use git_quorum_team::changes::reviewing::remark::Remark;
+use git_quorum_team::changes::discussion::remark::Remark;
 use serde::Deserialize;
 
 use super::draft::{Choice, Content, Edit};

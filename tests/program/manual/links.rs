@@ -7,8 +7,8 @@ use super::{files, pages, read, root};
 
 /// Places in which `docs/...md` is example data for path patterns, and names no page.
 const EXAMPLE_DATA: [&str; 8] = [
-    "crates/panel/src/workflows/tests.rs",
-    "crates/panel/src/workflows/oracle_tests.rs",
+    "crates/forge-ci/src/workflows/tests.rs",
+    "crates/forge-ci/src/workflows/oracle_tests.rs",
     "crates/core",
     "crates/owners",
     "fuzz/corpus",

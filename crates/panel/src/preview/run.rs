@@ -8,7 +8,7 @@ use std::time::Duration;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::host::Host;
 use git_quorum_team::{Error, Result};
 

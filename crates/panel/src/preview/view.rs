@@ -2,7 +2,7 @@
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::Oid;
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::{Code, Outcome};
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -5,9 +5,9 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::objects::patch::{Pathspecs, TextOptions};
 use git_quorum_team::Result;
-use git_quorum_team::changes::reviewing::diff::checked_span;
-use git_quorum_team::changes::reviewing::facts::removed_since;
-use git_quorum_team::changes::reviewing::finding_state::{Mark, TrackedFinding};
+use git_quorum_team::changes::discussion::finding_state::{Mark, TrackedFinding};
+use git_quorum_team::changes::reading::diff::checked_span;
+use git_quorum_team::changes::reading::facts::removed_since;
 use git_quorum_team::excerpt::clipped;
 use git_quorum_team::session::Session;
 

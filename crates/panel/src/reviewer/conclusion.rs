@@ -2,15 +2,15 @@
 
 use std::path::Path;
 
-use git_quorum_team::changes::reviewing::finding_likeness::{is_same, repeats};
-use git_quorum_team::changes::reviewing::finding_state::TrackedFinding;
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::finding_state::TrackedFinding;
+use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::reviewer_answer::{Answer, signed_text};
 
 use super::material::Material;
 use super::no_result::{NoResult, RunResult};
 use super::prompt::Assignment;
 use super::reading::REPEATS_DISMISSED;
+use crate::reviewer::finding_likeness::{is_same, repeats};
 
 /// How many findings are compared with the files. More than these never fit into a review.
 const LOCATED: usize = 1000;
@@ -107,7 +107,7 @@ fn looks_dismissed(finding: &Finding, assignment: &Assignment) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use git_quorum_team::changes::reviewing::finding_state::FindingState;
+    use git_quorum_team::changes::discussion::finding_state::FindingState;
 
     use super::*;
 

@@ -13,10 +13,10 @@ use git_quorum_repository::reader::to_text_lossy;
 use git_quorum_repository::repo::{ChangedFile, Destination, ObjectKind, Objects, TreeFile};
 use git_quorum_team::excerpt::clipped;
 
+use git_quorum_team::instructions::agent_line;
 use includes::included_paths;
 
 use super::no_result::RunResult;
-use git_quorum_team::instructions::agent_line;
 
 /// The files that are looked for in each directory.
 const NAMES: [&str; 4] = ["REVIEW.md", "AGENTS.md", "CLAUDE.md", ".claude/CLAUDE.md"];

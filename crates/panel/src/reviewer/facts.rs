@@ -4,7 +4,7 @@
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::objects::patch::{HistoryLimits, HistoryOnly, visible};
 use git_quorum_team::Result;
-use git_quorum_team::changes::reviewing::facts::Facts;
+use git_quorum_team::changes::reading::facts::Facts;
 use git_quorum_team::session::Session;
 
 use super::briefing::{section, section_of_lines};

@@ -4,7 +4,7 @@
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::objects::patch::Pathspecs;
 use git_quorum_repository::repo::{Objects, Repo, TreeFile};
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::findings::Finding;
 
 use super::conventions::{Conventions, regular_file};
 use super::export::{original_path, size_of};

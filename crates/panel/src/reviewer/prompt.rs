@@ -8,20 +8,16 @@ use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::objects::patch::{HistoryOnly, Span};
 use git_quorum_repository::repo::{Ancestry, Repo};
 use git_quorum_team::changes::checks::test_result::{TestedAs, test_results};
-use git_quorum_team::changes::forge::inherited_findings::open_findings;
-use git_quorum_team::changes::reviewing::background::Background;
-use git_quorum_team::changes::reviewing::finding_likeness::{is_same, latest_forms};
-use git_quorum_team::changes::reviewing::finding_state::{
+use git_quorum_team::changes::discussion::finding_state::{
     FindingState, TrackedFinding, dismissed_findings, findings_without_maintainers,
 };
-use git_quorum_team::changes::reviewing::history::history_only;
-use git_quorum_team::changes::state::versions::replaced_changes;
+use git_quorum_team::changes::reading::background::Background;
+use git_quorum_team::changes::reading::history::history_only;
+use git_quorum_team::changes::versions::replacements::replaced_changes;
 use git_quorum_team::design::{Design, DesignText, is_design_decision};
 use git_quorum_team::session::Session;
 use git_quorum_team::{Error, Result};
 
-use super::briefing;
-use super::conventions;
 use super::design::{DesignBriefing, JudgedDecision};
 use super::export::{BASE_DIRECTORY, WORD_FILE, new_word};
 use super::facts::{self, HISTORY_LIMITS};
@@ -30,6 +26,9 @@ use super::no_result::RunResult;
 use super::reading::Reading;
 use super::rules::commit_with_rules;
 use super::settings::ReviewerSettings;
+use super::{briefing, conventions};
+use crate::reviewer::finding_likeness::{is_same, latest_forms};
+use crate::reviewer::inherited_findings::open_findings;
 
 const INSTRUCTIONS: &str = include_str!("prompt.md");
 const DESIGN_INSTRUCTIONS: &str = include_str!("design_prompt.md");

@@ -4,14 +4,14 @@ use git_quorum_audit::evidence_line::{EvidenceLine, ListItem};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_core::ledger::{Review, Verdict, limits};
-use git_quorum_team::changes::reviewing::finding_likeness::is_same_in_unchanged_file;
-use git_quorum_team::changes::reviewing::finding_state::{Mark, TrackedFinding};
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::finding_state::{Mark, TrackedFinding};
+use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::excerpt::clipped;
 use git_quorum_team::reviewer_answer::{finding_lines, one_line};
 use serde::{Deserialize, Serialize};
 
 use super::rules::GENERATED;
+use crate::reviewer::finding_likeness::is_same_in_unchanged_file;
 
 /// The longest line of evidence, in bytes.
 const LINE_BYTES: usize = 300;

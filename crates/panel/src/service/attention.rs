@@ -6,17 +6,17 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::Result;
 use git_quorum_team::changes::attention::{
-    Need, NeedKind, needs_in_ledger, owner_here, pause_step, replacement_notices,
+    Need, NeedKind, needs_in_ledger, owner_here, pause_step,
 };
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::hints;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::session::Session;
 use git_quorum_team::session::machines::Machine;
+use git_quorum_team::{Result, hints};
 
 use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::health::{Dismissed, PanelHealth};
+use crate::service::replaced_design::replacement_notices;
 use crate::service::state::{Home, Limits, MainCheck, ReviewerHealth, ReviewerState, StateFile};
 
 /// Returns what needs the owner, the most urgent first. `open` has all open proposals. Without the

@@ -13,10 +13,9 @@ use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::failpoint;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{Keeper, Repo};
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::versions::replaced_changes;
-use git_quorum_team::hints;
-use git_quorum_team::{Code, Error, Result, pinned_ledger};
+use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::versions::replacements::replaced_changes;
+use git_quorum_team::{Code, Error, Result, hints, pinned_ledger};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

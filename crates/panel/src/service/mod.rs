@@ -9,6 +9,8 @@ pub mod forge;
 pub mod health;
 pub mod own_machine;
 pub mod panel;
+pub mod pause;
+pub(crate) mod replaced_design;
 pub(crate) mod restore;
 pub mod state;
 pub mod takeover;

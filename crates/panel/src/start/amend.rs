@@ -6,10 +6,10 @@
 use git_quorum_core::charter::{ProposedCharter, Version};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::CharterProposal;
-use git_quorum_team::changes::proposing::draft::approval;
 use git_quorum_team::changes::proposing::propose::Proposed;
 use git_quorum_team::changes::reviewing::review::review;
 use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
+use git_quorum_team::changes::signing::draft::approval;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::forge::ForgeEdit;
 use git_quorum_team::charter::propose::{NextCharter, ProposeCharter, propose_charter, submit};

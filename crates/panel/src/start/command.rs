@@ -8,19 +8,19 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::background::{Manager, linger_command};
+use git_quorum_team::detection::cause::{Cause, Failure, Tester};
 use git_quorum_team::detection::ci::Coverage;
 use git_quorum_team::detection::patterns::matches;
 use git_quorum_team::error::path_setting;
-use git_quorum_team::hints;
+use git_quorum_team::instructions::{Guidance, Instructed};
 use git_quorum_team::session::identity::note_on_owner_keys;
-use git_quorum_team::{Answer, Code, Error, Note, Result, check_whole};
+use git_quorum_team::{Answer, Code, Error, Note, Result, check_whole, hints};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::attach::author_key;
 use super::charter::check_of;
 use super::document::{Document, PULL_REQUESTS};
-use super::first_value;
 use super::forge::address::{note_on_mirror, note_on_remotes};
 use super::forge::ci::{self, CiChoice};
 use super::forge::connection::Connection;
@@ -36,13 +36,11 @@ use super::moving::settings::lacks_owner_key;
 use super::request::{BranchOptions, RequestOptions, Site, Start, usage};
 use super::running::{await_report, deploy_key, last_record, run_logins};
 use super::trial_log::{first_error, last_lines};
-use super::{comparison, create, detect, naming, own_clone, team, update};
+use super::{comparison, create, detect, first_value, naming, own_clone, team, update};
 use crate::service::forge::requests::{CI_CHECK, STATUS};
 use crate::service::forge::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
 use crate::service::panel::{Proof, ProxyLogins, Report, Trial, TriedNow, ssh_agent};
 use crate::service::state::{MachineState, PanelHome, StateFile};
-use git_quorum_team::detection::cause::{Cause, Failure, Tester};
-use git_quorum_team::instructions::{Guidance, Instructed};
 
 /// How many of the last lines of a trial are shown after a pass, and searched after a failure.
 const SHOWN_LINES: usize = 12;

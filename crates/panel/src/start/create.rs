@@ -18,6 +18,7 @@ use git_quorum_team::charter::file::parse_pattern;
 use git_quorum_team::charter::forge::{ForgeEdit, with_forge_edits};
 use git_quorum_team::error::path_setting;
 use git_quorum_team::file::{create_private_directory, directory_of};
+use git_quorum_team::instructions::{self, Guidance, Instructed};
 use git_quorum_team::runtime::events::EventKind;
 use git_quorum_team::session::Session;
 use git_quorum_team::session::project::LEDGER_FILE;
@@ -50,7 +51,6 @@ use crate::service::forge::MirrorState;
 use crate::service::panel::team_settings::settings_in_effect;
 use crate::service::restore::Gap;
 use crate::service::state::{MachineState, PanelHome, SignedSettings, StateFile, for_repair};
-use git_quorum_team::instructions::{self, Guidance, Instructed};
 
 /// What is about to be created.
 struct Plan<'a> {

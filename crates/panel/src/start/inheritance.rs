@@ -6,9 +6,8 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::forge::inherited::last_without_history;
-use git_quorum_team::changes::forge::standing_rejections::standing_rejections;
 use git_quorum_team::changes::messages::notice_format::{InheritedRejection, Notice};
+use git_quorum_team::changes::versions::inherited::last_without_history;
 use git_quorum_team::excerpt::{REASON, start_of};
 use git_quorum_team::{Result, Session, Writer};
 
@@ -17,6 +16,7 @@ use super::forge::connection::Connection;
 use super::owner::Owner;
 use super::request::Site;
 use crate::service::forge::{load_lanes, unknown_lanes};
+use crate::start::standing_rejections::standing_rejections;
 
 /// What a new ledger must know about the requests that are older than itself.
 #[derive(Default)]

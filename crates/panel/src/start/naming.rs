@@ -8,7 +8,8 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_gate::clone::POLL_HEADER;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::changes::proposing::propose::{Propose, propose};
-use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::instructions::{self, Guidance};
 use git_quorum_team::session::Session;
 use git_quorum_team::session::project::{LEDGER_FILE, Naming, WAYS_IN};
 use git_quorum_team::{Code, Error, Note, Result, Writer};
@@ -20,7 +21,6 @@ use super::locate::Situation;
 use super::names::REMOTE;
 use super::owner::Owner;
 use super::request::{Site, Start};
-use git_quorum_team::instructions::{self, Guidance};
 
 /// How long `start` waits for the tests of its commit. The panel goes on afterwards.
 const LANDING_TIME: Duration = Duration::from_secs(120);

@@ -7,7 +7,7 @@ use git_quorum_repository::store::find_ledgers;
 use git_quorum_team::background::Stopped;
 use git_quorum_team::runtime::events::EventKind;
 use git_quorum_team::session::Session;
-use git_quorum_team::{Answer, Note, Result};
+use git_quorum_team::{Answer, Note, Result, instructions};
 
 use super::announce::announce;
 use super::attach::detach;
@@ -21,7 +21,6 @@ use crate::service::daemon::Service;
 use crate::service::forge::MirrorState;
 use crate::service::forge::requests::STATUS;
 use crate::service::state::{SignedSettings, StateFile, checks_directory, own_witness};
-use git_quorum_team::instructions;
 
 /// Ends the service of this user. Nothing lands until the next `start`.
 pub fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {

@@ -23,18 +23,18 @@ use super::roles::notes_on_unused_roles;
 use super::warnings::all_charter_warnings;
 use crate::answer::Answer;
 use crate::changes::forge::ending_approvals::ended_by_charter;
-use crate::changes::proposing::draft::approve;
+use crate::changes::planning::alerts::note_on_absences;
+use crate::changes::planning::propose_request::check_title;
 use crate::changes::proposing::propose::Proposed;
-use crate::changes::proposing::propose_request::check_title;
 use crate::changes::reviewing::only_approver::confirm_without_her;
-use crate::changes::state::status::is_pending;
-use crate::changes::state::unreviewed::check_may_add_proposal;
+use crate::changes::signing::draft::approve;
+use crate::changes::standing::unreviewed::check_may_add_proposal;
+use crate::changes::versions::open::is_pending;
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::Session;
 use crate::session::missing_refs::missing_refs;
 use crate::session::writer::Writer;
-use crate::{Code, Note};
+use crate::{Code, Note, hints};
 
 /// The next charter, as the caller describes it.
 #[derive(Debug)]
@@ -125,7 +125,7 @@ fn notes_about(session: &Session, asked: &NextCharter, next: &Charter) -> Result
     added.retain(|pattern| !in_force.protected().contains(pattern));
     let warnings = all_charter_warnings(next).into_iter().map(Note::Charter);
     let mut notes: Vec<_> = warnings.collect();
-    notes.extend(session.note_on_absences(next));
+    notes.extend(note_on_absences(session, next));
     notes.extend(missing_refs(&session.repo, &added)?);
     notes.extend(unreviewed_branches(&added, next));
     notes.extend(unguarded_requirements(in_force, next));

@@ -53,7 +53,7 @@ pub(crate) fn reason_of_repeal(tally: &Tally, id: EntryId) -> Option<&str> {
     (choice == REPEAL).then_some(reason)
 }
 
-pub(crate) fn is_repeal(tally: &Tally, id: EntryId) -> bool {
+pub fn is_repeal(tally: &Tally, id: EntryId) -> bool {
     reason_of_repeal(tally, id).is_some()
 }
 

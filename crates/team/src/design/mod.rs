@@ -8,9 +8,8 @@ mod form;
 mod record;
 mod reserved;
 
-pub use form::{DesignText, REPEAL, is_design_decision, topic};
-pub(crate) use form::{is_repeal, is_topic, reason_of_repeal};
+pub use form::{DesignText, REPEAL, is_design_decision, is_repeal, topic};
+pub(crate) use form::{is_topic, reason_of_repeal};
 pub use record::{Design, DesignDecision, DesignState};
-pub(crate) use reserved::{
-    is_approved_by_owner, is_for_programs, lacks_answer_of_person, reserving_question,
-};
+pub use reserved::is_approved_by_owner;
+pub(crate) use reserved::{is_for_programs, lacks_answer_of_person, reserving_question};

@@ -47,7 +47,7 @@ fn has_word_of_owner(tally: &Tally, answer: &Proposal) -> bool {
         || (tally.is_decided(answer.id) && is_approved_by_owner(tally, answer.id))
 }
 
-pub(crate) fn is_approved_by_owner(tally: &Tally, id: EntryId) -> bool {
+pub fn is_approved_by_owner(tally: &Tally, id: EntryId) -> bool {
     has_verdict_of_owner(tally, id, Verdict::Approve)
 }
 

@@ -14,14 +14,13 @@ use serde::Serialize;
 
 use super::merges::branch::{standing_rules, walk_afresh};
 use super::merges::commits::{AcceptedRange, GapView, view_gaps};
-use crate::changes::reviewing::change_view::{Extent, ReviewMaterial};
-use crate::changes::reviewing::move_view::move_view;
+use crate::changes::reading::change_view::{Extent, ReviewMaterial};
+use crate::changes::reading::move_view::move_view;
 use crate::changes::reviewing::overruling::check_may_override;
-use crate::hints;
 use crate::session::Session;
 use crate::session::ref_choice::choose_ref;
 use crate::session::writer::Writer;
-use crate::{Answer, Bounded, Code, Error, Note, Result, SHOWN, WriteOptions};
+use crate::{Answer, Bounded, Code, Error, Note, Result, SHOWN, WriteOptions, hints};
 
 /// How many acknowledgements share an entry. Each one repeats the reason, which can be long.
 const PER_ENTRY: usize = 8;

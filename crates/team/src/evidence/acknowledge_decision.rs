@@ -12,13 +12,12 @@ use super::findings::doubts::differing_files;
 use super::unapproved_move::{AcknowledgeMove, AcknowledgedMove, DoubtedDecision};
 use super::unexplained::MoveContent;
 use super::values::audited_values;
-use crate::changes::reviewing::change_view::{Extent, PatchView, ReviewMaterial};
-use crate::changes::reviewing::move_view::move_view;
-use crate::hints;
+use crate::changes::reading::change_view::{Extent, PatchView, ReviewMaterial};
+use crate::changes::reading::move_view::move_view;
 use crate::session::Session;
 use crate::session::ref_choice::choose_ref;
 use crate::session::writer::Writer;
-use crate::{Code, Error, Result};
+use crate::{Code, Error, Result, hints};
 
 /// The fewest digits of an id.
 const ID_DIGITS: usize = 4;

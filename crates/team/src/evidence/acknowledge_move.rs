@@ -16,13 +16,12 @@ use super::books::open_books;
 use super::earlier::Predecessor;
 use super::unapproved_move::{ABSENT, AcknowledgeMove, AcknowledgedMove};
 use super::unexplained::MoveContent;
-use crate::changes::reviewing::change_view::Extent;
-use crate::changes::reviewing::move_view::move_view;
-use crate::hints;
+use crate::changes::reading::change_view::Extent;
+use crate::changes::reading::move_view::move_view;
 use crate::session::Session;
 use crate::session::ref_choice::choose_ref;
 use crate::session::writer::Writer;
-use crate::{Answer, Code, Error, Result, WriteOptions};
+use crate::{Answer, Code, Error, Result, WriteOptions, hints};
 
 /// Returns whether `acknowledge` is about a ref in direct mode, and not about a forge's gaps.
 pub fn is_direct(session: &Session, request: &AcknowledgeMove) -> Result<bool> {

@@ -11,7 +11,7 @@ use git_quorum_repository::time::rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::changes::state::objection::reasons_of;
+use crate::changes::discussion::objection::reasons_of;
 
 /// An approval that overrides the quorum, or overrules an objection.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

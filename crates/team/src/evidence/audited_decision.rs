@@ -14,8 +14,8 @@ use serde::Serialize;
 
 use super::violation::Uncompared;
 use super::wording::violations::{differs, uncompared};
-use crate::changes::reviewing::merged::{MergeFact, merges};
-use crate::changes::state::status::renewer;
+use crate::changes::reading::merged::{MergeFact, merges};
+use crate::changes::standing::status::renewer;
 
 /// A decision, compared with the commits that it is about.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

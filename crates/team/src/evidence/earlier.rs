@@ -19,7 +19,7 @@ use git_quorum_repository::store::{LoadError, Trust, load};
 use super::consent::Consent;
 use super::unexplained::{UnexplainedMove, unexplained_moves};
 use super::violation::verify_with_progress;
-use crate::session::{Session, find_id};
+use crate::session::{Session, backend, find_id};
 use crate::{Code, Error, Result};
 
 /// What a verification of an earlier ledger found.
@@ -104,6 +104,7 @@ impl Predecessor {
             Err(_) => return Ok(None),
         };
         let session = Session {
+            backend: backend::of(&later.repo)?,
             repo: later.repo.clone(),
             loaded,
             pinned: later.pinned,

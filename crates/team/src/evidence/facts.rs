@@ -19,11 +19,11 @@ use serde::Serialize;
 use super::amendments::{AmendmentFact, Amendments, ObjectionFact};
 use super::applied_rule::AppliedRule;
 use crate::changes::checks::by_hand::{is_by_hand, waives_ci};
-use crate::changes::forge::relayed::{Relayed, RelayedAct};
 use crate::changes::forge::relayed_reviews::{approved_by, own_grounds};
-use crate::changes::forge::repeated::{Repeatable, Repeated};
-use crate::changes::reviewing::merged::{MergeFact, merges};
-use crate::changes::state::status::renewer;
+use crate::changes::messages::relayed::{Relayed, RelayedAct};
+use crate::changes::messages::repeated::{Repeatable, Repeated};
+use crate::changes::reading::merged::{MergeFact, merges};
+use crate::changes::standing::status::renewer;
 use crate::session::witnesses::{Witnesses, is_witness_name};
 
 /// A member, as a charter lists it.

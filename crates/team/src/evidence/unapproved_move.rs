@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::unexplained::{MoveContent, cut_directories};
-use crate::changes::reviewing::change_view::ReviewMaterial;
+use crate::changes::reading::change_view::ReviewMaterial;
 use crate::session::Session;
 use crate::{Code, Error, Result};
 

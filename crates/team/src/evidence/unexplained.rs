@@ -11,7 +11,7 @@ use git_quorum_repository::wording::and_more;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::changes::reviewing::merged::shown_paths;
+use crate::changes::reading::merged::shown_paths;
 use crate::error::Result;
 use crate::list::{Bounded, SHOWN};
 use crate::session::Session;

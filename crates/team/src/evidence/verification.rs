@@ -27,11 +27,11 @@ use super::values::{audited_values, back_by_earlier_decisions, ref_of_remote, re
 use super::violation::{ViolationKind, last_decided, note_on_published_copy, verify_with_progress};
 use super::wording::doubts;
 use super::wording::incidents::way_out;
-use crate::hints;
+use crate::changes::refs::bypass::doubt_on_the_way;
 use crate::session::ref_choice::choose_ref;
 use crate::session::refresh::{Refresh, after_failed_fetch};
 use crate::session::{Session, pinned_ledger};
-use crate::{Answer, Bounded, Code, Context, Error, Note, Result, SHOWN};
+use crate::{Answer, Bounded, Code, Context, Error, Note, Result, SHOWN, hints};
 
 /// What helps if only evidence is missing.
 const FIND_EVIDENCE: &str = "missing evidence is no proof of misconduct; ask a member to sync, or \
@@ -392,7 +392,7 @@ fn next_after(session: &Session, found: &Verification, fetched: &Refresh) -> Hin
         (Backing::NotBacked, Some(_)) if is_here => propose_own_work(name),
         // Members give the ref of the remote its decided value again, unless a deletion was decided.
         (Backing::NotBacked, _) if !is_here => match last_decided(session, name) {
-            Some(to) if session.doubt_on_the_way(name, *value, to).is_none() => {
+            Some(to) if doubt_on_the_way(session, name, *value, to).is_none() => {
                 propose_decided_value(name, to)
             }
             _ => hints::find_who_moved_it(),

@@ -8,19 +8,19 @@ use git_quorum_repository::hint::Hint;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::Code;
 use crate::answer::Answer;
-use crate::changes::proposing::draft::approve;
+use crate::changes::discussion::comments::answer_under_way;
+use crate::changes::planning::propose_request::check_title;
 use crate::changes::proposing::propose::Proposed;
-use crate::changes::proposing::propose_request::check_title;
 use crate::changes::reviewing::response::ProposalAnswer;
-use crate::changes::state::status::{is_pending, open_changes};
+use crate::changes::signing::draft::approve;
+use crate::changes::versions::open::{is_pending, open_changes};
 use crate::design::is_topic;
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::Session;
 use crate::session::writer::Writer;
 use crate::withdrawn_question::WITHDRAWN;
+use crate::{Code, hints};
 
 /// A question that was asked.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -195,7 +195,7 @@ pub fn withdraw_question(
     {
         let message = "This is a topic. Only a design decision that is pending or in force can \
                        be withdrawn.";
-        let next = match session.answer_under_way(question) {
+        let next = match answer_under_way(session, question) {
             Some(pending) => hints::withdraw(pending),
             None => Hint::words("see what holds: git quorum decide"),
         };

@@ -13,14 +13,13 @@ use serde::Serialize;
 use super::ask::append;
 use super::design_list::DesignDecisionView;
 use super::seen_design::SeenDesign;
-use crate::changes::proposing::draft::approve;
+use crate::changes::planning::proposal_step::next_hint;
 use crate::changes::proposing::parallel_work::ParallelWork;
-use crate::changes::state::proposal_step::next_hint;
+use crate::changes::signing::draft::approve;
 use crate::design::{
     Design, DesignDecision, DesignState, DesignText, REPEAL, is_topic, reserving_question, topic,
 };
-use crate::hints;
-use crate::{Answer, Bounded, Code, Error, Result, Session, Writer};
+use crate::{Answer, Bounded, Code, Error, Result, Session, Writer, hints};
 
 /// How many design decisions of one member may be pending.
 const MOST_PENDING: usize = 10;

@@ -9,9 +9,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::seen_design::SeenDesign;
-use crate::changes::messages::notices::needs_person;
+use crate::changes::discussion::findings::Finding;
 use crate::changes::proposing::parallel_work::{ParallelWork, short_name};
-use crate::changes::reviewing::findings::Finding;
+use crate::changes::versions::notices::needs_person;
 use crate::design::{Design, DesignDecision, DesignState, reason_of_repeal};
 use crate::excerpt::clipped;
 use crate::{Answer, Bounded, Code, Error, Result, Session};

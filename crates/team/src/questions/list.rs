@@ -8,13 +8,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::answer::Answer;
-pub use crate::changes::reviewing::cited_answers::CitedAnswer;
+pub use crate::changes::reading::cited_answers::CitedAnswer;
 use crate::hints;
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::time::rfc3339;
 
-use crate::changes::state::status::is_pending;
+use crate::changes::versions::open::is_pending;
 use crate::design::is_topic;
 use crate::error::{Error, Result};
 use crate::list::Bounded;

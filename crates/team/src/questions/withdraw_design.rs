@@ -6,12 +6,12 @@ use git_quorum_repository::hint::Hint;
 
 use super::decide::{Decide, check_not_reserved, find_decision, sign};
 use super::seen_design::SeenDesign;
-use crate::changes::proposing::draft::approve;
+use crate::changes::discussion::former_members::{give_up_once, is_inherited};
+use crate::changes::planning::proposal_step::next_hint;
+use crate::changes::planning::shared_key::check_speaks_for;
 use crate::changes::reviewing::response::ProposalAnswer;
 use crate::changes::reviewing::review::withdraw;
-use crate::changes::state::former_members::{give_up_once, is_inherited};
-use crate::changes::state::proposal_step::next_hint;
-use crate::changes::state::shared_key::check_speaks_for;
+use crate::changes::signing::draft::approve;
 use crate::design::{Design, DesignState, REPEAL, is_repeal};
 use crate::{Answer, Code, Error, Result, Session, Writer};
 

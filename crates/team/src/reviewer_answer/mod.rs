@@ -11,8 +11,8 @@ use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
 use self::loose_json::{after_reasoning, line_number, objects, prose, repaired, truth};
-use crate::changes::reviewing::finding_state::Mark;
-use crate::changes::reviewing::findings::Finding;
+use crate::changes::discussion::finding_state::Mark;
+use crate::changes::discussion::findings::Finding;
 use crate::excerpt::clipped;
 
 /// The largest answer, in bytes.

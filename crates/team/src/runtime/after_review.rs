@@ -7,11 +7,12 @@ use git_quorum_repository::hint::Hint;
 use super::inbox::identify;
 use super::inbox_memory::InboxMemory;
 use crate::approver::only_proposes;
-use crate::changes::state::next::{Task, TaskKind};
-use crate::hints;
+use crate::changes::agenda::next::{Task, TaskKind, describe_reviews};
+use crate::changes::discussion::comments::comments_on;
+use crate::changes::standing::conflicts::reviews_behind_approved;
 use crate::session::Session;
 use crate::session::watch_mark::{Mark, is_watching};
-use crate::{Result, SeenTasks};
+use crate::{Result, SeenTasks, hints};
 
 /// What a reviewer does next.
 pub enum AfterReview {
@@ -33,7 +34,7 @@ pub fn after_review(session: &Session, member: &MemberName) -> Result<Option<Aft
     let tasks = session.agenda(member, &open)?.tasks.shown;
     let shown_before = InboxMemory::read(session, member)?.seen();
     let has_watcher = is_watching(&session.repo, member, Mark::Exchanges);
-    let behind = session.reviews_behind_approved(member, &open)?;
+    let behind = reviews_behind_approved(session, member, &open)?;
     let mut seen = SeenTasks::default();
     for mut task in tasks {
         let is_skipped = match identify(session, member, &task) {
@@ -54,7 +55,7 @@ pub fn after_review(session: &Session, member: &MemberName) -> Result<Option<Aft
             Some(_) => task.kind == TaskKind::Review && behind.contains_key(&task.change_id),
         };
         if !is_skipped {
-            session.describe_reviews(member, std::slice::from_mut(&mut task));
+            describe_reviews(session, member, std::slice::from_mut(&mut task));
             return Ok(Some(AfterReview::Task(Box::new(task))));
         }
     }
@@ -78,7 +79,7 @@ fn awaits_reply(session: &Session, member: &MemberName, task: &Task) -> bool {
 
 /// Returns the entry with a member's last comment on the proposal of a task.
 fn last_comment(session: &Session, task: &Task, member: &MemberName) -> Option<EntryIndex> {
-    let comments = session.comments_on(task.proposal);
+    let comments = comments_on(session, task.proposal);
     let last = comments
         .iter()
         .map(|it| it.entry)

@@ -9,8 +9,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::moment::Moment;
-use crate::changes::state::proposal::ProposalView;
-use crate::changes::state::status::Duty;
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::standing::status::Duty;
 
 /// What a change needs from members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]

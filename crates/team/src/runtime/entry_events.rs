@@ -7,9 +7,10 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Entry, EntryIndex, Review, Statement, Verdict};
 
 use super::events::{Event, EventKind, Happening, Withdrawal};
+use crate::changes::discussion::comments::comments_on;
 use crate::changes::messages::notice_format::{Notice, NoticeKind};
-use crate::changes::messages::notices::may_ask_for_person;
-use crate::changes::state::versions::revisions;
+use crate::changes::versions::notices::may_ask_for_person;
+use crate::changes::versions::replacements::revisions;
 use crate::design::is_topic;
 use crate::excerpt::{REASON, start_of};
 use crate::session::Session;
@@ -120,7 +121,7 @@ fn comments_in(
     let mut events = BTreeMap::new();
     for proposal in commented.into_iter().filter_map(|id| tally.proposal(id)) {
         let latest = session.latest_version(proposal.id);
-        for comment in session.comments_on(proposal.id) {
+        for comment in comments_on(session, proposal.id) {
             if !ids.contains(&comment.entry.id) {
                 continue;
             }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use git_quorum_repository::repo::Repo;
 
 use super::member_loop::{CloneNode, LoopOptions};
-use crate::changes::state::pending::{Knowledge, Waits};
+use crate::changes::standing::pending::{Knowledge, Waits};
 use crate::{Context, Result, WriteOptions};
 
 /// How often the caller is asked whether to go on.

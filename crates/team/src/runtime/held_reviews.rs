@@ -9,7 +9,8 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::backoff::time_between;
 
-use crate::changes::state::proposal::ProposalView;
+use crate::changes::standing::conflicts::reviews_behind_approved;
+use crate::changes::standing::proposal::ProposalView;
 use crate::error::Result;
 use crate::session::Session;
 use crate::session::timer_file::TimerFile;
@@ -26,7 +27,7 @@ pub(super) fn held_reviews(
     open: &[ProposalView],
     now: i64,
 ) -> Result<BTreeMap<EntryId, Duration>> {
-    let conflicting = session.reviews_behind_approved(member, open)?;
+    let conflicting = reviews_behind_approved(session, member, open)?;
     let mut held = BTreeMap::new();
     if conflicting.is_empty() {
         return Ok(held);

@@ -20,17 +20,21 @@ use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::waiting::following_new_key;
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
-use crate::changes::reviewing::feedback::Feedback;
-use crate::changes::state::next::{Agenda, Task, TaskKind};
-use crate::changes::state::origins::Origins;
-use crate::changes::state::outvotable::Outvotable;
-use crate::changes::state::pending::{Knowledge, Waits};
-use crate::changes::state::proposal::{ProposalState, ProposalView};
-use crate::changes::state::stacks::waits_for_lower;
+use crate::changes::agenda::feedback::Feedback;
+use crate::changes::agenda::next::{Agenda, Task, TaskKind, describe_reviews, outvotable_among};
+use crate::changes::discussion::comments::last_review;
+use crate::changes::landing::queue_refresh::refresh_queue;
+use crate::changes::planning::proposal_step::should_land;
+use crate::changes::standing::check_steps::note_on_unsafe_checks;
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::outvotable::Outvotable;
+use crate::changes::standing::pending::{Knowledge, Waits};
+use crate::changes::standing::proposal::{ProposalState, ProposalView};
+use crate::changes::standing::view::open_ids;
+use crate::changes::versions::stacks::waits_for_lower;
 use crate::error::Result;
-use crate::hints;
 use crate::session::Session;
-use crate::{Bounded, Context, Identity, SeenTasks, WriteOptions};
+use crate::{Bounded, Context, Identity, SeenTasks, WriteOptions, hints};
 
 /// The longest pause between two polls of the remote.
 const INTERVAL: Duration = Duration::from_secs(4);
@@ -134,7 +138,7 @@ fn until_news(
     context: &Context,
     request: &AwaitTasks,
 ) -> Result<WaitResult> {
-    let open_at_start = member.session.open_ids()?;
+    let open_at_start = open_ids(&member.session)?;
     let mut memory = InboxMemory::read(&member.session, &name)?;
     let mut had_own = memory.track(&member.session, &open_at_start);
     let mut was_idle = open_at_start.is_empty() && !request.timeout.is_zero();
@@ -145,7 +149,7 @@ fn until_news(
             return Ok(ControlFlow::Continue(()));
         }
         let session = &step.member.session;
-        session.refresh_queue()?;
+        refresh_queue(session)?;
         let open = session.open_proposals(usize::MAX)?.shown;
         let knowledge = Knowledge::after_sync(step.outage.is_none());
         Waits::record(session, &*context.clock, &open, knowledge);
@@ -178,7 +182,7 @@ fn until_news(
         let news = News {
             landed: landed_among(session, &ended)?,
             own_open,
-            is_landing_left: open.iter().any(|it| session.should_land(it)),
+            is_landing_left: open.iter().any(|it| should_land(session, it)),
             was_idle: was_idle && step.is_last,
         };
         let is_due = answer.view.state.still_due > 0 || !agenda.tasks.shown.is_empty();
@@ -187,7 +191,7 @@ fn until_news(
             answer.next = None;
         }
         Ok(ControlFlow::Break(WaitResult {
-            outvotable: session.outvotable_among(&agenda.tasks.shown)?,
+            outvotable: outvotable_among(session, &agenda.tasks.shown)?,
             answer,
             news,
             feedback,
@@ -252,7 +256,7 @@ fn new_tasks(
             Some(_) => tasks.more += 1,
         }
     }
-    session.describe_reviews(member, &mut tasks.shown);
+    describe_reviews(session, member, &mut tasks.shown);
     let state = InboxState {
         seen: seen.to_string(),
         still_due,
@@ -263,7 +267,7 @@ fn new_tasks(
     let agenda = Agenda { tasks, ..all };
     Ok(Answer::yes(Inbox { agenda, state })
         .next(next)
-        .notes(session.note_on_unsafe_checks(member, open))
+        .notes(note_on_unsafe_checks(session, member, open))
         .notes(step.member.daily_notes(Some(member))))
 }
 
@@ -276,7 +280,7 @@ pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> O
     let tally = &session.loaded.tally;
     let matter = match task.kind {
         TaskKind::Vote | TaskKind::Land | TaskKind::Propose => return None,
-        TaskKind::Review => match session.last_review(task.proposal, member) {
+        TaskKind::Review => match last_review(session, task.proposal, member) {
             Some(entry) => format!("review after {entry}"),
             None => "review".to_owned(),
         },

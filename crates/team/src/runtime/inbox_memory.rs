@@ -10,7 +10,7 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use serde::{Deserialize, Serialize};
 
-use crate::changes::state::origins::Origins;
+use crate::changes::standing::origins::Origins;
 use crate::list::SHOWN;
 use crate::session::Session;
 use crate::{Result, SeenTasks};

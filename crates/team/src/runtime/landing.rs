@@ -17,6 +17,7 @@ use git_quorum_repository::store::{
 };
 
 use crate::changes::landing::land::{Attempt, land_with};
+use crate::changes::planning::proposal_step::may_land;
 use crate::error::{Error, Result};
 use crate::session::host_answers::HostAnswers;
 use crate::session::participant::Participant;
@@ -93,7 +94,7 @@ impl Lander {
     /// Lands everything that can land, if it is time. Fails if some decision did not.
     pub fn land(&mut self, participant: &mut Participant, now: i64) -> Result<()> {
         self.time_until_turn = None;
-        if self.stands_back && !participant.session().may_land() {
+        if self.stands_back && !may_land(participant.session()) {
             return Ok(());
         }
         let mut waits = self.waits(participant, now)?;

@@ -26,13 +26,14 @@ use super::shared_polls::SharedPolls;
 use super::subscription::Subscription;
 use super::tick::{Node, Tick, Ticker};
 use crate::changes::proposing::stacking::propose_stacked;
-use crate::changes::state::status::open_changes;
+use crate::changes::standing::private_stack::stacked_changes;
+use crate::changes::versions::open::open_changes;
+use crate::changes::workspace::commits::changes_below;
 use crate::error::{Error, Result};
 use crate::session::author::Author;
-use crate::session::backend;
 use crate::session::participant::Participant;
 use crate::session::watch_mark::given_up_path;
-use crate::session::{Session, choose_remote, configured_member};
+use crate::session::{Session, backend, choose_remote, configured_member};
 use crate::{Code, Context, GitRemote, Identity, MemberClone, Note, Retry, WriteOptions, Writer};
 
 /// How often a sleeping loop looks at its jobs, and at the times of files on this machine: after an
@@ -312,7 +313,7 @@ impl<'a> CloneNode<'a> {
     /// the proposal that it waits for.
     pub(crate) fn await_change(&mut self, id: EntryId) -> Result<()> {
         let session = &self.session;
-        let change = match session.changes_below(id)?.pop() {
+        let change = match changes_below(session, id)?.pop() {
             Some(lowest) if session.loaded.tally.proposal(lowest).is_some() => {
                 Some(session.change_id(lowest))
             }
@@ -470,7 +471,7 @@ impl<'a> CloneNode<'a> {
         // A new charter may have removed her, or given her a vote.
         self.author = Author::of(&self.session, &self.options)?;
         if let Some(author) = &self.author
-            && !self.session.stacked_changes(Some(&author.name))?.is_empty()
+            && !stacked_changes(&self.session, Some(&author.name))?.is_empty()
         {
             let mut session = Session::open(self.repo.clone(), self.context)?;
             session.notes.clone_from(&self.session.notes);

@@ -16,10 +16,13 @@ use super::bookmark::Bookmark;
 use super::entry_events::events_of;
 use super::events::{Event, EventKind, Happening};
 use super::lane_ends::LaneEnds;
-use crate::changes::forge::branches::ForgeBranchView;
+use crate::changes::forge::branches::{ForgeBranchView, forge_branches_with};
 use crate::changes::forge::request::Requests;
-use crate::changes::state::proposal::ProposalView;
-use crate::changes::state::status::{Blocker, ProposalState};
+use crate::changes::refs::ref_standing::ref_standing;
+use crate::changes::standing::lost::lost_proposal;
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::standing::status::ProposalState;
+use crate::changes::versions::blocker::Blocker;
 use crate::error::Result;
 use crate::session::Session;
 use crate::session::machines::Machine;
@@ -65,7 +68,7 @@ impl Moment {
             bookmark,
             closed: Vec::new(),
             requests: Requests::new(),
-            branches: session.forge_branches_with(&mut walks)?,
+            branches: forge_branches_with(session, &mut walks)?,
             walks,
             open: open.into_iter().map(|it| (it.change_id, it)).collect(),
         })
@@ -116,7 +119,7 @@ impl Moment {
         let mut decisions = Vec::from_iter(candidates.iter().filter_map(|id| tally.proposal(*id)));
         decisions.retain(|it| tally.is_decided(it.id) || it.is_for_forge());
         decisions.sort_by_key(|it| it.height);
-        let standing = session.ref_standing(decisions.iter().map(|it| it.id))?;
+        let standing = ref_standing(session, decisions.iter().map(|it| it.id))?;
         let mut events = Vec::new();
         for decision in decisions {
             let id = decision.id;
@@ -238,7 +241,7 @@ fn setback(session: &Session, old: Option<&ProposalView>, new: &ProposalView) ->
         None
     } else if new.state.is_lost() || (blocker == Some(Blocker::Conflict) && !is_known) {
         Some(Event {
-            obstacle: session.lost_proposal(new, true).obstacle_in(new),
+            obstacle: lost_proposal(session, new, true).obstacle_in(new),
             ..Event::of_proposal(session, new.id, EventKind::Lost, new.state.to_string())
         })
     } else if is_known || blocker != Some(Blocker::FailedCheck) {

@@ -8,7 +8,7 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 
 use crate::Result;
-use crate::changes::state::status::can_go_on;
+use crate::changes::versions::open::can_go_on;
 use crate::logs::{expiry_stamp, forget_log, refs};
 use crate::session::Session;
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::failpoint;
 
+use crate::changes::planning::proposal_step::may_land;
 use crate::session::watch_mark::{Mark, is_watching};
 use crate::session::watch_report::is_failing;
 use crate::{Result, Session};
@@ -69,7 +70,7 @@ impl OwnWatcher {
 
     /// Returns whether the member could land a decision, and her watcher will not.
     fn leaves_landing(&self, session: &Session) -> Result<bool> {
-        if is_watching(&session.repo, &self.member, Mark::Lands) || !session.may_land() {
+        if is_watching(&session.repo, &self.member, Mark::Lands) || !may_land(session) {
             return Ok(false);
         }
         let values = session.protected_values()?;

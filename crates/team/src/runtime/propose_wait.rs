@@ -15,18 +15,21 @@ use super::rest_of_stack::{changes_above, first_stopped, note_on_open};
 use super::wait::INTERVAL;
 use super::waiting::following_new_key;
 use crate::change_step::ChangeStep;
+use crate::changes::agenda::feedback::Feedback;
+use crate::changes::agenda::progress::{Progress, Stage};
 use crate::changes::checks::retry::ask_for_retry;
 use crate::changes::checks::test_result::KnownEntries;
-use crate::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
+use crate::changes::landing::queue_refresh::refresh_queue_for;
+use crate::changes::planning::branch_change::{Head, pin_target, stopped_halfway};
 use crate::changes::proposing::owners_override::OwnersOverride;
 use crate::changes::proposing::plan_view::PlanView;
 use crate::changes::proposing::propose::{Propose, submit};
 use crate::changes::proposing::propose_branch::{NewCommits, propose_branch};
-use crate::changes::reviewing::feedback::Feedback;
 use crate::changes::reviewing::review::withdraw;
-use crate::changes::state::pending::{Knowledge, Waits};
-use crate::changes::state::progress::{Progress, Stage};
-use crate::changes::state::status::{Blocker, open_changes};
+use crate::changes::standing::lost::notes_on_setback;
+use crate::changes::standing::pending::{Knowledge, Waits};
+use crate::changes::versions::blocker::Blocker;
+use crate::changes::versions::open::open_changes;
 use crate::session::author::{Author, with_proposer};
 use crate::session::{Session, backend};
 use crate::{Answer, Bounded, Code, Context, Error, Note, Result, SHOWN, WriteOptions};
@@ -343,7 +346,7 @@ fn follow(
         let progress = match known.take() {
             Some(known) if step.tick.is_skipped && step.member.is_subscribed() => known,
             _ => {
-                session.refresh_queue_for(repo, id, step.is_last)?;
+                refresh_queue_for(session, repo, id, step.is_last)?;
                 Progress::of(session, session.change_view(id)?)?
             }
         };
@@ -393,7 +396,7 @@ fn follow(
         let mut notes = match progress.outvotable {
             // The result itself tells the author her choice.
             Some(_) => Vec::new(),
-            None => session.notes_on_setback(&progress.proposal)?,
+            None => notes_on_setback(session, &progress.proposal)?,
         };
         feedback.leave_out(&progress.complaints);
         if progress.stage == Stage::Pending {

@@ -7,10 +7,10 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 
 use crate::change_step::ChangeStep;
-use crate::changes::proposing::stack_files::StackFiles;
-use crate::changes::state::next::TaskKind;
-use crate::changes::state::progress::{Progress, Stage};
-use crate::changes::state::versions::replaced_changes;
+use crate::changes::agenda::next::TaskKind;
+use crate::changes::agenda::progress::{Progress, Stage};
+use crate::changes::versions::replacements::replaced_changes;
+use crate::changes::workspace::stack_files::StackFiles;
 use crate::{Note, Result, Session};
 
 /// A level of a stack that needs its author.

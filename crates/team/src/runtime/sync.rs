@@ -11,13 +11,17 @@ use super::old_logs::drop_old_logs;
 use crate::Code;
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
+use crate::changes::agenda::next::Task;
+use crate::changes::landing::queue_refresh::refresh_queue;
 use crate::changes::landing::renew::vote_and_renew;
+use crate::changes::planning::alerts::notes_after_sync;
+use crate::changes::planning::proposal_step::next_step;
 use crate::changes::proposing::stacking::propose_stacked;
-use crate::changes::state::dormant::Dormant;
-use crate::changes::state::lost::LostProposal;
-use crate::changes::state::next::Task;
-use crate::changes::state::origins::Origins;
-use crate::changes::state::proposal::{ProposalState, ProposalView};
+use crate::changes::standing::dormant::Dormant;
+use crate::changes::standing::lists::lost_here;
+use crate::changes::standing::lost::{LostProposal, explain_lost};
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::proposal::{ProposalState, ProposalView};
 use crate::error::Result;
 use crate::list::{Bounded, SHOWN};
 use crate::session::participant::Participant;
@@ -99,14 +103,20 @@ pub fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced>> {
     participant.fetch_landings()?;
     let session = participant.session();
     if participant.has_remote() {
-        session.refresh_queue()?;
+        refresh_queue(session)?;
     }
     let renewed = renewed.into_iter().map(|id| session.view(id));
     let proposals = session.open_proposals(SHOWN)?;
     let (lost, agenda) = match participant.member() {
         Some(member) => {
-            let views = Origins::of(session)?.lost_here(session, member, SHOWN, Dormant::Hidden)?;
-            let lost = session.explain_lost(views);
+            let views = lost_here(
+                session,
+                &Origins::of(session)?,
+                member,
+                SHOWN,
+                Dormant::Hidden,
+            )?;
+            let lost = explain_lost(session, views);
             let agenda = session.agenda(member, &proposals.shown)?;
             (lost, agenda.tasks.shown)
         }
@@ -127,7 +137,7 @@ pub fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced>> {
     } else {
         Answer::yes(view).next(next.map(|it| it.hint()))
     };
-    Ok(answer.notes(session.notes_after_sync(participant.member())))
+    Ok(answer.notes(notes_after_sync(session, participant.member())))
 }
 
 /// Returns the member's first task, or else the step of the first open proposal.
@@ -149,9 +159,7 @@ fn step_after_sync(
     }
     let step = match task {
         Some(task) => task.step.clone(),
-        None => participant
-            .session()
-            .next_step(first, participant.member())?,
+        None => next_step(participant.session(), first, participant.member())?,
     };
     Some(if step == ChangeStep::Sync { wait } else { step })
 }

@@ -14,7 +14,7 @@ use git_quorum_core::consensus::{Slot, Tally};
 use git_quorum_repository::repo::is_past_deadline;
 
 use crate::changes::landing::renew::vote_and_renew;
-use crate::changes::state::status::open_changes;
+use crate::changes::versions::open::open_changes;
 use crate::error::{Error, Result};
 use crate::session::remote::Remote;
 use crate::session::writer::Writer;

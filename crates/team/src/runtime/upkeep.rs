@@ -4,7 +4,8 @@ use git_quorum_core::ledger::LaneRef;
 use git_quorum_repository::quote;
 use git_quorum_repository::store::{Loaded, Purpose, purpose_of_ref};
 
-use crate::changes::proposing::stack_files::StackFiles;
+use crate::changes::refs::ref_standing::ref_standing;
+use crate::changes::workspace::stack_files::StackFiles;
 use crate::session::Session;
 use crate::{Code, Error, Note, Result};
 
@@ -59,7 +60,7 @@ impl Session {
         if !Loaded::fills_a_link(settled.len()) {
             return Ok(());
         }
-        let standing = self.ref_standing(settled.iter().copied())?;
+        let standing = ref_standing(self, settled.iter().copied())?;
         settled.retain(
             |id| match tally.proposal(*id).map(|it| purpose_of_ref(tally, it)) {
                 // Its author's tool deletes that ref, and the commit is meant to go with it.

@@ -15,16 +15,18 @@ use super::sync::WaitingView;
 use super::waiting::following_new_key;
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
+use crate::changes::landing::queue_refresh::refresh_queue_for;
+use crate::changes::planning::proposal_step::{next_hint, next_step};
 use crate::changes::proposing::parallel_work::ParallelWork;
-use crate::changes::state::lost::LostProposal;
-use crate::changes::state::origins::Origins;
-use crate::changes::state::pending::{Knowledge, Waits};
-use crate::changes::state::proposal::ProposalView;
-use crate::changes::state::proposal_step::next_hint;
+use crate::changes::standing::lost::{LostProposal, lost_proposal, notes_on_setback};
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::pending::{Knowledge, Waits};
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::standing::stopped::is_stopped;
+use crate::changes::workspace::commits::changes_below;
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::Session;
-use crate::{Code, Context, WriteOptions};
+use crate::{Code, Context, WriteOptions, hints};
 
 /// The longest pause between two polls of the remote.
 pub(super) const INTERVAL: Duration = Duration::from_secs(2);
@@ -103,7 +105,7 @@ fn until_settled(
             None => session.current_proposal(&request.proposal).ok(),
         };
         if let Some(id) = awaited {
-            session.refresh_queue_for(repo, id, step.is_last)?;
+            refresh_queue_for(session, repo, id, step.is_last)?;
         }
         if let Some(stacked) = session.stacked(&request.proposal)? {
             let view = Waited {
@@ -157,7 +159,7 @@ fn until_settled(
         }
         let goes_on = proposal.is_under_way()
             && stop.is_none()
-            && !(may_be_author && session.is_stopped(proposal));
+            && !(may_be_author && is_stopped(session, proposal));
         let knowledge = Knowledge::after_sync(view.outage.is_none());
         let waits = Waits::record(session, &*context.clock, [proposal], knowledge);
         if goes_on && !step.is_last {
@@ -170,7 +172,7 @@ fn until_settled(
         } else {
             stop.or_else(|| next_hint(session, proposal, member))
         };
-        let notes = session.notes_on_setback(proposal)?;
+        let notes = notes_on_setback(session, proposal)?;
         let answer = if proposal.is_done() {
             Answer::yes(view).next(next)
         } else if goes_on {
@@ -180,7 +182,7 @@ fn until_settled(
         } else {
             let next = next.unwrap_or(hints::show(proposal.change_id));
             if member == Some(&proposal.proposer) && proposal.status.waits_for_author() {
-                view.lost = Some(session.lost_proposal(proposal, true));
+                view.lost = Some(lost_proposal(session, proposal, true));
             }
             Answer::no(Code::NotDecided, view).next(next)
         };
@@ -218,18 +220,18 @@ fn step_of_stopped_stack(
     stacked: &ProposalView,
     member: Option<&MemberName>,
 ) -> Result<Option<Hint>> {
-    for id in session.changes_below(stacked.id)? {
+    for id in changes_below(session, stacked.id)? {
         let is_stuck = match session.stacked(&id.to_string())? {
             Some(view) => view.status.stack.is_none_or(|it| it.obstacle.is_some()),
             None => session.view(session.latest_version(id)).is_ok_and(|view| {
                 let stack = view.status.stack.as_ref();
                 let is_own = member == Some(&view.proposer);
                 stack.is_some_and(|it| it.obstacle.is_some())
-                    || (is_own && view.state.is_open() && session.is_stopped(&view))
+                    || (is_own && view.state.is_open() && is_stopped(session, &view))
             }),
         };
         if is_stuck {
-            let own = session.next_step(stacked, member);
+            let own = next_step(session, stacked, member);
             let is_due = stacked.status.has_turn_of_author();
             return Ok(Some(match own {
                 Some(step) if is_due => step.hint(),

@@ -24,9 +24,9 @@ use super::moment::Moment;
 use super::shared_polls::SharedPolls;
 use super::tick::{Node, Stage};
 use crate::answer::Answer;
+use crate::changes::agenda::next::{Task, describe_reviews};
 use crate::changes::forge::request::RequestView;
-use crate::changes::state::next::Task;
-use crate::changes::state::pending::record_owed;
+use crate::changes::standing::pending::record_owed;
 use crate::error::Result;
 use crate::note::Note;
 use crate::session::watch_mark::{Mark, mark_landing_account, mark_watching};
@@ -347,7 +347,7 @@ fn new_tasks(
             tasks.push(task);
         }
     }
-    session.describe_reviews(member, &mut tasks);
+    describe_reviews(session, member, &mut tasks);
     tasks
 }
 

@@ -15,11 +15,10 @@ use super::project::{no_ledger, no_ledger_to_audit};
 use super::service::{AUTHORS, follow_landing};
 use super::speaker::team_author;
 use super::{Session, TEAM_KEYS, usual_remote};
-use crate::hints;
-use crate::{Code, Error, Note, Result};
+use crate::{Code, Error, Note, Result, hints};
 
 /// The side of a clone's keeper that the client sees. The provided methods are those of a team.
-pub trait Backend {
+pub trait Backend: Send + Sync {
     /// Explains why a clone has no ledger.
     fn no_ledger(&self, repo: &Repo, trust: Trust) -> Error {
         match trust {
@@ -129,10 +128,6 @@ pub fn of(repo: &Repo) -> Result<Box<dyn Backend>> {
 }
 
 impl Session {
-    pub(crate) fn backend(&self) -> Result<Box<dyn Backend>> {
-        of(&self.repo)
-    }
-
     /// See [`Backend::no_ledger`].
     pub(super) fn no_ledger(repo: &Repo, trust: Trust) -> Result<Error> {
         Ok(of(repo)?.no_ledger(repo, trust))
@@ -140,14 +135,14 @@ impl Session {
 
     /// See [`Backend::forge`].
     pub(crate) fn forge_remote(&self) -> Result<Option<String>> {
-        self.backend()?.forge(&self.repo)
+        self.backend.forge(&self.repo)
     }
 
     /// Moves the user's protected branches to what has landed, where that is safe. Names those that
     /// stay behind.
     pub fn follow_landings(&self) -> Result<Vec<Note>> {
         let mut notes = Vec::new();
-        if self.backend()?.follows_landings(&self.repo)? {
+        if self.backend.follows_landings(&self.repo)? {
             for (branch, landed) in self.protected_branches()? {
                 notes.extend(follow_landing(&self.repo, branch.as_str(), landed)?);
             }

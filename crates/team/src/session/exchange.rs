@@ -96,9 +96,8 @@ impl Session {
     /// Syncs with a remote. Notes changes in how this clone sees its remotes.
     pub(crate) fn exchange_with(&mut self, remote: &str) -> Result<Exchange> {
         self.repo.remove_stale_locks();
-        let backend = self.backend()?;
         let exchanged = self.exchange_and_watch(remote);
-        let mut found = exchanged.map_err(|error| backend.explain(remote, error))?;
+        let mut found = exchanged.map_err(|error| self.backend.explain(remote, error))?;
         let resettled = std::mem::take(&mut found.resettled).into_iter();
         self.notes.extend(resettled.map(Note::Resettled));
         let untracked = std::mem::take(&mut found.untracked).into_iter();
@@ -137,7 +136,7 @@ impl Session {
     /// Syncs with a remote. Tries again if another process moves the same refs of this
     /// repository, such as a `watch` of another member in a linked worktree.
     fn exchange_with_retries(&mut self, remote: &str) -> Result<Exchange> {
-        let repo = self.backend()?.with_limits_for(&self.repo, remote);
+        let repo = self.backend.with_limits_for(&self.repo, remote);
         for pause in PAUSES {
             let error = match exchange(&repo, &mut self.loaded, remote) {
                 Ok(found) => return Ok(found),

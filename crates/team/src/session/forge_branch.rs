@@ -88,7 +88,7 @@ impl Session {
     }
 
     pub(super) fn fetch_branch(&self, remote: &str, name: &RefName) -> Result<ProtectedValue> {
-        let repo = self.backend()?.with_limits_for(&self.repo, remote);
+        let repo = self.backend.with_limits_for(&self.repo, remote);
         let listed = repo.ls_remote(remote, &[name.as_str()])?;
         let mut value = listed.get(name.as_str()).copied();
         if value.is_some() {

@@ -36,7 +36,7 @@ pub mod watch_mark;
 pub mod watch_report;
 pub mod witnesses;
 pub(crate) mod workspace;
-pub(crate) mod writer;
+pub mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -46,8 +46,7 @@ use git_quorum_core::charter::{Charter, MemberName, RefName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::consensus::landing::furthest;
 use git_quorum_core::id::{EntryId, IdError, Oid};
-use git_quorum_core::ledger::LaneRef;
-use git_quorum_core::ledger::{Succession, parse_again};
+use git_quorum_core::ledger::{LaneRef, Succession, parse_again};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::quote::shell_word;
@@ -57,13 +56,13 @@ use git_quorum_repository::store::{
 };
 use git_quorum_repository::wording::with_commas;
 
-use crate::Code;
 use crate::clock::Clock;
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::note::Note;
+use crate::{Code, hints};
 
+use backend::Backend;
 pub(crate) use remote_choice::is_address;
 pub use remote_choice::{choose_remote, usual_remote};
 
@@ -81,6 +80,8 @@ pub struct Session {
     /// What the caller should know beside the result.
     pub notes: Vec<Note>,
     pub(crate) clock: Arc<dyn Clock>,
+    /// What differs if the user's own panel keeps the ledger.
+    pub(crate) backend: Box<dyn Backend>,
 }
 
 /// The setting in which `team new` records the directory of its keys.
@@ -237,6 +238,7 @@ impl Session {
         notes.extend(hooks_note(&repo));
         notes.extend(settings_note(&repo));
         Ok(Session {
+            backend: backend::of(&repo)?,
             repo,
             loaded,
             pinned: pin.is_some(),

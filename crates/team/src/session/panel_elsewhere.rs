@@ -16,18 +16,13 @@ impl Session {
     /// not connected to the panel. Its remote is then only a copy, and the panel lands what is
     /// decided. No ledger shows whether its panel still exists.
     pub fn has_panel_elsewhere(&self) -> bool {
-        // If the settings cannot be read, the clone is not known to be connected.
-        let lacks_panel = match self.backend() {
-            Ok(backend) => backend.lacks_panel(self),
-            Err(_) => self.needs_panel(),
-        };
-        lacks_panel && !is_detached(&self.repo)
+        self.backend.lacks_panel(self) && !is_detached(&self.repo)
     }
 
     /// Says what this clone cannot know about its panel. `None` if it is connected to the panel, or
     /// if the ledger is a team's own.
     pub fn note_on_panel_elsewhere(&self) -> Result<Option<Note>> {
-        if !self.backend()?.lacks_panel(self) {
+        if !self.backend.lacks_panel(self) {
             return Ok(None);
         }
         if is_detached(&self.repo) {

@@ -12,10 +12,9 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::{ObjectKind, RefEdit, Repo};
 use git_quorum_repository::store::{Loaded, Trust, exchange, is_genesis_name, load};
 
-use super::{Session, check_whole, find_id};
+use super::{Session, backend, check_whole, find_id};
 use crate::clock::SystemClock;
-use crate::hints;
-use crate::{Code, Context, Error, Note, Result};
+use crate::{Code, Context, Error, Note, Result, hints};
 
 /// Where a successor's genesis waits until somebody accepts it. The gate takes such a ref like any
 /// other, and no tool follows it.
@@ -109,6 +108,7 @@ impl Geneses {
             // A repository has one snapshot, which belongs to the ledger that it follows.
             let loaded = load(repo, id, Trust::Nothing)?;
             let mut session = Session {
+                backend: backend::of(repo)?,
                 repo: repo.clone(),
                 loaded,
                 pinned: false,

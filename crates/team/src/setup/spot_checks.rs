@@ -4,7 +4,7 @@ use git_quorum_repository::signer::new_nonce;
 
 use crate::Code;
 use crate::answer::Answer;
-use crate::changes::reviewing::spot_checks::{PERCENT_KEY, SEED_KEY, SpotChecks, spot_checks};
+use crate::changes::discussion::spot_checks::{PERCENT_KEY, SEED_KEY, SpotChecks, spot_checks};
 use crate::error::{Error, Result};
 use crate::session::Session;
 

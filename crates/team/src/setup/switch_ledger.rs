@@ -18,15 +18,14 @@ use super::handover::{check_handovers, handover_items};
 use super::init::{Creator, Founded, Init, founded};
 use super::settings::remember;
 use crate::answer::Answer;
-use crate::changes::state::second_person::notes_before_handover;
+use crate::changes::versions::second_person::notes_before_handover;
 use crate::error::{Error, Result};
 use crate::evidence::consent::Consent;
-use crate::hints;
 use crate::session::agreed_ledger::Agreement;
 use crate::session::published::{Geneses, Genesis, PROPOSED};
 use crate::session::remote::PushReply;
 use crate::session::{Session, choose_remote, find_id};
-use crate::{Code, Context, Note};
+use crate::{Code, Context, Note, hints};
 
 /// Which ledger to go on with.
 #[derive(Debug, Clone)]

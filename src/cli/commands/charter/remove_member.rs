@@ -1,9 +1,10 @@
 //! `git quorum charter remove-member`: proposes to remove a member.
 
-use super::edit_args::{EditArgs, propose};
-pub(crate) use super::propose::DATA;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::parse_name;
+
+use super::edit_args::{EditArgs, propose};
+pub(crate) use super::propose::DATA;
 
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;

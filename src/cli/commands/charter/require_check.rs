@@ -9,7 +9,7 @@ use git_quorum_team::session::remote_choice::remote_for_ci;
 use crate::cli::commands::ci_args::{CiArgs, protected_commits};
 use crate::cli::output::note_if_possible;
 use crate::cli::table::Examples;
-use crate::cli::{CommandResult, Failure, panel, shell};
+use crate::cli::{CommandResult, Failure, forge_ci, shell};
 
 /// Propose to require a check, which members report with `git quorum check`.
 #[derive(Debug, clap::Args)]
@@ -80,7 +80,8 @@ fn examine_workflows(
     let remote = remote_for_ci(&session.repo)?;
     let command = format!("git quorum charter require-check {name}");
     for commit in protected_commits(&session, check)? {
-        for warning in panel::examine_workflows(&session.repo, &remote, names, commit, &command)? {
+        for warning in forge_ci::examine_workflows(&session.repo, &remote, names, commit, &command)?
+        {
             note_if_possible(warning);
         }
     }

@@ -1,10 +1,11 @@
 //! `git quorum charter role`: proposes other roles for a member.
 
-use super::edit_args::{EditArgs, propose_derived};
-pub(crate) use super::propose::DATA;
 use git_quorum_team::charter::roles::change_roles;
 use git_quorum_team::charter::workflow::parse_names;
 use git_quorum_team::parse_name;
+
+use super::edit_args::{EditArgs, propose_derived};
+pub(crate) use super::propose::DATA;
 
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;

@@ -1,9 +1,10 @@
 //! `git quorum charter unprotect`: proposes to end the protection of a ref.
 
-use super::edit_args::{EditArgs, propose};
-pub(crate) use super::propose::DATA;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::file::parse_pattern;
+
+use super::edit_args::{EditArgs, propose};
+pub(crate) use super::propose::DATA;
 
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::repo::list_directory;
-use git_quorum_team::changes::proposing::draft::approval;
+use git_quorum_team::changes::signing::draft::approval;
 use serde_json::{Value, json};
 
 use super::backstage::{self, FAULTY, HONEST, MAIN, branch, commit, sync_until_decided};

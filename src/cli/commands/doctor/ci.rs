@@ -9,7 +9,7 @@ use git_quorum_team::session::remote_choice::remote_for_ci;
 use git_quorum_team::{Error, Result, Retry, Session};
 
 use crate::cli::commands::ci_args::protected_commits;
-use crate::cli::panel;
+use crate::cli::forge_ci;
 
 const WORKFLOWS: &str = "ci-workflows";
 const TOKEN: &str = "ci-token";
@@ -38,7 +38,7 @@ pub(super) fn examine(
         let commits = protected_commits(session, check)?;
         for commit in &commits {
             let command = format!("git quorum charter require-check {name}");
-            match panel::examine_workflows(&session.repo, &remote, &names, *commit, &command) {
+            match forge_ci::examine_workflows(&session.repo, &remote, &names, *commit, &command) {
                 Ok(warnings) => {
                     let found = format!("{name} waits for {}", describe_ci(&names));
                     findings.push(proven(WORKFLOWS, found));
@@ -72,7 +72,7 @@ fn is_tester(session: &Session, charter: &Charter, check: &Condition) -> Result<
 fn token(session: &Session, remote: &str, names: &CiNames, commit: Oid) -> Finding {
     let repo = &session.repo;
     let tried =
-        token_file(repo).and_then(|file| panel::try_ci_token(repo, remote, names, commit, &file));
+        token_file(repo).and_then(|file| forge_ci::try_token(repo, remote, names, commit, &file));
     match tried {
         Ok(()) => proven(TOKEN, "the token reads the forge's CI".to_owned()),
         Err(error) => problem(TOKEN, &error),

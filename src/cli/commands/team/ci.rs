@@ -11,7 +11,7 @@ use git_quorum_team::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY};
 use git_quorum_team::session::remote_choice::remote_for_ci;
 use git_quorum_team::setup::team::Team;
 
-use crate::cli::panel;
+use crate::cli::forge_ci;
 
 /// A set-up that was tried, and is not saved yet.
 pub(super) struct CiSetup {
@@ -29,13 +29,13 @@ impl CiSetup {
     ) -> Result<Self> {
         let remote = remote_for_ci(repo)?;
         let warnings =
-            panel::examine_workflows(repo, &remote, names, commit, "repeat this command with")?;
+            forge_ci::examine_workflows(repo, &remote, names, commit, "repeat this command with")?;
         let token_file = match token_file {
             Some(file) => Some(file),
             None => repo.config_path(TOKEN_FILE_KEY)?,
         };
         if let Some(file) = &token_file {
-            panel::try_ci_token(repo, &remote, names, commit, file)?;
+            forge_ci::try_token(repo, &remote, names, commit, file)?;
         }
         Ok(Self {
             token_file,

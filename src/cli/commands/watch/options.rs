@@ -15,7 +15,7 @@ use git_quorum_team::{Code, Result, WriteOptions};
 
 use crate::cli::confining::ConfineArgs;
 use crate::cli::run_options::{RunArgs, TIMEOUT, host};
-use crate::cli::{Failure, panel};
+use crate::cli::{Failure, forge_ci};
 
 /// The longest pause between two syncs unless an option sets it, in seconds.
 const INTERVAL: u64 = 10;
@@ -146,7 +146,7 @@ impl WatchOptions {
             // A full disk must not keep the member from voting, and no protection rests on this file.
             let _ = tests.save(repo, member);
         }
-        Ok(Checker::new(launcher).reading_ci(panel::connect_ci))
+        Ok(Checker::new(launcher).reading_ci(forge_ci::connect))
     }
 
     /// Starts the thread for `--notify`. The command runs at the top of the working tree.

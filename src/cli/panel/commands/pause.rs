@@ -1,7 +1,7 @@
 //! `git quorum pause`: switches the program of a reviewer off, or on again.
 
+use git_quorum_panel::service::pause::{Pauses, set_paused};
 use git_quorum_repository::wording::with_commas;
-use git_quorum_team::changes::messages::pause::{Pauses, set_paused};
 use git_quorum_team::{WriteOptions, Writer, configured_owner, parse_name};
 
 use crate::cli::CommandResult;

@@ -4,9 +4,8 @@ use std::collections::HashSet;
 use std::iter::once;
 
 use git_quorum_audit::provenance::Provenance;
-use git_quorum_repository::wording::counted;
-use git_quorum_repository::wording::with_commas;
-use git_quorum_team::changes::reviewing::finding_state::Mark;
+use git_quorum_repository::wording::{counted, with_commas};
+use git_quorum_team::changes::discussion::finding_state::Mark;
 use git_quorum_team::evidence::merges::report::{ClearanceView, ForgeReport};
 use git_quorum_team::evidence::records::history::Records;
 use git_quorum_team::evidence::register::model::{ListedDecision, Question, Register};

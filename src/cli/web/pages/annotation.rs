@@ -3,8 +3,8 @@
 use git_quorum_panel::service::dashboard::annotations::Annotation;
 use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_repository::repo::objects::patch::visible;
-use git_quorum_team::changes::reviewing::remark::{Lines, Remark};
-use git_quorum_team::changes::reviewing::threads::{SignedReply, Thread};
+use git_quorum_team::changes::discussion::remark::{Lines, Remark};
+use git_quorum_team::changes::discussion::threads::{SignedReply, Thread};
 use maud::{Html, html};
 
 use crate::cli::web::frame::Place;

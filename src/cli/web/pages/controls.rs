@@ -3,7 +3,7 @@
 use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_panel::service::dashboard::waiting::Waiting;
 use git_quorum_team::Bypass;
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use maud::{Html, html};
 use serde_json::json;
 

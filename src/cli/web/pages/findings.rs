@@ -1,7 +1,7 @@
 //! Findings with their ids, their states, and what members said about each.
 
 use git_quorum_panel::service::dashboard::history::SEARCHED_FOR_DEFECTS;
-use git_quorum_team::changes::reviewing::finding_state::{FindingState, TrackedFinding};
+use git_quorum_team::changes::discussion::finding_state::{FindingState, TrackedFinding};
 use git_quorum_team::evidence::records::defects::KnownDefect;
 use maud::{Html, html};
 

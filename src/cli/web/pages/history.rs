@@ -4,7 +4,7 @@ use git_quorum_panel::service::dashboard::Reader;
 use git_quorum_panel::service::dashboard::history::{History, Landed};
 use git_quorum_repository::wording::with_commas;
 use git_quorum_team::Result;
-use git_quorum_team::changes::forge::relayed::Relayed;
+use git_quorum_team::changes::messages::relayed::Relayed;
 use git_quorum_team::evidence::facts::{DecisionFact, ProposalFacts};
 use maud::{Html, html};
 

@@ -5,8 +5,8 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::reviewing::remark::Remark;
-use git_quorum_team::changes::reviewing::thread_reply::ThreadReply;
+use git_quorum_team::changes::discussion::remark::Remark;
+use git_quorum_team::changes::discussion::thread_reply::ThreadReply;
 use maud::{Html, html};
 
 use super::annotation::thread_anchor;

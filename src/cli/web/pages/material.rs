@@ -4,7 +4,7 @@ use git_quorum_core::ledger::Statement;
 use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::reviewing::commit_messages::CommitMessage;
+use git_quorum_team::changes::reading::commit_messages::CommitMessage;
 use maud::{Html, html};
 
 use crate::cli::texts::cautions::{Quotation, all_cautions};

@@ -4,8 +4,8 @@ use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_panel::service::dashboard::board::Board;
 use git_quorum_panel::service::dashboard::progress::Progress;
 use git_quorum_repository::hint::Hint;
+use git_quorum_team::changes::agenda::next::{Task, TaskKind};
 use git_quorum_team::changes::attention::{Need, NeedKind};
-use git_quorum_team::changes::state::next::{Task, TaskKind};
 use maud::{Html, html};
 
 use super::status::{STEPS, steps};

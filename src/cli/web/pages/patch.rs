@@ -3,7 +3,7 @@
 use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, visible};
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::reviewing::change_view::PatchView;
+use git_quorum_team::changes::reading::change_view::PatchView;
 use maud::{Html, html};
 use serde_json::json;
 

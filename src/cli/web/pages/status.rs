@@ -1,10 +1,10 @@
 //! The status of a change as a label, a sentence, and a mark for each step.
 
 use git_quorum_panel::service::dashboard::progress::{Step, StepKind, StepState};
-use git_quorum_team::changes::forge::relayed::RelayedAct;
-use git_quorum_team::changes::reviewing::findings::Finding;
-use git_quorum_team::changes::state::proposal::{ProposalState, ProposalView};
-use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::changes::discussion::findings::Finding;
+use git_quorum_team::changes::messages::relayed::RelayedAct;
+use git_quorum_team::changes::standing::proposal::{ProposalState, ProposalView};
+use git_quorum_team::changes::versions::blocker::Blocker;
 use maud::{Html, html};
 
 use crate::cli::web::parts::{Tone, line};

@@ -6,7 +6,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::Error;
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::reviewer_answer::is_cut;
 
 use crate::preview::view::{Fate, Opinion, PreviewedChange, PreviewedReview};

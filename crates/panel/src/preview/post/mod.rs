@@ -17,8 +17,8 @@ use git_quorum_team::{Code, Error, Result};
 use super::reviewers::name_in;
 use super::selection::Selection;
 use super::view::{Fate, Previewed};
-use crate::service::forge::code_of_api_error;
 use crate::service::forge::requests::{layout, markdown};
+use git_quorum_forge_ci::access::code_of_api_error;
 use job::Job;
 
 /// The pull request that a job reviews.

@@ -1,5 +1,5 @@
 use git_quorum_forge::{Kind, RequestState};
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::findings::Finding;
 use serde_json::json;
 
 use super::*;

@@ -15,7 +15,7 @@ use git_quorum_core::ledger::{LaneRef, LedgerRefs};
 use git_quorum_gate::clone::POLL_HEADER;
 use git_quorum_gate::pkt_line;
 use git_quorum_repository::repo::{Environment, GitService, HttpCall};
-use git_quorum_team::changes::landing::conflict_queue::QUEUE_HEADER;
+use git_quorum_team::changes::refs::conflict_queue::QUEUE_HEADER;
 use git_quorum_team::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADER};
 
 use crate::http::{Request, Response};

@@ -5,11 +5,11 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, NumberedLine};
 use git_quorum_team::Session;
-use git_quorum_team::changes::reviewing::change_view::ChangeView;
-use git_quorum_team::changes::reviewing::cited_lines::{QUOTED_LINES, SOURCE_CHARS};
-use git_quorum_team::changes::reviewing::findings::Finding;
-use git_quorum_team::changes::reviewing::remark::Remark;
-use git_quorum_team::changes::reviewing::threads::Thread;
+use git_quorum_team::changes::discussion::findings::Finding;
+use git_quorum_team::changes::discussion::remark::Remark;
+use git_quorum_team::changes::discussion::threads::Thread;
+use git_quorum_team::changes::reading::change_view::ChangeView;
+use git_quorum_team::changes::reading::cited_lines::{QUOTED_LINES, SOURCE_CHARS, lines_at};
 use git_quorum_team::excerpt::start_of;
 
 /// A remark, or a finding in the text of a review.
@@ -50,7 +50,7 @@ pub(super) fn annotations(session: &Session, view: &ChangeView) -> Vec<Annotatio
                 judgement.entry == thread.entry && review.verdict == Verdict::Reject
             }),
             earlier_version: is_earlier.then_some(thread.change_id),
-            source: session.lines_at(thread.proposal, &thread.remark.place, QUOTED_LINES),
+            source: lines_at(session, thread.proposal, &thread.remark.place, QUOTED_LINES),
             is_about_shown_commit: thread.proposal == about.proposal.id,
         });
     }
@@ -59,7 +59,7 @@ pub(super) fn annotations(session: &Session, view: &ChangeView) -> Vec<Annotatio
             let remark = Remark::from(&finding);
             all.push(Annotation {
                 member: judgement.member.clone(),
-                source: session.lines_at(review.proposal, &remark.place, QUOTED_LINES),
+                source: lines_at(session, review.proposal, &remark.place, QUOTED_LINES),
                 remark,
                 thread: None,
                 is_blocking: finding.blocking,

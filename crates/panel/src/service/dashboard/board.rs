@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_team::changes::agenda::next::Task;
 use git_quorum_team::changes::attention::Need;
-use git_quorum_team::changes::forge::branches::ForgeBranchView;
+use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches};
 use git_quorum_team::changes::forge::roster::MachineRoster;
-use git_quorum_team::changes::state::dormant::Dormant;
-use git_quorum_team::changes::state::next::Task;
-use git_quorum_team::changes::state::pending::{Knowledge, Waits};
+use git_quorum_team::changes::standing::dormant::Dormant;
+use git_quorum_team::changes::standing::lists::lost_changes;
+use git_quorum_team::changes::standing::pending::{Knowledge, Waits};
 use git_quorum_team::design::is_design_decision;
 use git_quorum_team::evidence::fault_view::{FaultView, first_faults};
 use git_quorum_team::{Bounded, Note, Result};
@@ -75,11 +76,7 @@ impl Reader {
         {
             tasks = self.agenda_beside(&needs, &member, &views)?.tasks.shown;
         }
-        views.extend(
-            session
-                .lost_changes(usize::MAX, Dormant::Hidden, |_| true)?
-                .shown,
-        );
+        views.extend(lost_changes(session, usize::MAX, Dormant::Hidden, |_| true)?.shown);
         views.sort_by_cached_key(|it| (Reverse(session.time_of(it.change_id)), it.change_id));
         if let Some(health) = &self.health {
             views.sort_by_cached_key(|it| health.work.line.position(it.change_id));
@@ -98,7 +95,7 @@ impl Reader {
             refs: Bounded::first(self.refs(charter)?, FEW),
             changes: Bounded { shown, more },
             needs,
-            forge_branches: session.forge_branches()?,
+            forge_branches: forge_branches(session)?,
             tasks,
             health: self.health.clone(),
             questions: session.unanswered_questions(),

@@ -6,19 +6,16 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::ObjectKind;
 use git_quorum_team::changes::attention::{Need, need_of_change, owner_of};
-use git_quorum_team::changes::reviewing::change_view::{
-    self, ChangeView, Extent, PatchView, change_view,
-};
-use git_quorum_team::changes::reviewing::closing::may_close;
-use git_quorum_team::changes::reviewing::diff::checked_span;
-use git_quorum_team::changes::reviewing::finding_likeness::latest_forms;
-use git_quorum_team::changes::reviewing::finding_state::{TrackedFinding, findings_of};
+use git_quorum_team::changes::discussion::closing::may_close;
+use git_quorum_team::changes::discussion::finding_state::{TrackedFinding, findings_of};
+use git_quorum_team::changes::reading::change_view::{ChangeView, Extent, PatchView, change_view};
+use git_quorum_team::changes::reading::diff::checked_span;
+use git_quorum_team::changes::reading::shown_commits::{LastRead, last_read};
+use git_quorum_team::changes::reading::unchanged_levels::levels_of_stack;
+use git_quorum_team::changes::reading::{change_view, since};
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::changes::reviewing::shown_commits::{LastRead, last_read};
-use git_quorum_team::changes::reviewing::since;
-use git_quorum_team::changes::reviewing::unchanged_levels::levels_of_stack;
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::versions::replaced_changes;
+use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::versions::replacements::replaced_changes;
 use git_quorum_team::evidence::facts::{ProposalFacts, proposal_facts};
 use git_quorum_team::{Error, Result};
 
@@ -27,6 +24,7 @@ use super::annotations::{Annotation, annotations};
 use super::folded::{Fold, folded_files};
 use super::progress::Progress;
 use super::transcript::Transcript;
+use crate::reviewer::finding_likeness::latest_forms;
 use crate::service::state::Usage;
 
 /// The largest file that a page shows whole or as a picture, in bytes.

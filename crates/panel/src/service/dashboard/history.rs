@@ -8,19 +8,19 @@ use git_quorum_core::consensus::{State, Subject};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_team::Result;
-use git_quorum_team::changes::forge::clearance::last_merges;
+use git_quorum_team::changes::discussion::finding_state::{TrackedFinding, findings_of};
 use git_quorum_team::changes::forge::request::RequestView;
-use git_quorum_team::changes::messages::notices::claimed_branch;
-use git_quorum_team::changes::messages::notices::is_disputed;
-use git_quorum_team::changes::reviewing::finding_likeness::latest_forms;
-use git_quorum_team::changes::reviewing::finding_state::{TrackedFinding, findings_of};
-use git_quorum_team::changes::state::status::{ProposalState, Status};
+use git_quorum_team::changes::refs::ref_standing::ref_standing;
+use git_quorum_team::changes::standing::status::{ProposalState, Status};
+use git_quorum_team::changes::versions::clearance::last_merges;
+use git_quorum_team::changes::versions::notices::{claimed_branch, is_disputed};
 use git_quorum_team::evidence::facts::{ProposalFacts, proposal_facts};
 use git_quorum_team::evidence::records::defects::{KnownDefect, may_have_defects};
 use git_quorum_team::evidence::records::record::ChangeState;
 use git_quorum_team::evidence::records::recorder::Recorder;
 
 use super::Reader;
+use crate::reviewer::finding_likeness::latest_forms;
 
 /// A part of the history.
 pub struct History {
@@ -139,7 +139,7 @@ impl Reader {
         let chains = Vec::from_iter(refs.chain([Subject::Charter]));
         let decisions = |subject| tally.decisions_back(subject).into_iter().flatten();
         let newest = chains.iter().filter_map(|it| decisions(it).next());
-        let standing = session.ref_standing(newest.map(|decision| decision.id))?;
+        let standing = ref_standing(session, newest.map(|decision| decision.id))?;
         let mut timed = Vec::new();
         for subject in &chains {
             let changes = decisions(subject)
@@ -171,7 +171,7 @@ impl Reader {
         let tally = &session.loaded.tally;
         let mut decisions = tally.decided_elsewhere();
         decisions.sort_by_key(|id| Reverse(session.time_of(*id)));
-        let standing = session.ref_standing(decisions.iter().copied())?;
+        let standing = ref_standing(session, decisions.iter().copied())?;
         let mut timed = Vec::new();
         for id in decisions {
             if timed.len() >= count {

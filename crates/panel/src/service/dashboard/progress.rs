@@ -7,10 +7,10 @@ use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_core::ledger::Verdict;
 use git_quorum_team::Result;
 use git_quorum_team::changes::checks::test_result::{TestResult, TestedAs, test_results};
-use git_quorum_team::changes::forge::relayed::RelayedAct;
-use git_quorum_team::changes::landing::conflict_queue::QueuePlace;
-use git_quorum_team::changes::reviewing::findings::SignedFinding;
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::discussion::findings::SignedFinding;
+use git_quorum_team::changes::messages::relayed::RelayedAct;
+use git_quorum_team::changes::refs::conflict_queue::QueuePlace;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 
 use super::Reader;
 

@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::changes::attention::Need;
-use git_quorum_team::changes::attention::takeover;
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::attention::{Need, takeover};
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::{Clock, Context, Result, Session};
 
 use crate::service::health::PanelHealth;

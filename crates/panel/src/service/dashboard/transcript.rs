@@ -7,11 +7,10 @@ use std::path::PathBuf;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_team::changes::checks::test_result::test_results;
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::evidence::facts::proposal_facts;
-use git_quorum_team::hints;
 use git_quorum_team::runtime::jobs::Logs;
-use git_quorum_team::{Code, Error, Result};
+use git_quorum_team::{Code, Error, Result, hints};
 
 use super::Reader;
 use crate::reviewer::prompt::review_key;

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
+use git_quorum_team::changes::agenda::next::{Agenda, Task, TaskKind, agenda_by_hand};
 use git_quorum_team::changes::attention::{Need, NeedKind, needs_in_ledger};
-use git_quorum_team::changes::state::dormant::Dormant;
-use git_quorum_team::changes::state::next::{Agenda, Task, TaskKind};
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::standing::dormant::Dormant;
+use git_quorum_team::changes::standing::lists::lost_changes;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::{Bypass, Result};
 
 use super::Reader;
@@ -45,7 +46,7 @@ impl Reader {
             needs.retain(|it| !it.is_notice() && it.kind != NeedKind::Waive);
         }
         let agenda = self.agenda_beside(&needs, member, &open)?;
-        let lost = session.lost_changes(usize::MAX, Dormant::Hidden, |_| true)?;
+        let lost = lost_changes(session, usize::MAX, Dormant::Hidden, |_| true)?;
         let views = open.into_iter().chain(lost.shown);
         let mut unlisted = BTreeMap::from_iter(views.map(|it| (it.change_id, it)));
         let mut waiting = Waiting {
@@ -92,10 +93,10 @@ impl Reader {
         member: &MemberName,
         open: &[ProposalView],
     ) -> Result<Agenda> {
-        let mut agenda = self.session.agenda_by_hand(member, open)?;
+        let mut agenda = agenda_by_hand(&self.session, member, open)?;
         let is_owner = self.session.charter()?.1.is_owner(member);
         let tasks = &mut agenda.tasks.shown;
-        tasks.retain(|task| !is_owner && !needs.iter().any(|need| need.repeats(task)));
+        tasks.retain(|task| !is_owner && !needs.iter().any(|need| task.is_covered_by(need)));
         Ok(agenda)
     }
 }

@@ -13,8 +13,8 @@ use git_quorum_repository::repo::{Login, Repo, TransportError};
 use git_quorum_team::{Error, Result};
 use zeroize::Zeroizing;
 
-use super::api_error::code_of_api_error;
-use super::identity::{Identity, network_of};
+use git_quorum_forge_ci::access::code_of_api_error;
+use git_quorum_forge_ci::access::{Identity, network_of};
 
 /// The result of a command that reaches the forge.
 pub(super) type Transfer<T> = std::result::Result<T, TransportError>;

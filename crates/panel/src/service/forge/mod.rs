@@ -5,7 +5,6 @@
 //! the `schedule` allows one. Only tasks use the network, and no step waits for one. `running` gives
 //! the driver threads, a real `clone` and the real `network`. The simulator gives it models.
 
-mod api_error;
 mod clone;
 pub(crate) mod condition;
 pub(crate) mod connection;
@@ -15,7 +14,6 @@ mod follow;
 #[cfg(test)]
 mod forge_branch_tests;
 mod git_login;
-mod identity;
 pub(crate) mod intake;
 mod lacking;
 #[cfg(test)]
@@ -37,7 +35,6 @@ pub(crate) mod task;
 mod testing;
 mod updates;
 
-pub(crate) use api_error::code_of_api_error;
 pub(crate) use clone::CloneState;
 pub use condition::MirrorCondition;
 pub use direct::delivery::Delivery;
@@ -45,7 +42,6 @@ pub use direct::dry_push::{DryPush, ForgeBranch};
 pub(crate) use direct::dry_push::{dry_push, is_forge_ahead};
 pub use direct::state::MirrorState;
 pub(crate) use git_login::GitLogin;
-pub(crate) use identity::Identity;
 pub(crate) use remote::ForgeRemote;
 pub(crate) use rival::{find_rival, load_lanes, unknown_lanes};
 pub(crate) use running::{Alarms, RunningDriver};

@@ -10,7 +10,7 @@ use git_quorum_repository::repo::RefPush;
 use git_quorum_repository::store::{Loaded, picked_versions};
 use git_quorum_team::Result;
 use git_quorum_team::changes::attention::{need_of_change, owner_of};
-use git_quorum_team::changes::state::proposal::ProposalView;
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::session::machines::Machine;
 use git_quorum_team::session::published::{Geneses, landed_ref};
 use git_quorum_team::session::{Session, usual_remote};

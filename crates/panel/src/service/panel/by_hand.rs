@@ -10,13 +10,14 @@ use git_quorum_repository::quote;
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::reviewing::review::review;
 use git_quorum_team::changes::reviewing::withdrawn::check_not_withdrawn;
-use git_quorum_team::changes::state::stopped::kind_for_person;
-use git_quorum_team::hints;
+use git_quorum_team::changes::standing::stopped::kind_for_person;
 use git_quorum_team::host::Host;
 use git_quorum_team::host::toolchains::manager_roots;
 use git_quorum_team::network::NETWORK;
 use git_quorum_team::session::Session;
-use git_quorum_team::{Answer, Code, Context, Error, Result, WriteOptions, Writer, parse_name};
+use git_quorum_team::{
+    Answer, Code, Context, Error, Result, WriteOptions, Writer, hints, parse_name,
+};
 
 use super::planner::History;
 use super::repetition::fingerprint;

@@ -7,7 +7,8 @@ use std::sync::atomic::AtomicBool;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, EntryId};
-use git_quorum_team::changes::checks::check::CheckOutcome;
+use git_quorum_team::changes::hazards::guards::why_merge_is_unsafe;
+use git_quorum_team::changes::reviewing::check::CheckOutcome;
 use git_quorum_team::runtime::events::{Event, EventKind};
 use git_quorum_team::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
 use git_quorum_team::session::Session;
@@ -183,7 +184,7 @@ impl Jobs {
                 Ok((Box::new(task), description))
             }
             Work::Check(id) => {
-                if let Some(text) = session.why_merge_is_unsafe(id.proposal)? {
+                if let Some(text) = why_merge_is_unsafe(session, id.proposal)? {
                     let description = around.describe(&id.member, Some(id.proposal), None);
                     let outcome = CheckOutcome {
                         passed: false,

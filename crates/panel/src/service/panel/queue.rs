@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use git_quorum_core::id::EntryId;
-use git_quorum_team::changes::landing::conflict_queue::ConflictQueue;
+use git_quorum_team::changes::refs::conflict_queue::ConflictQueue;
 use git_quorum_team::runtime::jobs::Alarm;
 
 use super::waiters::Waiters;
@@ -108,7 +108,7 @@ impl Waker {
 
 #[cfg(test)]
 mod tests {
-    use git_quorum_team::changes::landing::conflict_queue::{QueueItem, QueuePlace};
+    use git_quorum_team::changes::refs::conflict_queue::{QueueItem, QueuePlace};
 
     use super::*;
 

@@ -7,8 +7,8 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_team::Result;
-use git_quorum_team::changes::reviewing::comments::statements_of_owners;
-use git_quorum_team::changes::state::versions::revisions;
+use git_quorum_team::changes::discussion::comments::statements_of_owners;
+use git_quorum_team::changes::versions::replacements::revisions;
 use git_quorum_team::session::Session;
 
 /// Returns what a change does, whatever its base and its white space. `None` if it changes only white

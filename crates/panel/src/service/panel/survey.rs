@@ -7,10 +7,11 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::State;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_repository::repo::objects::patch::Pathspecs;
-use git_quorum_team::changes::reviewing::finding_state::TrackedFinding;
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::status::Blocker;
-use git_quorum_team::changes::state::stopped::kind_for_person;
+use git_quorum_team::changes::discussion::finding_state::TrackedFinding;
+use git_quorum_team::changes::refs::renewable::why_not_renewed;
+use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::standing::stopped::kind_for_person;
+use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::runtime::jobs::is_safe_to_check;
 use git_quorum_team::runtime::moment::Moment;
 use git_quorum_team::session::Session;
@@ -277,7 +278,7 @@ fn conflicting(
         let change = session.change_id(id);
         if !open.contains_key(&change)
             && session.loaded.current_version(id) == id
-            && session.why_not_renewed(id, None) == Some(Blocker::Conflict)
+            && why_not_renewed(session, id, None) == Some(Blocker::Conflict)
             && session.view_without_rivals(id)?.status.needs_turn()
         {
             found.insert(change);

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use git_quorum_core::id::EntryId;
 use git_quorum_team::Session;
-use git_quorum_team::changes::state::proposal::ProposalView;
-use git_quorum_team::changes::state::status::Blocker;
+use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::versions::blocker::Blocker;
 
 /// How long a change is remembered after the last request about it.
 const REMEMBERED: Duration = Duration::from_secs(600);

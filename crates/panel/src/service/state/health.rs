@@ -12,7 +12,7 @@ use std::time::Duration;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
-use git_quorum_team::changes::landing::conflict_queue::ConflictQueue;
+use git_quorum_team::changes::refs::conflict_queue::ConflictQueue;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

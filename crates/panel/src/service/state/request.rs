@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::forge::relayed::Relayed;
+use git_quorum_team::changes::messages::relayed::Relayed;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

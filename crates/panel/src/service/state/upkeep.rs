@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::repo::{list_directory, remove_all};
+use git_quorum_team::changes::standing::view::open_ids;
 use git_quorum_team::session::Session;
 use git_quorum_team::{Error, Result};
 
@@ -69,7 +70,7 @@ impl Upkeep {
             Ok(())
         }));
 
-        let open = session.open_ids()?;
+        let open = open_ids(session)?;
         let tally = &session.loaded.tally;
         let keys = open
             .iter()

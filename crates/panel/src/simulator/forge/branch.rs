@@ -7,6 +7,7 @@ use git_quorum_core::consensus::{Period, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{Head, Receipt, limits};
 use git_quorum_forge::Request;
+use git_quorum_forge_ci::workflows::{Expectation, Occasion, Versions, Workflows};
 use git_quorum_repository::store::lists_authors;
 use git_quorum_team::{Error, Result};
 
@@ -15,7 +16,6 @@ use super::site::Site;
 use crate::service::forge::requests::RequestSettings;
 use crate::service::forge::requests::reconciler::{HeadFacts, History};
 use crate::simulator::panel::{Ledger, OWNER, name};
-use crate::workflows::{Expectation, Occasion, Versions, Workflows};
 
 /// The text of a line that makes its tree too odd to be merged.
 pub(crate) const MALFORMED: &str = "malformed";

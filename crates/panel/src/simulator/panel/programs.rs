@@ -8,16 +8,16 @@ use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
 use git_quorum_team::Error;
-use git_quorum_team::changes::checks::check::CheckOutcome;
-use git_quorum_team::changes::reviewing::finding_state::Mark;
+use git_quorum_team::changes::discussion::finding_state::Mark;
+use git_quorum_team::changes::reviewing::check::CheckOutcome;
 use git_quorum_team::design::Design;
 use git_quorum_team::runtime::jobs::CheckId;
+use git_quorum_team::runtime::jobs::reruns::{self, Base, Candidate, Ended, Next};
 
 use crate::reviewer::no_result::{NoResult, Reaction};
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;
 use crate::service::panel::planner::{JobResult, ReviewKind, Work};
-use git_quorum_team::runtime::jobs::reruns::{self, Base, Candidate, Ended, Next};
 
 /// After how long a program that hangs is ended.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(900);

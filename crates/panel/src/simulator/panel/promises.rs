@@ -6,8 +6,8 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Statement, Verdict};
-use git_quorum_team::changes::reviewing::request_versions::standing_verdict;
-use git_quorum_team::changes::state::objection::signed_report;
+use git_quorum_team::changes::checks::failures::signed_report;
+use git_quorum_team::changes::versions::request_versions::standing_verdict;
 use git_quorum_team::runtime::events::EventKind;
 
 use super::edits::overlap;

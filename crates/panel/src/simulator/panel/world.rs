@@ -15,8 +15,8 @@ use git_quorum_core::ledger::{
 };
 use git_quorum_team::changes::landing::renew::vote_and_renew;
 use git_quorum_team::changes::messages::notice_format::Notice;
-use git_quorum_team::changes::messages::notices::needs_person;
-use git_quorum_team::changes::proposing::draft::append_proposal;
+use git_quorum_team::changes::signing::draft::append_proposal;
+use git_quorum_team::changes::versions::notices::needs_person;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::file::{RulesInput, assemble_in};
 use git_quorum_team::charter::workflow::parse_paths;

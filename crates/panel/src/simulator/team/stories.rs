@@ -5,8 +5,8 @@
 use git_quorum_core::charter::Version;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
+use git_quorum_team::changes::agenda::standing_out::{Habit, standing_out};
 use git_quorum_team::changes::checks::giving_way::is_called_slow;
-use git_quorum_team::changes::state::standing_out::{Habit, standing_out};
 
 use super::faulty::Misbehaviour;
 use super::member::open_changes;

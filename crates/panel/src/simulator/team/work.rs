@@ -4,7 +4,7 @@ use git_quorum_core::consensus::{Slot, Subject, Tally};
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_core::ledger::{CheckReport, RefProposal, Statement};
 use git_quorum_team::Workspace as _;
-use git_quorum_team::changes::proposing::draft::{append_proposal, approval};
+use git_quorum_team::changes::signing::draft::{append_proposal, approval};
 
 use crate::simulator::panel::{MAIN, SimWriter, TESTS, commit, name};
 

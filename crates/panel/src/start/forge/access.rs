@@ -2,12 +2,12 @@
 
 use git_quorum_core::id::Oid;
 use git_quorum_forge::{self as api, Account, Cursor, Forge, Kind, Repository, Rules};
+use git_quorum_forge_ci::access::code_of_api_error;
 use git_quorum_repository::quote;
 use git_quorum_team::detection::patterns::matches;
 use git_quorum_team::{Code, Error};
 
 use super::advice::Advice;
-use crate::service::forge::code_of_api_error;
 use crate::service::forge::requests::{LABEL, STATUS};
 
 /// One thing that a panel reads, and the permission that a token needs for it.

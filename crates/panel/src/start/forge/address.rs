@@ -1,6 +1,5 @@
 //! Finds the address of the forge: where the owner's own `git push` sends the protected branch.
 
-use git_quorum_forge::{self as api, Address};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Repo, public_address};
 use git_quorum_team::error::path_setting;
@@ -9,15 +8,6 @@ use git_quorum_team::{Note, Result};
 use crate::start::detect::{self, forge_remote};
 use crate::start::names::REMOTE;
 use crate::start::request::usage;
-
-/// Finds the kind and the API of the forge at a remote's address. Sends no token.
-pub(crate) fn detect_forge(repo: &Repo, url: &str) -> api::Result<Address> {
-    match repo.resolve_ssh_alias(url) {
-        // Only the written name has the API if SSH goes through a tunnel, or to a bare IP address.
-        Some(real) => api::detect(&real).or_else(|error| api::detect(url).or(Err(error))),
-        None => api::detect(url),
-    }
-}
 
 /// Returns the addresses to which `git push` sends a branch. `None` means the usual branch.
 pub(crate) fn push_addresses(repo: &Repo, branch: Option<&str>) -> Result<Vec<String>> {

@@ -9,6 +9,7 @@ use std::rc::Rc;
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::{Address, Forge, GitAddress};
+use git_quorum_forge_ci::access::detect_forge;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::{Expect, Login, RefPush, Repo};
 use git_quorum_team::charter::file::parse_pattern;
@@ -16,7 +17,6 @@ use git_quorum_team::{Code, Error, Note, Result};
 use tempfile::TempDir;
 
 use super::access::{Access, forge_error};
-use super::address::detect_forge;
 use super::address::forge_address;
 use super::ci::CiSurvey;
 use super::status_source::StatusSource;

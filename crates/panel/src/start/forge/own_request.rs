@@ -3,6 +3,7 @@
 
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::NewRequest;
+use git_quorum_team::instructions::{self, Guidance};
 use git_quorum_team::{Note, Result};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -10,7 +11,6 @@ use serde::Serialize;
 use super::access::forge_error;
 use super::connection::Connection;
 use crate::start::request::Site;
-use git_quorum_team::instructions::{self, Guidance};
 
 /// The request's own branch.
 const BRANCH: &str = "git-quorum-start";

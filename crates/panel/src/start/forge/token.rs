@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use git_quorum_forge::{self as api, Address, Forge, Kind};
+use git_quorum_forge_ci::access::Identity;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Environment;
 use git_quorum_team::file::{create_private_directory, directory_of, replace};
@@ -12,7 +13,6 @@ use git_quorum_team::{Code, Error, Result};
 use zeroize::Zeroizing;
 
 use super::access::{forge_error, token_advice};
-use crate::service::forge::Identity;
 use crate::start::request::{AppOptions, Site, require_yes, usage};
 
 /// Where a panel keeps the token, in its directory. The settings have only this path.

@@ -9,17 +9,17 @@ use git_quorum_repository::quote;
 use super::need::{Need, NeedKind};
 use super::ruling::Ruling;
 use crate::changes::checks::no_result::could_not_check;
-use crate::changes::forge::clearance::objecting_owners;
-use crate::changes::messages::notices::is_disputed;
-use crate::changes::reviewing::finding_state::{FindingState, findings_of, held_approvals};
-use crate::changes::reviewing::show::charter_difference;
-use crate::changes::state::proposal::ProposalView;
-use crate::changes::state::status::Blocker;
-use crate::hints;
+use crate::changes::discussion::charter_difference::charter_difference;
+use crate::changes::discussion::comments::comments_on;
+use crate::changes::discussion::finding_state::{FindingState, findings_of, held_approvals};
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::versions::blocker::Blocker;
+use crate::changes::versions::clearance::objecting_owners;
+use crate::changes::versions::notices::is_disputed;
 use crate::session::Session;
 use crate::session::service::MAINTAINER_REQUIREMENT;
 use crate::session::witnesses::is_witness_name;
-use crate::{Bounded, Result, SHOWN};
+use crate::{Bounded, Result, SHOWN, hints};
 
 /// Returns what one change needs from the owner. `None` if it needs nothing, or she has rejected it.
 pub fn need_of_change(
@@ -293,7 +293,7 @@ impl Change<'_> {
 
     fn last_word_of_author(&self) -> Option<String> {
         let author = &self.view.proposer;
-        let comments = self.session.comments_on(self.view.id).into_iter();
+        let comments = comments_on(self.session, self.view.id).into_iter();
         let own = comments.filter(|comment| comment.entry.member == *author);
         let last = own.max_by_key(|comment| comment.entry.seq)?;
         Some(format!("{author}: {}", last.start))

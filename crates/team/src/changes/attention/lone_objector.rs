@@ -8,10 +8,10 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Statement, Verdict};
 
-use crate::changes::reviewing::comments::statements_of_owners;
-use crate::changes::reviewing::finding_state::Mark;
-use crate::changes::reviewing::request_versions::reviews_of_version;
-use crate::changes::state::versions::replaced_changes;
+use crate::changes::discussion::comments::statements_of_owners;
+use crate::changes::discussion::finding_state::Mark;
+use crate::changes::versions::replacements::replaced_changes;
+use crate::changes::versions::request_versions::reviews_of_version;
 
 /// On how many changes the owner sets a reviewer aside before she is offered to pause it.
 const CHANGES: usize = 3;

@@ -4,21 +4,21 @@ mod change;
 mod lone_objector;
 mod lost_settings;
 mod need;
-mod replaced_design;
 mod ruling;
 pub mod takeover;
 
 pub use change::need_of_change;
 pub use lost_settings::lost_settings;
 pub use need::{Need, NeedKind};
-pub use replaced_design::replacement_notices;
 
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_repository::hint::Hint;
 
 use super::forge::branches::ForgeBranchView;
-use crate::changes::state::dormant::Dormant;
-use crate::changes::state::proposal::ProposalView;
+use crate::changes::forge::branches::forge_branches;
+use crate::changes::standing::dormant::Dormant;
+use crate::changes::standing::lists::lost_changes;
+use crate::changes::standing::proposal::ProposalView;
 use crate::session::Session;
 use crate::session::service::OWNER_MEMBER;
 use crate::{Result, configured_owner};
@@ -47,13 +47,11 @@ pub fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Result<Vec<N
         return Ok(Vec::new());
     };
     let mut needs = Vec::new();
-    let rejected = session
-        .lost_changes(usize::MAX, Dormant::Hidden, |_| true)?
-        .shown;
+    let rejected = lost_changes(session, usize::MAX, Dormant::Hidden, |_| true)?.shown;
     for view in open.iter().chain(&rejected) {
         needs.extend(need_of_change(session, owner, view)?);
     }
-    needs.extend(session.forge_branches()?.iter().filter_map(need_of_branch));
+    needs.extend(forge_branches(session)?.iter().filter_map(need_of_branch));
     let paused = session.paused_reviewers();
     needs.extend(paused.iter().map(|name| paused_reviewer(owner, name)));
     let (_, charter) = session.charter()?;

@@ -6,7 +6,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::changes::forge::request::RequestView;
-use crate::changes::state::next::Task;
 
 /// Something that the owner has to do or to know.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -86,12 +85,6 @@ impl Need {
                 | NeedKind::Paused
                 | NeedKind::Busy
         )
-    }
-
-    /// Returns whether a list with this need leaves a task out, because that would say the same.
-    pub fn repeats(&self, task: &Task) -> bool {
-        // An author can still revise a change whose check she could waive.
-        self.change_id == Some(task.change_id) && self.kind != NeedKind::Waive
     }
 
     /// Returns a digest of what it is about.

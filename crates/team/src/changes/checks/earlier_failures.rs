@@ -8,10 +8,10 @@ use git_quorum_core::ledger::{CheckReport, RefProposal};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Objects;
 
+use super::failures::signed_report;
 use super::retry::reported_failures;
 use super::test_edits::test_edits;
-use crate::changes::state::objection::signed_report;
-use crate::changes::state::versions::{earlier_versions, versions_with_same_edits};
+use crate::changes::versions::replacements::{earlier_versions, versions_with_same_edits};
 use crate::session::witnesses::Witnesses;
 
 /// How many edits a report names.

@@ -1,10 +1,10 @@
-//! Reports on checks, and what they and their tests say about a change.
+//! What the reports on checks, and the tests themselves, say about a change.
 
 pub mod by_hand;
-pub mod check;
 pub(crate) mod ci_cause;
 pub(crate) mod disputes;
 pub(crate) mod earlier_failures;
+pub mod failures;
 pub mod giving_way;
 pub mod no_result;
 pub mod retry;

@@ -7,10 +7,10 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::store::charter_in_force;
 
+use super::failures::{failures, signed_report};
 use crate::changes::messages::notice_format::Notice;
-use crate::changes::state::objection::{failures, signed_report};
-use crate::changes::state::stacks::is_tested_as_it_is;
-use crate::changes::state::versions::replaced_changes;
+use crate::changes::versions::replacements::replaced_changes;
+use crate::changes::versions::stacks::is_tested_as_it_is;
 use crate::session::Session;
 use crate::session::writer::Writer;
 use crate::{Code, Error, Result};
@@ -44,7 +44,7 @@ pub(crate) fn ask_for_retry(writer: &mut Writer, change: EntryId) -> Result<()> 
         let next = "ask whoever runs the check to run it again, or propose a new commit";
         return Err(Error::new(Code::Usage, message).hint(next));
     }
-    if session.may_retry(change) {
+    if may_retry(session, change) {
         let request = Notice::Retry.on(tally.first_version(change));
         writer.append(vec![request], None)?;
         writer.finish(&[])?;
@@ -52,14 +52,12 @@ pub(crate) fn ask_for_retry(writer: &mut Writer, change: EntryId) -> Result<()> 
     Ok(())
 }
 
-impl Session {
-    /// Returns whether the author of a change can still ask for one more run.
-    pub(crate) fn may_retry(&self, change: EntryId) -> bool {
-        let tally = &self.loaded.tally;
-        takes_retries(tally, change)
-            && !is_retried(tally, change)
-            && !failed_runs(tally, change).is_empty()
-    }
+/// Returns whether the author of a change can still ask for one more run.
+pub(crate) fn may_retry(session: &Session, change: EntryId) -> bool {
+    let tally = &session.loaded.tally;
+    takes_retries(tally, change)
+        && !is_retried(tally, change)
+        && !failed_runs(tally, change).is_empty()
 }
 
 fn takes_retries(tally: &Tally, change: EntryId) -> bool {

@@ -15,9 +15,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::by_hand::{is_by_hand, waives_ci};
+use super::failures::{failed_version, failures, signed_report};
 use super::retry::{SECOND_RUN, is_check_retried};
-use crate::changes::forge::clearance::present_report;
-use crate::changes::state::objection::{failed_version, failures, signed_report};
+use crate::changes::versions::clearance::present_report;
 
 /// The latest result of a check on a change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -10,7 +10,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::store::charter_in_force;
 
 use super::by_hand::is_by_hand;
-use crate::changes::state::objection::signed_report;
+use super::failures::signed_report;
 use crate::excerpt::{REASON, start_of};
 
 /// Among how many decisions the earlier report of a tester is looked for.

@@ -80,71 +80,69 @@ impl ForgeBranchView {
     }
 }
 
-impl Session {
-    /// Returns the branches that a forge merges. Reads the summary of the last walk, so the time does
-    /// not grow with their history.
-    pub fn forge_branches(&self) -> Result<Vec<ForgeBranchView>> {
-        self.forge_branches_with(&mut WalkCache::new(Trust::Cache))
-    }
+/// Returns the branches that a forge merges. Reads the summary of the last walk, so the time does
+/// not grow with their history.
+pub fn forge_branches(session: &Session) -> Result<Vec<ForgeBranchView>> {
+    forge_branches_with(session, &mut WalkCache::new(Trust::Cache))
+}
 
-    /// Returns the same for a caller that asks again and again, and keeps the walks in memory.
-    pub(crate) fn forge_branches_with(
-        &self,
-        walks: &mut WalkCache,
-    ) -> Result<Vec<ForgeBranchView>> {
-        let mut views = Vec::new();
-        for period in self.loaded.tally.periods() {
-            let mut view = ForgeBranchView {
-                name: period.name.clone(),
-                value: self.ref_value(period.name.as_str())?,
-                start: period.start,
-                counts: Counts::default(),
-                gaps: Bounded::default(),
-                unconfirmed: 0,
-                rewritten: false,
-                error: None,
-            };
-            // Missing commits must not take the rest of a status away.
-            if let Err(error) = self.add_walk(&mut view, &period, walks) {
-                view.error = Some(error.message);
-            }
-            views.push(view);
+/// Returns the same for a caller that asks again and again, and keeps the walks in memory.
+pub(crate) fn forge_branches_with(
+    session: &Session,
+    walks: &mut WalkCache,
+) -> Result<Vec<ForgeBranchView>> {
+    let mut views = Vec::new();
+    for period in session.loaded.tally.periods() {
+        let mut view = ForgeBranchView {
+            name: period.name.clone(),
+            value: session.ref_value(period.name.as_str())?,
+            start: period.start,
+            counts: Counts::default(),
+            gaps: Bounded::default(),
+            unconfirmed: 0,
+            rewritten: false,
+            error: None,
+        };
+        // Missing commits must not take the rest of a status away.
+        if let Err(error) = add_walk(session, &mut view, &period, walks) {
+            view.error = Some(error.message);
         }
-        Ok(views)
+        views.push(view);
     }
+    Ok(views)
+}
 
-    fn add_walk(
-        &self,
-        view: &mut ForgeBranchView,
-        period: &Period,
-        walks: &mut WalkCache,
-    ) -> Result<()> {
-        let tally = &self.loaded.tally;
-        let objects = self.loaded.objects();
-        let summary = walks.summary(tally, objects, period, view.value)?;
-        let unconfirmed = self.unconfirmed_gaps(period, &summary)?;
-        let mut confirmed = summary.open_gaps;
-        confirmed.truncate(confirmed.len() - unconfirmed);
-        let shown = Bounded::last(confirmed, GAPS_SHOWN).shown;
-        let more = summary.counts.open_gaps - unconfirmed - shown.len();
-        view.counts = summary.counts;
-        view.gaps = Bounded { shown, more };
-        view.unconfirmed = unconfirmed;
-        view.rewritten = summary.rewrite.is_some();
-        Ok(())
-    }
+fn add_walk(
+    session: &Session,
+    view: &mut ForgeBranchView,
+    period: &Period,
+    walks: &mut WalkCache,
+) -> Result<()> {
+    let tally = &session.loaded.tally;
+    let objects = session.loaded.objects();
+    let summary = walks.summary(tally, objects, period, view.value)?;
+    let unconfirmed = unconfirmed_gaps(session, period, &summary)?;
+    let mut confirmed = summary.open_gaps;
+    confirmed.truncate(confirmed.len() - unconfirmed);
+    let shown = Bounded::last(confirmed, GAPS_SHOWN).shown;
+    let more = summary.counts.open_gaps - unconfirmed - shown.len();
+    view.counts = summary.counts;
+    view.gaps = Bounded { shown, more };
+    view.unconfirmed = unconfirmed;
+    view.rewritten = summary.rewrite.is_some();
+    Ok(())
+}
 
-    /// Returns how many commits at the end of the branch are open gaps that the voters have not seen.
-    fn unconfirmed_gaps(&self, period: &Period, summary: &Summary) -> Result<usize> {
-        let mut count = 0;
-        let mut next = summary.value;
-        for &gap in summary.open_gaps.iter().rev() {
-            if next != Some(gap) || self.loaded.tally.is_seen(period, gap) {
-                break;
-            }
-            count += 1;
-            next = self.loaded.objects().parents(gap)?.first().copied();
+/// Returns how many commits at the end of the branch are open gaps that the voters have not seen.
+fn unconfirmed_gaps(session: &Session, period: &Period, summary: &Summary) -> Result<usize> {
+    let mut count = 0;
+    let mut next = summary.value;
+    for &gap in summary.open_gaps.iter().rev() {
+        if next != Some(gap) || session.loaded.tally.is_seen(period, gap) {
+            break;
         }
-        Ok(count)
+        count += 1;
+        next = session.loaded.objects().parents(gap)?.first().copied();
     }
+    Ok(count)
 }

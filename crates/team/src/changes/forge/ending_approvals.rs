@@ -10,10 +10,10 @@ use git_quorum_core::ledger::Verdict;
 use git_quorum_forge_types::Account;
 use git_quorum_repository::quote;
 
-use super::clearance::forge_state;
-use crate::changes::reviewing::request_versions::standing_reviews;
-use crate::changes::state::objection::signed_report;
-use crate::changes::state::proposal_state::ProposalState;
+use crate::changes::checks::failures::signed_report;
+use crate::changes::versions::clearance::forge_state;
+use crate::changes::versions::proposal_state::ProposalState;
+use crate::changes::versions::request_versions::standing_reviews;
 
 /// An approval or a passed check on a proposal that can still be merged.
 struct Approval<'a> {

@@ -5,12 +5,11 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::with_commas;
 
-use super::clearance::forge_state;
 use super::request::is_web_address;
-use crate::changes::state::status::ProposalState;
-use crate::hints;
+use crate::changes::versions::clearance::forge_state;
+use crate::changes::versions::proposal_state::ProposalState;
 use crate::session::Session;
-use crate::{Code, Error, Result};
+use crate::{Code, Error, Result, hints};
 
 /// A request as somebody typed it.
 #[derive(Debug, PartialEq, Eq)]
@@ -53,43 +52,41 @@ impl<'a> TypedRequest<'a> {
     }
 }
 
-impl Session {
-    /// Returns the newest proposal of the request that `#17` or an address names. Returns `None` if
-    /// the text is neither, or if no forge merges a branch of this ledger.
-    pub(crate) fn proposal_of_request(&self, typed: &str) -> Result<Option<EntryId>> {
-        let tally = &self.loaded.tally;
-        let Some(request) = TypedRequest::parse(typed) else {
-            return Ok(None);
-        };
-        let periods = tally.periods();
-        if periods.is_empty() {
-            return Ok(None);
-        }
-        let number = request.number;
-        let mut proposals: Vec<&Proposal> = periods
-            .iter()
-            .flat_map(|period| tally.proposals_of_request(period, number))
-            .filter(|id| request.names(tally, *id))
-            .filter_map(|id| tally.proposal(id))
-            .collect();
-        let has_ended = |it: &Proposal| {
-            let state = forge_state(tally, it);
-            matches!(state, ProposalState::Withdrawn | ProposalState::Stale)
-        };
-        if !proposals.iter().all(|it| has_ended(it)) {
-            proposals.retain(|it| !has_ended(it));
-            check_one_proposer(number, &proposals)?;
-        }
-        let Some(newest) = proposals.iter().max_by_key(|it| it.place) else {
-            let message = format!(
-                "No proposal here is for the pull request {}. A panel proposes a request shortly \
-                 after it is opened, unless it is a draft or comes from a fork.",
-                quote::line(typed)
-            );
-            return Err(Error::new(Code::NotFound, message).hint(hints::sync()));
-        };
-        Ok(Some(newest.id))
+/// Returns the newest proposal of the request that `#17` or an address names. Returns `None` if
+/// the text is neither, or if no forge merges a branch of this ledger.
+pub(crate) fn proposal_of_request(session: &Session, typed: &str) -> Result<Option<EntryId>> {
+    let tally = &session.loaded.tally;
+    let Some(request) = TypedRequest::parse(typed) else {
+        return Ok(None);
+    };
+    let periods = tally.periods();
+    if periods.is_empty() {
+        return Ok(None);
     }
+    let number = request.number;
+    let mut proposals: Vec<&Proposal> = periods
+        .iter()
+        .flat_map(|period| tally.proposals_of_request(period, number))
+        .filter(|id| request.names(tally, *id))
+        .filter_map(|id| tally.proposal(id))
+        .collect();
+    let has_ended = |it: &Proposal| {
+        let state = forge_state(tally, it);
+        matches!(state, ProposalState::Withdrawn | ProposalState::Stale)
+    };
+    if !proposals.iter().all(|it| has_ended(it)) {
+        proposals.retain(|it| !has_ended(it));
+        check_one_proposer(number, &proposals)?;
+    }
+    let Some(newest) = proposals.iter().max_by_key(|it| it.place) else {
+        let message = format!(
+            "No proposal here is for the pull request {}. A panel proposes a request shortly \
+             after it is opened, unless it is a draft or comes from a fork.",
+            quote::line(typed)
+        );
+        return Err(Error::new(Code::NotFound, message).hint(hints::sync()));
+    };
+    Ok(Some(newest.id))
 }
 
 /// Any member can claim a request for its own proposal, and must not get the reviews that are meant

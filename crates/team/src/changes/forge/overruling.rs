@@ -6,8 +6,8 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Entry;
 
-use super::relayed::RelayedAct;
 use crate::changes::messages::notice_format::{Notice, OverrulingReason};
+use crate::changes::messages::relayed::RelayedAct;
 use crate::session::machines::Machine;
 
 impl OverrulingReason {

@@ -10,11 +10,11 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Verdict};
 
-use super::relayed::{Relayed, RelayedAct};
+use crate::changes::discussion::finding_state::Mark;
+use crate::changes::discussion::findings::latest_reviews;
 use crate::changes::messages::notice_format::OverrulingReason;
-use crate::changes::reviewing::finding_state::Mark;
-use crate::changes::reviewing::findings::latest_reviews;
-use crate::changes::reviewing::request_versions::standing_verdict;
+use crate::changes::messages::relayed::{Relayed, RelayedAct};
+use crate::changes::versions::request_versions::standing_verdict;
 use crate::session::witnesses::is_witness_name;
 
 /// Returns the grounds of a proposal, without the objectors that approved only for maintainers.

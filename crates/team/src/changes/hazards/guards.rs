@@ -231,31 +231,34 @@ pub fn lock_file_recipe(paths: &[String]) -> Option<String> {
     ))
 }
 
-impl Session {
-    /// Says why a renewal or batch must not land, although the rules permit it. This program makes
-    /// no such proposal, but an older one does. `None` for any other proposal.
-    pub fn why_merge_is_unsafe(&self, id: EntryId) -> Result<Option<String>> {
-        let tally = &self.loaded.tally;
-        let Some(merge) = tally.ref_change(id) else {
-            return Ok(None);
-        };
-        let parts = merge.renews.iter().chain(&merge.carries);
-        let carrier = Carrier::new(tally, self.loaded.objects(), self.charter()?.1, merge.base);
-        let paths = carrier.unsafe_merges(parts.filter_map(|part| tally.ref_change(*part)))?;
-        if paths.is_empty() {
-            return Ok(None);
-        }
-        let cure = lock_file_recipe(&paths).unwrap_or_else(|| {
-            format!(
-                "They conflict in {}.",
-                quote::first_few(paths.iter().map(quote::path), 3)
-            )
-        });
-        Ok(Some(format!(
-            "not run, because its author must merge {} into the change\n{cure}",
-            merge.name.short()
-        )))
+/// Says why a renewal or batch must not land, although the rules permit it. This program makes
+/// no such proposal, but an older one does. `None` for any other proposal.
+pub fn why_merge_is_unsafe(session: &Session, id: EntryId) -> Result<Option<String>> {
+    let tally = &session.loaded.tally;
+    let Some(merge) = tally.ref_change(id) else {
+        return Ok(None);
+    };
+    let parts = merge.renews.iter().chain(&merge.carries);
+    let carrier = Carrier::new(
+        tally,
+        session.loaded.objects(),
+        session.charter()?.1,
+        merge.base,
+    );
+    let paths = carrier.unsafe_merges(parts.filter_map(|part| tally.ref_change(*part)))?;
+    if paths.is_empty() {
+        return Ok(None);
     }
+    let cure = lock_file_recipe(&paths).unwrap_or_else(|| {
+        format!(
+            "They conflict in {}.",
+            quote::first_few(paths.iter().map(quote::path), 3)
+        )
+    });
+    Ok(Some(format!(
+        "not run, because its author must merge {} into the change\n{cure}",
+        merge.name.short()
+    )))
 }
 
 #[cfg(test)]

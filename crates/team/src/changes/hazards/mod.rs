@@ -2,4 +2,3 @@
 
 pub mod binaries;
 pub mod guards;
-pub(crate) mod warnings;

@@ -14,13 +14,13 @@ use git_quorum_repository::wording::{approval_count, override_clause};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::Code;
 use crate::answer::Answer;
+use crate::changes::refs::bypass::bypass_at;
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::host_answers::{HostAnswer, HostAnswers};
 use crate::session::participant::Participant;
 use crate::session::remote::{PUSH_TRIES, PushReply};
+use crate::{Code, hints};
 
 /// Refs that were moved.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -319,7 +319,7 @@ fn not_decided(participant: &Participant, id: EntryId) -> Result<Error> {
 fn cannot_land(participant: &Participant, name: &RefName, now: Option<Oid>) -> Result<Error> {
     let value = now.map_or("absent".to_owned(), |oid| format!("at {oid}"));
     let message = format!("{name} is {value}, which is not where the decision starts.");
-    Ok(match participant.session().bypass_at(name, now)? {
+    Ok(match bypass_at(participant.session(), name, now)? {
         Some(bypass) => Error::new(Code::CannotLand, message + " Nobody decided that value.")
             .hint(bypass.hint()),
         None => Error::new(Code::CannotLand, message).hint(hints::propose_again(name)),

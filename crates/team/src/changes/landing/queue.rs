@@ -10,13 +10,15 @@ use git_quorum_repository::store::{ChangedPaths, fitting_parts};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::known_queue::known_queue;
 use crate::answer::Answer;
-use crate::changes::state::dormant::Dormant;
-use crate::changes::state::origins::Origins;
-use crate::changes::state::proposal::ProposalView;
-use crate::changes::state::stacks::is_below;
-use crate::changes::state::status::Blocker;
+use crate::changes::refs::known_queue::known_queue;
+use crate::changes::refs::renewable::has_commits_for;
+use crate::changes::standing::dormant::Dormant;
+use crate::changes::standing::lists::lost_changes;
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::versions::blocker::Blocker;
+use crate::changes::versions::stacks::is_below;
 use crate::error::Result;
 use crate::list::Bounded;
 use crate::session::Session;
@@ -96,7 +98,7 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
             name,
         });
     }
-    let mut lost = session.lost_changes(limit, Dormant::Hidden, |it| {
+    let mut lost = lost_changes(session, limit, Dormant::Hidden, |it| {
         it.slot.subject.ref_name().is_some()
     })?;
     if let Some(conflicts) = known_queue(&session.repo) {
@@ -121,7 +123,7 @@ fn next_batch(session: &Session, name: &RefName, changes: &[ProposalView]) -> Re
         .iter()
         .filter(|it| it.status.blocker == Some(Blocker::Queue));
     let mut waiting: Vec<_> = queued.map(|proposal| proposal.change_id).collect();
-    waiting.retain(|id| session.has_commits_for(*id, &slot));
+    waiting.retain(|id| has_commits_for(session, *id, &slot));
     waiting.sort_by_cached_key(|id| tally.age(*id));
     for group in tally.groups(&slot, &waiting) {
         let parts = fitting_parts(session.carrier(slot.base)?, &group.parts)?;

@@ -14,10 +14,11 @@ use git_quorum_repository::store::{
 };
 
 use crate::changes::checks::giving_way::{holds_no_slot, is_set_apart};
+use crate::changes::discussion::former_members::is_closed_now;
 use crate::changes::messages::notice_format::Notice;
-use crate::changes::proposing::draft::{Wanted, append_proposal, bind};
-use crate::changes::state::former_members::is_closed_now;
-use crate::changes::state::unreviewed::{is_unreviewed, unreviewed_by};
+use crate::changes::refs::renewable::{has_commits_for, why_not_renewed};
+use crate::changes::signing::draft::{Wanted, append_proposal, bind};
+use crate::changes::standing::unreviewed::{is_unreviewed, unreviewed_by};
 use crate::error::Result;
 use crate::session::remote::Remote;
 use crate::session::workspace::{MemberClone, Workspace};
@@ -429,8 +430,8 @@ impl Merges for MemberClone {
             return Ok(false);
         };
         let value = self.session.ref_value(name.as_str())?;
-        Ok(self.session.has_commits_for(change, slot)
-            && self.session.why_not_renewed(change, value).is_none())
+        Ok(has_commits_for(&self.session, change, slot)
+            && why_not_renewed(&self.session, change, value).is_none())
     }
 
     fn can_batch(&self, parts: &[EntryId], slot: &Slot) -> Result<bool> {

@@ -13,7 +13,7 @@ use git_quorum_core::charter::{CheckName, MemberName};
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_core::ledger::{Comment, Statement};
 
-use crate::changes::forge::relayed::Relayed;
+use super::relayed::Relayed;
 
 /// How the last line of a notice about a check begins.
 const TESTED: &str = "\nTested: ";

@@ -6,64 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
-use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Comment, Statement};
 use git_quorum_repository::store::charter_in_force;
-use schemars::JsonSchema;
-use serde::Serialize;
 
 use super::notice_format::{Notice, NoticeKind};
-use crate::changes::reviewing::overruling::check_may_override;
-use crate::hints;
 use crate::session::Session;
-use crate::session::writer::Writer;
-use crate::{Answer, Code, Error, Result};
-
-/// The reviewers whose programs do not run.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct Pauses {
-    /// All reviewers that are paused now.
-    pub paused: BTreeSet<MemberName>,
-}
-
-/// Pauses or resumes a reviewer, and pushes. The same again adds nothing.
-pub fn set_paused(
-    writer: &mut Writer,
-    reviewer: &MemberName,
-    is_paused: bool,
-) -> Result<Answer<Pauses>> {
-    check_may_override(writer)?;
-    let session = writer.session();
-    if !session.charter()?.1.votes(reviewer) {
-        let message = format!("The charter lists no reviewer {reviewer}, so nothing was signed.");
-        return Err(Error::new(Code::NotAMember, message).hint(hints::show_charter()));
-    }
-    if session.paused_reviewers().contains(reviewer) != is_paused {
-        let notice = if is_paused {
-            Notice::Pause(reviewer.clone())
-        } else {
-            Notice::Resume(reviewer.clone())
-        };
-        match proposal_to_comment_on(session) {
-            Some(proposal) => {
-                writer.append(vec![notice.on(proposal)], None)?;
-            }
-            None => writer.append_uncounted(notice.on(session.ledger()))?,
-        }
-    }
-    writer.finish(&[])?;
-    let paused = writer.session().paused_reviewers();
-    Ok(Answer::yes(Pauses { paused }))
-}
-
-/// Returns `None` if the ledger has no proposal. Nobody is asked to read a comment on a decided one.
-fn proposal_to_comment_on(session: &Session) -> Option<EntryId> {
-    let tally = &session.loaded.tally;
-    let decided = tally
-        .next_ref_slots()
-        .filter_map(|slot| tally.proposal(slot.base));
-    Some(decided.chain(tally.proposals()).next()?.id)
-}
 
 /// Returns whether a statement pauses or resumes a reviewer, if a holder of `override` makes it.
 pub(crate) fn is_pause(statement: &Statement) -> bool {

@@ -6,14 +6,14 @@ use git_quorum_core::consensus::Proposal;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote;
 
-use super::branch::Branch;
-use super::own_commits::is_by_another;
-use super::rewrites::commits_before_rewrites;
-use super::stack_files::{Lower, StackFiles, Stage, stacked_id};
 use crate::change_step::ChangeStep;
-use crate::changes::state::origins::Origins;
-use crate::changes::state::proposal::ProposalView;
-use crate::changes::state::versions::replaced_changes;
+use crate::changes::planning::branch::Branch;
+use crate::changes::planning::own_commits::is_by_another;
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::versions::replacements::replaced_changes;
+use crate::changes::workspace::rewrites::commits_before_rewrites;
+use crate::changes::workspace::stack_files::{Lower, StackFiles, Stage, stacked_id};
 use crate::{Code, Error, Result, Session};
 
 impl Branch {
@@ -109,7 +109,7 @@ impl Branch {
     }
 
     /// Returns the latest commit that the ref had before a rewrite. `None` if the branch has none.
-    pub(super) fn purged_commit(&self, session: &Session, name: &RefName) -> Result<Option<Oid>> {
+    pub(crate) fn purged_commit(&self, session: &Session, name: &RefName) -> Result<Option<Oid>> {
         let mut former = commits_before_rewrites(session, name, self.tip)?;
         former.extend(&self.dropped);
         for &commit in &self.commits {

@@ -8,7 +8,7 @@ use git_quorum_repository::repo::LfsUpload;
 
 use super::own_hooks;
 use super::proposed_value::{Order, Prepared, find_existing};
-use crate::changes::state::unreviewed::check_may_add_proposal;
+use crate::changes::standing::unreviewed::check_may_add_proposal;
 use crate::session::Session;
 use crate::{Code, Error, Result, Writer};
 

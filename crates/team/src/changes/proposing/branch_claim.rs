@@ -5,9 +5,9 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Repo, valid_ref_name};
 
-use super::propose_request::Target;
 use crate::approver::only_proposes;
 use crate::changes::messages::notice_format::Notice;
+use crate::changes::planning::propose_request::Target;
 use crate::{Result, Writer};
 
 /// Names the branch that a new proposal was made from, if there is one.

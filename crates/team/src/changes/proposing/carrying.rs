@@ -5,16 +5,17 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::Carried;
 use git_quorum_repository::repo::objects::history::CommitText;
 
-use super::branch_change::{BRANCHES, Head};
-use super::change_commits::{ChangeCommits, StandIns};
-use super::compared::Compared;
-use super::copies::has_failure;
-use super::own_commits::is_by_another;
-use super::propose_request::Propose;
 use super::replay::replay;
-use super::same_work::Likeness;
-use super::stack_files::{BranchRecord, Lower, StackFiles};
-use crate::changes::state::origins::Origins;
+use crate::changes::planning::branch_change::{BRANCHES, Head};
+use crate::changes::planning::change_commits::{ChangeCommits, StandIns};
+use crate::changes::planning::compared::Compared;
+use crate::changes::planning::copies::has_failure;
+use crate::changes::planning::own_commits::is_by_another;
+use crate::changes::planning::propose_request::Propose;
+use crate::changes::standing::origins::Origins;
+use crate::changes::workspace::commits::last_commit_in;
+use crate::changes::workspace::same_work::Likeness;
+use crate::changes::workspace::stack_files::{BranchRecord, Lower, StackFiles};
 use crate::{Result, Session, Writer};
 
 /// A branch that can follow the revision of the change below its own.
@@ -39,7 +40,7 @@ pub(super) fn next_follower(
         if record.name.starts_with(BRANCHES)
             && !tried.contains(&record.name)
             && may_follow(writer, &record, revised.id)?
-            && let Some(after) = session.last_commit_in(revised.id, record.tip)?
+            && let Some(after) = last_commit_in(session, revised.id, record.tip)?
             && let Some(tip) = rebased(session, after, record.tip, revised.commit)?
         {
             return Ok(Some(Follower {
@@ -67,7 +68,7 @@ pub(super) fn follow_revision(
     if let Some(new) = named.and_then(|it| session.successor(it))
         && let id = session.change_id(new)
         && session.change_view(id)?.is_under_way()
-        && session.last_commit_in(id, head.tip)?.is_none()
+        && last_commit_in(session, id, head.tip)?.is_none()
         && let Some(revision) = ChangeCommits::read(session, id, &StandIns::read(session)?)?
     {
         let landed = Vec::from_iter(session.protected_branches()?.into_values());

@@ -7,13 +7,13 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::store::has_edits;
 
-use super::change_commits::{ChangeCommits, StandIns};
-use super::copies::base_of;
 use super::replay::{replay, store_like};
-use super::rewrites::PURGE_ADVICE;
-use super::squash::title_of;
-use super::stack_files::StackFiles;
-use super::way_to_change::Rebase;
+use crate::changes::planning::change_commits::{ChangeCommits, StandIns};
+use crate::changes::planning::copies::base_of;
+use crate::changes::planning::squash::title_of;
+use crate::changes::planning::way_to_change::Rebase;
+use crate::changes::workspace::rewrites::PURGE_ADVICE;
+use crate::changes::workspace::stack_files::StackFiles;
 use crate::{Code, Error, Result, Session};
 
 /// How many paths the error names.

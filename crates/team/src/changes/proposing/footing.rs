@@ -6,9 +6,10 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::limits::STACK_DEPTH;
 use git_quorum_repository::hint::Hint;
 
-use super::branch::Branch;
-use super::stack_files::Lower;
-use crate::changes::state::stacks::waits_for_lower;
+use crate::changes::planning::branch::Branch;
+use crate::changes::versions::stacks::waits_for_lower;
+use crate::changes::workspace::commits::changes_below;
+use crate::changes::workspace::stack_files::Lower;
 use crate::{Code, Error, Result, Session};
 
 /// The open change on which a branch is proposed.
@@ -136,4 +137,26 @@ pub(super) fn note_on_stacking(session: &Session, lower: EntryId) -> String {
         lower.short(),
         whose
     )
+}
+
+/// Fails if a change that is built on `lower` would wait for one that it `replaces`.
+pub(crate) fn check_not_below(
+    session: &Session,
+    replaces: &[EntryId],
+    lower: EntryId,
+) -> Result<()> {
+    let below = changes_below(session, lower)?;
+    let Some(old) = replaces.iter().find(|old| below.contains(old)) else {
+        return Ok(());
+    };
+    let old = old.short();
+    let upper = lower.short();
+    let message = format!(
+        "The commit is built on {upper}, which waits for {old}. So it cannot replace {old}."
+    );
+    let advice = format!(
+        "move the revision below {upper} with git rebase -i, then: git quorum propose COMMIT \
+         --replaces {old}; or add --keep-commits to propose everything as one change"
+    );
+    Err(Error::new(Code::BadInput, message).hint(advice))
 }

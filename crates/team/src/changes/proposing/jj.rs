@@ -3,10 +3,10 @@
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::objects::history::CommitText;
 
-use super::change_commits::{ChangeCommits, StandIns};
-use super::own_commits::is_by_another;
-use super::same_work::{Likeness, Work};
-use super::survey::Survey;
+use crate::changes::planning::change_commits::{ChangeCommits, StandIns, changes_to_plan};
+use crate::changes::planning::own_commits::is_by_another;
+use crate::changes::planning::survey::Survey;
+use crate::changes::workspace::same_work::{Likeness, Work};
 use crate::{Code, Error, Result};
 
 impl Survey<'_> {
@@ -38,7 +38,7 @@ impl Survey<'_> {
         };
         let edited = Work::of(objects, commit)?;
         let stand_ins = StandIns::read(session)?;
-        for id in session.changes_to_plan(self.member)? {
+        for id in changes_to_plan(session, self.member)? {
             if is_by_another(&session.loaded.tally, id, self.member) {
                 continue;
             }

@@ -6,7 +6,7 @@ use git_quorum_core::charter::History;
 use git_quorum_core::id::Oid;
 use git_quorum_repository::quote;
 
-use super::draft::Wanted;
+use crate::changes::signing::draft::Wanted;
 use crate::{Code, Error, Result, Session};
 
 /// Fails if a new proposal puts a tag or a new branch at a commit that no protected ref has.

@@ -2,7 +2,7 @@
 
 use git_quorum_repository::repo::Keeper;
 
-use super::squash::Squash;
+use crate::changes::planning::squash::Squash;
 use crate::{Result, Session};
 
 /// The provided methods are the lenient ones.
@@ -17,13 +17,11 @@ pub(super) trait Manners {
     }
 }
 
-impl Session {
-    pub(super) fn manners(&self) -> Result<&'static dyn Manners> {
-        Ok(match self.repo.kind()?.keeper {
-            Keeper::Team => &Lenient,
-            Keeper::Panel { .. } => &Strict,
-        })
-    }
+pub(super) fn manners(session: &Session) -> Result<&'static dyn Manners> {
+    Ok(match session.repo.kind()?.keeper {
+        Keeper::Team => &Lenient,
+        Keeper::Panel { .. } => &Strict,
+    })
 }
 
 struct Lenient;

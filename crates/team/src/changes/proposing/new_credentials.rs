@@ -9,8 +9,8 @@ use git_quorum_repository::repo::objects::change::ChangedFile;
 use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::{Objects, TreeFile};
 
-use super::draft::Wanted;
 use super::landed_start::landed_commits;
+use crate::changes::signing::draft::Wanted;
 use crate::masking::{Credential, credentials_in, mask};
 use crate::{Code, Error, Result, Session};
 

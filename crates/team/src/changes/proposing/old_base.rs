@@ -5,9 +5,9 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::limits;
 
-use super::branch::Branch;
 use crate::Result;
-use crate::changes::landing::renewable::NextMove;
+use crate::changes::planning::branch::Branch;
+use crate::changes::refs::renewable::NextMove;
 use crate::session::Session;
 
 /// Returns the slots to try for the branch at `tip`, the best one first. `latest` is the open slot.

@@ -9,7 +9,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::objects::history::CommitText;
 
-use super::branch::Branch;
+use crate::changes::planning::branch::Branch;
 use crate::{Code, Error, Result, Session};
 
 /// Fails if the branch has merged other history. `keeping` has the options that keep its commits.

@@ -8,7 +8,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::{BranchPush, Repo};
 use git_quorum_repository::store::commit_message;
 
-use super::draft::Wanted;
+use crate::changes::signing::draft::Wanted;
 use crate::session::{Session, usual_remote};
 use crate::{Code, Error, MemberClone, Result};
 

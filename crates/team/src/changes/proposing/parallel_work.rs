@@ -5,12 +5,13 @@ use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::branch::Branch;
-use super::implied_ref::implied_ref;
-use super::propose_request::Target;
-use crate::changes::state::origins::Origins;
-use crate::changes::state::progress::{Progress, Stage};
-use crate::changes::state::proposal::ProposalView;
+use crate::changes::agenda::progress::{Progress, Stage};
+use crate::changes::planning::branch::Branch;
+use crate::changes::planning::implied_ref::implied_ref;
+use crate::changes::planning::propose_request::Target;
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::private_stack::stacked_changes;
+use crate::changes::standing::proposal::ProposalView;
 use crate::excerpt::clipped;
 use crate::{Bounded, Result, Session};
 
@@ -90,7 +91,7 @@ impl ParallelWork {
         let mut open = session.open_proposals(usize::MAX)?.shown;
         open.retain(|it| it.subject.ref_name().is_some() && it.parts.is_empty());
         open.sort_by_cached_key(|it| session.time_of(it.change_id));
-        open.extend(session.stacked_changes(None)?);
+        open.extend(stacked_changes(session, None)?);
         let listed = Bounded::last(open, limit);
 
         let origins = Origins::of(session)?;

@@ -3,21 +3,21 @@
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::repo::objects::history::CommitText;
 
-use super::branch::Branch;
-use super::change_commits::{ChangeCommits, StandIns};
-use super::copies::has_failure;
-use super::plan::{Level, Plan, Role, Title, Top, plan};
 use super::propose_branch::NewCommits;
-use super::propose_request::Target;
 use super::refusals::has_newer_version;
-use super::squash::title_of;
-use super::squash_text::without_skip_ci;
-use super::survey::{Findings, Survey};
 use crate::Result;
-use crate::changes::landing::known_queue::ask_for_queue;
-use crate::changes::state::progress::is_outdated;
-use crate::changes::state::proposal::ProposalView;
-use crate::changes::state::versions::replaced_changes;
+use crate::changes::planning::branch::Branch;
+use crate::changes::planning::change_commits::{ChangeCommits, StandIns};
+use crate::changes::planning::copies::has_failure;
+use crate::changes::planning::plan::{Level, Plan, Role, Title, Top, plan};
+use crate::changes::planning::propose_request::Target;
+use crate::changes::planning::squash::title_of;
+use crate::changes::planning::survey::{Findings, Survey};
+use crate::changes::refs::known_queue::ask_for_queue;
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::standing::stopped::is_outdated;
+use crate::changes::versions::replacements::replaced_changes;
+use crate::changes::workspace::squash_text::without_skip_ci;
 
 /// Returns the change of the branch for which a panel's conflict queue is to be asked.
 fn change_that_needs_turn(findings: &Findings) -> Option<EntryId> {

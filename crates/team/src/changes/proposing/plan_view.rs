@@ -6,6 +6,7 @@ use git_quorum_repository::wording::with_and;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::changes::workspace::commits::changes_below;
 use crate::{Result, Session};
 
 /// What `propose` does with the changes of a branch.
@@ -101,8 +102,7 @@ impl LeftBehind {
             .stack
             .as_ref()
             .is_some_and(|it| it.obstacle.is_some());
-        let loses_lower = session
-            .changes_below(id)?
+        let loses_lower = changes_below(session, id)?
             .iter()
             .any(|it| replaced.contains(it));
         Ok(Some(Self {

@@ -1,13 +1,13 @@
 //! Proposing a value of a protected ref.
 
-use super::branch_change::Head;
 use super::propose_branch::{NewCommits, propose_branch};
-pub use super::propose_request::{Propose, Target, check_words};
 pub use super::proposed::Proposed;
 pub(crate) use super::proposed::Submitted;
 use super::submission::{Run, Step, Submission};
 use crate::Context;
 use crate::answer::Answer;
+use crate::changes::planning::branch_change::Head;
+pub use crate::changes::planning::propose_request::{Propose, Target, check_words};
 use crate::error::Result;
 use crate::masking::MemberTexts;
 pub use crate::session::ref_choice::choose_ref;
@@ -16,7 +16,7 @@ use crate::session::writer::Writer;
 /// Proposes that a protected ref move, approves the proposal, and pushes. The same proposal again
 /// adds nothing.
 ///
-/// A commit that is built on an open proposal has the state [`Stacked`](crate::changes::state::status::ProposalState::Stacked). From format 5
+/// A commit that is built on an open proposal has the state [`Stacked`](crate::changes::standing::status::ProposalState::Stacked). From format 5
 /// on, it is proposed at once. Otherwise it is only recorded, and the member's first sync after that
 /// decision proposes it.
 ///

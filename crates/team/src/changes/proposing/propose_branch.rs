@@ -5,20 +5,21 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::RefEdit;
 
-use super::branch_change::{Head, Remembered};
 use super::carrying::{Follower, follow_revision, next_follower};
-use super::draft::approve;
-use super::plan::{Action, Level, Plan, Top};
 use super::plan_view::{LeftBehind, LevelAction, LevelView, PlanView};
-use super::propose_request::Propose;
 use super::proposed::Submitted;
 use super::proposed_value::override_own;
-use super::stack_files::{BranchRecord, Lower};
+use super::refusals::for_whole_branch;
 use super::stacking::find_own;
 use super::submission::{Run, Step, Submission};
-use super::survey::Survey;
 use super::undone::check_not_undone;
-use crate::changes::state::proposal::ProposalView;
+use crate::changes::planning::branch_change::{Head, Remembered};
+use crate::changes::planning::plan::{Action, Level, Plan, Top};
+use crate::changes::planning::propose_request::Propose;
+use crate::changes::planning::survey::Survey;
+use crate::changes::signing::draft::approve;
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::workspace::stack_files::{BranchRecord, Lower};
 use crate::{Code, Context, Result, Writer};
 
 /// What new commits on a branch do to its open change.
@@ -361,7 +362,7 @@ impl Planned {
             _ => Err(match &self.name_of_lower {
                 Some(name) => {
                     let session = writer.session();
-                    session.for_whole_branch(error, self.tip, name, self.kept_changes().last())?
+                    for_whole_branch(session, error, self.tip, name, self.kept_changes().last())?
                 }
                 None => error,
             }),

@@ -7,12 +7,13 @@ use serde::Serialize;
 
 use super::plan_view::{LeftBehind, PlanView};
 use crate::answer::Answer;
-use crate::changes::reviewing::change_view::facts_for_author;
-use crate::changes::reviewing::merged::shown_paths;
-use crate::changes::reviewing::others_work::note_on_withheld_approval;
-use crate::changes::reviewing::show::paths;
-use crate::changes::state::proposal::ProposalView;
-use crate::changes::state::proposal_step::next_hint;
+use crate::changes::planning::proposal_step::next_hint;
+use crate::changes::reading::change_view::facts_for_author;
+use crate::changes::reading::merged::shown_paths;
+use crate::changes::reading::show::paths;
+use crate::changes::signing::others_work::note_on_withheld_approval;
+use crate::changes::standing::conflicts::conflicts_with_open_changes;
+use crate::changes::standing::proposal::ProposalView;
 use crate::error::Result;
 use crate::session::Session;
 use crate::session::machines::Machine;
@@ -154,7 +155,7 @@ impl Submitted {
             ));
         }
         if !self.existing {
-            warnings.extend(session.conflicts_with_open_changes(&view)?);
+            warnings.extend(conflicts_with_open_changes(session, &view)?);
             warnings.extend(facts_for_author(session, &view)?);
         }
         Ok(warnings)

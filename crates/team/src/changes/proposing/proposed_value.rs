@@ -9,43 +9,46 @@ use git_quorum_repository::quote::shell_word;
 use git_quorum_repository::store::{Fit, holds_first_versions};
 
 use super::abandoned::Candidate;
-use super::borrowed::Borrowed;
-use super::branch::Branch;
-use super::draft::{Wanted, append_revision, approval, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
-use super::footing::{Footing, Unsigned, start_on};
+use super::footing::{Footing, Unsigned, check_not_below, start_on};
 use super::landed_start::check_starts_at_landed;
-use super::needed_rebase::check_not_swallowed;
+use super::local_change::{cannot_stack, check_options, starting_commit};
+use super::manners::manners;
 use super::new_credentials::{refuse_credentials_in_files, refuse_credentials_in_upload};
 use super::old_base::old_bases;
 use super::other_history::check_has_no_other_history;
 use super::own_hooks;
 use super::own_merge::Merger;
-use super::propose_request::Target;
-use super::rewrites::PURGE_ADVICE;
 use super::skipped_ci::refuse_skipped_ci;
-use super::squash::Squash;
-use super::stack::Below;
-use super::stack_files::{Intent, Lower, StackFiles, Stage, stacked_id};
 use crate::change_step::ChangeStep;
-use crate::changes::forge::clearance::forge_state;
-use crate::changes::forge::local_change::{cannot_stack, check_options, starting_commit};
-use crate::changes::landing::known_queue::ask_for_queue;
-use crate::changes::landing::renewable::NextMove;
-use crate::changes::reviewing::others_work::withhold_approval;
+use crate::changes::discussion::former_members::{give_up_once, giving_up};
+use crate::changes::planning::branch::Branch;
+use crate::changes::planning::needed_rebase::check_not_swallowed;
+use crate::changes::planning::propose_request::Target;
+use crate::changes::planning::squash::Squash;
+use crate::changes::refs::known_queue::ask_for_queue;
+use crate::changes::refs::renewable::NextMove;
 use crate::changes::reviewing::review::review;
 use crate::changes::reviewing::review_request::ReviewRequest;
-use crate::changes::state::former_members::{give_up_once, giving_up};
-use crate::changes::state::status::ProposalState;
-use crate::changes::state::unreviewed::check_may_add_proposal;
+use crate::changes::signing::draft::{
+    Wanted, append_revision, approval, approve, bind, expected_value,
+};
+use crate::changes::signing::others_work::withhold_approval;
+use crate::changes::standing::private_stack::Below;
+use crate::changes::standing::status::ProposalState;
+use crate::changes::standing::unreviewed::check_may_add_proposal;
+use crate::changes::versions::clearance::forge_state;
+use crate::changes::workspace::borrowed::Borrowed;
+use crate::changes::workspace::commits::rebased_commits;
+use crate::changes::workspace::rewrites::PURGE_ADVICE;
+use crate::changes::workspace::stack_files::{Intent, Lower, StackFiles, Stage, stacked_id};
 use crate::ci_change::ExamineCi;
 use crate::error::{Error, Result};
 use crate::excerpt::clipped;
-use crate::hints;
 use crate::masking::mask;
 use crate::session::Session;
 use crate::session::writer::Writer;
-use crate::{Code, Note};
+use crate::{Code, Note, hints};
 
 /// A request whose names are looked up.
 pub(super) struct Order<'a> {
@@ -387,7 +390,7 @@ impl Order<'_> {
                 return Err(cannot_stack(period, lower.id));
             }
             if self.rests_on.is_none() {
-                session.check_not_below(self.replaces, lower.id)?;
+                check_not_below(session, self.replaces, lower.id)?;
             }
             let Some(footing) = footing else {
                 return Ok(Some(Prepared::Waits { commit, lower }));
@@ -461,7 +464,7 @@ impl Order<'_> {
     ) -> Result<()> {
         let wanted = &mut ready.wanted;
         let description = self.intent.description.as_deref();
-        session.manners()?.fit_title(squash, &mut wanted.title);
+        manners(session)?.fit_title(squash, &mut wanted.title);
         wanted.text = squash.text(&wanted.title, description);
         if let (Some(end), None) = (wanted.title.find('\n'), description) {
             wanted.title.truncate(end);
@@ -598,9 +601,7 @@ fn squash_into(
     let (session, name, tip) = (merger.writer.session(), merger.name, branch.tip);
     let objects = session.loaded.objects();
     check_has_commits(merger, branch, from)?;
-    let keeps_subject = session
-        .manners()?
-        .keeps_subject(squash, &ready.wanted.title);
+    let keeps_subject = manners(session)?.keeps_subject(squash, &ready.wanted.title);
     if keeps_subject && squash.is_needless()? {
         return Ok(());
     }
@@ -697,12 +698,7 @@ fn landed_already(merger: &Merger<'_>, landed: Lower, from: Oid) -> Result<Error
          somebody reverted the change, make it again after that"
     );
     // That is how a history looks from which somebody has filtered a file.
-    if merger
-        .writer
-        .session()
-        .rebased_commits(id)?
-        .contains(&commit)
-    {
+    if rebased_commits(merger.writer.session(), id)?.contains(&commit) {
         advice += &format!("\n{PURGE_ADVICE}");
     }
     Ok(Error::new(Code::NothingToPropose, message).hint(advice))

@@ -5,13 +5,13 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::{Untrusted, shell_word};
 
-use super::branch_change::BRANCHES;
 use super::difference::refusal_of_edited;
 use super::footing::edits_do_not_apply;
-use super::plan::{Stop, Top};
-use super::survey::{Findings, Survey};
-use super::way_to_change::Rebase;
 use crate::change_step::ChangeStep;
+use crate::changes::planning::branch_change::BRANCHES;
+use crate::changes::planning::plan::{Stop, Top};
+use crate::changes::planning::survey::{Findings, Survey};
+use crate::changes::planning::way_to_change::Rebase;
 use crate::{Code, Error, Result, Session};
 
 impl Survey<'_> {
@@ -159,45 +159,43 @@ pub(super) fn has_newer_version(old: EntryId, new: EntryId) -> Error {
     Error::new(Code::NotDescendant, message).with_step(step)
 }
 
-impl Session {
-    /// Makes the advice after an error at one level move the whole branch, which ends at `tip`. `kept`
-    /// is its highest change that needs no revision.
-    pub(super) fn for_whole_branch(
-        &self,
-        error: Error,
-        tip: Oid,
-        name: &RefName,
-        kept: Option<EntryId>,
-    ) -> Result<Error> {
-        let rebase = match error.step() {
-            // A merge at the top would resolve nothing for the levels below it.
-            _ if error.code == Code::MergeConflict && error.offered_hint().is_some() => {
-                Rebase::onto_ref(self, name, tip)?
-            }
-            Some(&ChangeStep::Rebase { after, onto, .. }) => Rebase { after, onto },
-            _ => return Ok(error),
-        };
-        if let Some(lower) = kept
-            && error.code == Code::MergeConflict
-            && self.has_base_of(tip, lower, rebase.onto)?
-        {
-            return Ok(edits_do_not_apply(lower));
+/// Makes the advice after an error at one level move the whole branch, which ends at `tip`. `kept`
+/// is its highest change that needs no revision.
+pub(super) fn for_whole_branch(
+    session: &Session,
+    error: Error,
+    tip: Oid,
+    name: &RefName,
+    kept: Option<EntryId>,
+) -> Result<Error> {
+    let rebase = match error.step() {
+        // A merge at the top would resolve nothing for the levels below it.
+        _ if error.code == Code::MergeConflict && error.offered_hint().is_some() => {
+            Rebase::onto_ref(session, name, tip)?
         }
-        let words = "rebase your stack, resolve any conflicts, and then propose it again";
-        Ok(error.hint(Hint::after(words, &rebase.command(self, tip)?)))
+        Some(&ChangeStep::Rebase { after, onto, .. }) => Rebase { after, onto },
+        _ => return Ok(error),
+    };
+    if let Some(lower) = kept
+        && error.code == Code::MergeConflict
+        && has_base_of(session, tip, lower, rebase.onto)?
+    {
+        return Ok(edits_do_not_apply(lower));
     }
+    let words = "rebase your stack, resolve any conflicts, and then propose it again";
+    Ok(error.hint(Hint::after(words, &rebase.command(session, tip)?)))
+}
 
-    /// Returns whether `tip` has all commits of the ref at `value` that a proposal has. A rebase then
-    /// brings the branch no closer to that proposal.
-    fn has_base_of(&self, tip: Oid, id: EntryId, value: Oid) -> Result<bool> {
-        let Some(proposed) = self.loaded.tally.ref_change(id).and_then(|it| it.to) else {
+/// Returns whether `tip` has all commits of the ref at `value` that a proposal has. A rebase then
+/// brings the branch no closer to that proposal.
+fn has_base_of(session: &Session, tip: Oid, id: EntryId, value: Oid) -> Result<bool> {
+    let Some(proposed) = session.loaded.tally.ref_change(id).and_then(|it| it.to) else {
+        return Ok(false);
+    };
+    for base in session.repo.merge_bases(value, proposed)? {
+        if !session.has_ancestor(tip, base)? {
             return Ok(false);
-        };
-        for base in self.repo.merge_bases(value, proposed)? {
-            if !self.has_ancestor(tip, base)? {
-                return Ok(false);
-            }
         }
-        Ok(true)
     }
+    Ok(true)
 }

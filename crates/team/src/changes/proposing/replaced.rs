@@ -6,19 +6,19 @@ use git_quorum_core::charter::History;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::RefProposal;
 
-use super::branch::Branch;
-use super::draft::Wanted;
-use super::propose_request::{Propose, Target};
-use super::squash::Squash;
-use super::stack_files::Intent;
-use crate::changes::forge::clearance::{forge_state, is_final};
+use crate::changes::discussion::former_members::is_inherited;
 use crate::changes::landing::renew::vote_and_renew;
-use crate::changes::state::former_members::is_inherited;
-use crate::changes::state::proposal::ProposalState;
-use crate::hints;
+use crate::changes::planning::branch::Branch;
+use crate::changes::planning::propose_request::{Propose, Target};
+use crate::changes::planning::squash::Squash;
+use crate::changes::signing::draft::Wanted;
+use crate::changes::standing::proposal::ProposalState;
+use crate::changes::versions::clearance::{forge_state, is_final};
+use crate::changes::workspace::commits::rebased_commits;
+use crate::changes::workspace::stack_files::Intent;
 use crate::masking::mask_suspected;
 use crate::session::ref_choice::choose_ref;
-use crate::{Code, Error, Result, Session, Writer};
+use crate::{Code, Error, Result, Session, Writer, hints};
 
 /// A proposal that is to be replaced.
 pub(super) struct Replaced {
@@ -178,7 +178,7 @@ fn asks_for_the_same(session: &Session, replaced: &Replaced, request: &Propose) 
         versions.any(|id| tally.ref_change(id).is_some_and(is_of_commit))
             || (replaced.is_linear(session)
                 && session.commits_of(replaced.id)?.contains(&commit)
-                && !session.rebased_commits(replaced.id)?.contains(&commit)),
+                && !rebased_commits(session, replaced.id)?.contains(&commit)),
     )
 }
 

@@ -4,7 +4,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::{Carried, Objects};
 
-use super::squash::with_edits;
+use crate::changes::planning::squash::with_edits;
 use crate::{Result, Session};
 
 /// The headers that a copy keeps, so that it is the same work as its original.

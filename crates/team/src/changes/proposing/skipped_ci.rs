@@ -4,8 +4,8 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Objects;
 use git_quorum_repository::repo::objects::history::CommitText;
 
-use super::draft::Wanted;
-use super::squash_text::SKIP_CI;
+use crate::changes::signing::draft::Wanted;
+use crate::changes::workspace::squash_text::SKIP_CI;
 use crate::ci_change::{CiChange, ExamineCi};
 use crate::session::Session;
 use crate::{Code, Error, Result};

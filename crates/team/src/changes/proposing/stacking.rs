@@ -3,22 +3,21 @@
 use git_quorum_core::id::{Digest, EntryId, Oid};
 
 use super::branch_claim::claim_branch;
-use super::draft::expected_value;
 use super::own_hooks;
-use super::propose_request::Target;
 use super::proposed_value::{Order, Prepared, approve_own, withdraw_once};
-use super::stack::Below;
-use super::stack_files::{Failure, Intent, Lower, StackFiles, Stacked, Stage};
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
+use crate::changes::planning::propose_request::Target;
+use crate::changes::planning::shared_key::check_speaks_for;
 use crate::changes::reviewing::overruling::check_may_override;
 use crate::changes::reviewing::response::ProposalAnswer;
-use crate::changes::state::origins::Origins;
-use crate::changes::state::shared_key::check_speaks_for;
+use crate::changes::signing::draft::expected_value;
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::private_stack::{Below, find_stacked};
+use crate::changes::workspace::stack_files::{Failure, Intent, Lower, StackFiles, Stacked, Stage};
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::writer::Writer;
-use crate::{Code, Note, Retry};
+use crate::{Code, Note, Retry, hints};
 
 /// Records that a commit waits for the lower change. Returns its id, and whether it waited before.
 pub(super) fn stack(
@@ -68,7 +67,7 @@ pub(super) fn close(writer: &Writer, id: EntryId, stage: Stage) -> Result<()> {
 /// # Errors
 /// If it is another member's.
 pub(super) fn find_own(writer: &Writer, typed: &str) -> Result<Option<Stacked>> {
-    match writer.session().find_stacked(typed)? {
+    match find_stacked(writer.session(), typed)? {
         Some(record) if record.member != *writer.member() => {
             let (id, author) = (record.id(), &record.member);
             let message = format!(

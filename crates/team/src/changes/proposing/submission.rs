@@ -12,30 +12,29 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::Repo;
 
-use super::approvers::check_can_be_approved;
 use super::before_push::{Cleared, clear_for_push};
 use super::branch_claim::claim_target;
 use super::footing::{Unsigned, has_public_stacks, note_on_stacking};
-use super::implied_ref::{implied_ref, may_merge_unasked};
-use super::propose_request::{Propose, Target, check_title, check_words};
 use super::proposed::Submitted;
 use super::proposed_value::{
     Order, Prepared, approve_own, find_existing, override_own, withdraw_once,
 };
 use super::replaced::{check_differs, continuing_version, find_replaced};
-use super::stack_files::{Intent, Lower, Stage, stacked_id};
 use super::stacking::{close, find_own, propose_stacked, stack};
-use crate::change_step::ChangeStep;
-use crate::change_step::{Repeat, Replacement};
+use crate::change_step::{ChangeStep, Repeat, Replacement};
+use crate::changes::discussion::comments::answer_under_way;
 use crate::changes::hazards::guards::refuse_hazard;
+use crate::changes::planning::implied_ref::{implied_ref, may_merge_unasked};
+use crate::changes::planning::propose_request::{Propose, Target, check_title, check_words};
 use crate::changes::reviewing::overruling::check_may_override;
-use crate::changes::state::origins::Origins;
-use crate::changes::state::unreviewed::check_may_add_proposal;
+use crate::changes::signing::approvers::check_can_be_approved;
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::unreviewed::check_may_add_proposal;
+use crate::changes::workspace::stack_files::{Intent, Lower, Stage, stacked_id};
 use crate::ci_change::ExamineCi;
 use crate::design::is_design_decision;
-use crate::hints;
 use crate::session::ref_choice::choose_ref;
-use crate::{Code, Context, Error, Note, Result, Retry, Session, Writer};
+use crate::{Code, Context, Error, Note, Result, Retry, Session, Writer, hints};
 
 /// The proposal of one level.
 #[derive(Clone)]
@@ -532,7 +531,7 @@ fn answers_to_cite(session: &Session, questions: &[String]) -> Result<Vec<EntryI
         let chain = session.loaded.tally.chain(&Subject::Question(question));
         let Some(answer) = chain.and_then(|chain| chain.decided.last().copied()) else {
             let message = format!("Question {typed} has no decided answer yet.");
-            let next = match session.answer_under_way(question) {
+            let next = match answer_under_way(session, question) {
                 Some(answer) if is_design_decision(&session.loaded.tally, answer) => {
                     ChangeStep::words(
                         "leave out --because: reviewers get all design decisions in force",

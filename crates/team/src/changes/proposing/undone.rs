@@ -4,9 +4,9 @@ use git_quorum_repository::quote::{self, shell_word};
 use git_quorum_repository::repo::Carried;
 use git_quorum_repository::store::has_effect;
 
-use super::draft::expected_value;
-use super::rewrites::is_rewritten_since;
-use crate::changes::state::proposal::ProposalView;
+use crate::changes::signing::draft::expected_value;
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::workspace::rewrites::is_rewritten_since;
 use crate::{Code, Error, Result, Writer};
 
 /// Fails if somebody has reverted a decided change exactly, or has dropped it by a rewrite. Later

@@ -11,15 +11,15 @@ use super::last_word::check_may_still_count;
 use super::only_approver::confirm_without_her;
 use super::overruling::amendments;
 use super::review_request::ReviewRequest;
-use super::show::charter_difference;
-use super::shown_rejections::ShownRejections;
 use super::withdrawn::check_not_withdrawn;
-use crate::Code;
-use crate::changes::proposing::approvers::{check_not_earlier_author, check_not_own_commit};
-use crate::changes::state::stacks::{waits_for_lower, withdrawn_below};
+use crate::changes::discussion::charter_difference::charter_difference;
+use crate::changes::discussion::comments::last_review;
+use crate::changes::discussion::shown_rejections::ShownRejections;
+use crate::changes::signing::approvers::{check_not_earlier_author, check_not_own_commit};
+use crate::changes::versions::stacks::{waits_for_lower, withdrawn_below};
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::writer::Writer;
+use crate::{Code, hints};
 
 /// A verdict that may be signed.
 pub(super) struct CheckedVerdict {
@@ -176,7 +176,7 @@ pub fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<bool> {
     let session = writer.session();
     let tally = &session.loaded.tally;
     let (charter, _) = session.charter()?;
-    let latest = session.last_review(review.proposal, writer.member());
+    let latest = last_review(session, review.proposal, writer.member());
     let Some(index) = latest.and_then(|entry| tally.dag().find(entry)) else {
         return Ok(false);
     };

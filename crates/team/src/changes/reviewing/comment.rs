@@ -1,11 +1,11 @@
 //! Commenting on a proposal. Unlike a review, a comment has no verdict.
 
-use super::finding_state::dismissed_findings;
 use super::response::ProposalAnswer;
 use super::review::review;
 use super::review_request::ReviewRequest;
 use crate::Note;
 use crate::answer::Answer;
+use crate::changes::discussion::finding_state::dismissed_findings;
 use crate::error::Result;
 use crate::session::writer::Writer;
 

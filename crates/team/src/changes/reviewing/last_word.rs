@@ -5,14 +5,14 @@ use git_quorum_core::consensus::ConditionKind;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 
-use crate::Code;
-use crate::changes::state::proposal::{ProposalState, ProposalView};
+use crate::changes::planning::proposal_step::after_objection;
+use crate::changes::standing::proposal::{ProposalState, ProposalView};
 use crate::design::is_design_decision;
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::note::Note;
 use crate::session::Session;
 use crate::session::writer::Writer;
+use crate::{Code, hints};
 
 /// Refuses an approval, or a report on `check`, that cannot count any more: the member has taken
 /// the earlier ones back for good, or has written the change with an earlier key.
@@ -41,7 +41,7 @@ pub fn check_may_still_count(
         "You have {what}. That is final, so nothing was signed. Only a new version of the change can \
          get your support."
     );
-    let next = session.after_objection(&session.view(id)?, Some(writer.member()));
+    let next = after_objection(session, &session.view(id)?, Some(writer.member()));
     Err(Error::new(Code::TakenBack, message).with_step(next))
 }
 

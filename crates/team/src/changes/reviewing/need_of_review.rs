@@ -4,7 +4,7 @@ use git_quorum_audit::second_person::MissingConsent;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::wording::with_and;
 
-use crate::changes::state::proposal::{ProposalState, ProposalView};
+use crate::changes::standing::proposal::{ProposalState, ProposalView};
 use crate::session::Session;
 
 /// Returns the sentence that can save a reader her work: the change has landed, is rejected, or has

@@ -8,11 +8,10 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::wording::with_commas;
 
 use super::review_request::ReviewRequest;
-use crate::Code;
-use crate::changes::state::objection::{ObjectionView, reasons_of};
+use crate::changes::discussion::objection::{ObjectionView, reasons_of};
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::writer::Writer;
+use crate::{Code, hints};
 
 /// Returns the statements that follow an approval in its entry. Leaves out those that stand already.
 ///
@@ -67,7 +66,7 @@ pub(super) fn amendments(
 }
 
 /// Fails unless the member holds `override` under the charter in force.
-pub(crate) fn check_may_override(writer: &Writer) -> Result<()> {
+pub fn check_may_override(writer: &Writer) -> Result<()> {
     let (member, (_, charter)) = (writer.member(), writer.session().charter()?);
     if charter.may_override(member) {
         return Ok(());

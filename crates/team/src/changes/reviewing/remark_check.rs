@@ -9,10 +9,10 @@ use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, Pathsp
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::cited_lines::SOURCE_CHARS;
-use super::diff::patch_of;
-use super::remark::{Lines, Place, Remark};
-use super::remark_list::TypedRemark;
+use crate::changes::discussion::remark::{Lines, Place, Remark};
+use crate::changes::discussion::remark_list::TypedRemark;
+use crate::changes::reading::cited_lines::{SOURCE_CHARS, source_line};
+use crate::changes::reading::diff::patch_of;
 use crate::excerpt::start_of;
 use crate::session::Session;
 use crate::{Code, Error, Result};
@@ -209,7 +209,7 @@ impl<'a> ChangedFiles<'a> {
         let mut in_patch = self.file(file).into_iter().flat_map(|it| &it.lines);
         match in_patch.find(|it| it.kind.new_number() == Some(number.get())) {
             Some(line) => Ok(Some(start_of(line.text.trim_end(), SOURCE_CHARS))),
-            None => self.session.source_line(self.commit, file, number),
+            None => source_line(self.session, self.commit, file, number),
         }
     }
 

@@ -9,9 +9,10 @@ use serde::Serialize;
 use super::last_word::notes_on_last_word;
 use crate::Note;
 use crate::answer::Answer;
-use crate::changes::state::origins::Origins;
-use crate::changes::state::proposal::ProposalView;
-use crate::changes::state::proposal_step::next_hint;
+use crate::changes::planning::proposal_step::next_hint;
+use crate::changes::standing::origins::Origins;
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::versions::second_person::own_commit_in;
 use crate::error::Result;
 use crate::session::writer::Writer;
 
@@ -48,7 +49,7 @@ impl ProposalAnswer {
         let next = step(&view.proposal);
         let mut notes = notes_on_last_word(session, &view.proposal, writer.member());
         if session.loaded.tally.opinion(writer.member(), id) == Some(Verdict::Approve) {
-            notes.extend(session.own_commit_in(id, writer.member())?.map(Note::ToDo));
+            notes.extend(own_commit_in(session, id, writer.member())?.map(Note::ToDo));
         }
         Ok(Answer::yes(view)
             .next(next)

@@ -5,7 +5,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Verdict};
 
 use super::remark_check::CheckedRemark;
-use super::thread_reply::ThreadReply;
+use crate::changes::discussion::thread_reply::ThreadReply;
 
 /// All that a member says about one version of a change.
 #[derive(Debug, Clone)]

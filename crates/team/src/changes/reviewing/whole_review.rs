@@ -8,11 +8,11 @@ use git_quorum_core::ledger::{Comment, Review, Statement, Verdict, limits};
 
 use super::checked_verdict::CheckedVerdict;
 use super::comment_checks::{check_has_comments, is_repeated};
+use super::rejection::complete_rejection;
 use super::response::ProposalAnswer;
 use super::review_request::ReviewRequest;
-use super::threads::check_replies;
 use crate::answer::Answer;
-use crate::changes::forge::rejection::complete_rejection;
+use crate::changes::discussion::threads::check_replies;
 use crate::session::writer::Writer;
 use crate::{Code, Error, Result};
 

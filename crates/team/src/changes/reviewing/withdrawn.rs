@@ -5,12 +5,11 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::wording::with_commas;
 use serde_json::json;
 
-use crate::Code;
-use crate::changes::state::status::open_changes;
+use crate::changes::versions::open::open_changes;
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::Session;
 use crate::session::writer::Writer;
+use crate::{Code, hints};
 
 /// How many open proposals of the author a refusal names.
 const SHOWN: usize = 3;

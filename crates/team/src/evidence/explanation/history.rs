@@ -5,7 +5,7 @@ use git_quorum_repository::repo::objects::patch::{HistoryLimits, Span};
 use super::model::{Remark, Source};
 use super::trace::Tracer;
 use crate::Result;
-use crate::changes::reviewing::history::named_files;
+use crate::changes::reading::history::named_files;
 
 /// Names the files to which a commit adds lines that the result of its change lacks.
 pub(super) fn remark_on_commit(tracer: &Tracer<'_>, source: &Source) -> Result<Option<Remark>> {

@@ -31,10 +31,10 @@ use super::records::other_people::mark_keys_of_successors;
 use super::records::record::{ChangeRecord, ChangeState};
 use super::records::recorder::Recorder;
 use super::records::search::Search;
-use crate::hints;
+use crate::changes::workspace::lookup::proposal_by_id;
 use crate::session::ref_choice::choose_audited_ref;
 use crate::session::{Session, check_whole, usual_remote};
-use crate::{Answer, Code, Error, Note, Result, SHOWN};
+use crate::{Answer, Code, Error, Note, Result, SHOWN, hints};
 use lines::Lines;
 use model::{Explanation, PathKind, Remark, Source, Why};
 use query::{Query, parse_query};
@@ -405,7 +405,7 @@ fn suggest_other_branch(
 /// # Errors
 /// If several proposals, or a proposal and a commit, begin with them.
 fn proposal_with_prefix(session: &Session, typed: &str) -> Result<Option<EntryId>> {
-    let id = match session.proposal_by_id(typed) {
+    let id = match proposal_by_id(session, typed) {
         Ok(id) => session.latest_version(id),
         Err(error) if error.code == Code::Ambiguous => return Err(error),
         Err(_) => return Ok(None),

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::testimony::Testimony;
 use crate::changes::messages::notice_format::Observation;
-use crate::changes::reviewing::request_versions::{rejections_of_version, reviews_of_version};
+use crate::changes::versions::request_versions::{rejections_of_version, reviews_of_version};
 use crate::evidence::facts::{ProposalFacts, ReviewFact};
 
 /// A person other than the authors who approved a change before it came in.

@@ -13,8 +13,8 @@ use super::testimony::Testimony;
 use crate::Result;
 use crate::changes::forge::request::is_web_address;
 use crate::changes::messages::notice_format::Observation;
-use crate::changes::messages::notices::claimed_branch;
-use crate::changes::proposing::squash_text::split_trailers;
+use crate::changes::versions::notices::claimed_branch;
+use crate::changes::workspace::squash_text::split_trailers;
 use crate::evidence::merges::commits::RequestFact;
 
 /// The trailers with which agents and people take credit.

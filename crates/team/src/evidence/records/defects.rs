@@ -13,17 +13,17 @@ use super::commits::Commits;
 use super::moved_line::follow;
 use super::testimony::Testimony;
 use crate::Result;
-use crate::changes::forge::relayed::reason_in;
-use crate::changes::messages::notice_format::OverrulingReason;
-use crate::changes::reviewing::finding_state::{
+use crate::changes::discussion::finding_state::{
     FindingState, TrackedFinding, apply_overrulings, findings_of, findings_without_maintainers,
     held_approvals,
 };
-use crate::changes::reviewing::findings::{Finding, latest_reviews};
-use crate::changes::reviewing::request_versions::{
+use crate::changes::discussion::findings::{Finding, latest_reviews};
+use crate::changes::messages::notice_format::OverrulingReason;
+use crate::changes::messages::relayed::reason_in;
+use crate::changes::versions::replacements::replaced_changes;
+use crate::changes::versions::request_versions::{
     equal_proposals, rejections_of_version, reviews_of_version,
 };
-use crate::changes::state::versions::replaced_changes;
 use crate::session::witnesses::Claim;
 
 /// A blocking finding that nobody has fixed, retracted or dismissed before its change came in.

@@ -14,11 +14,11 @@ use git_quorum_repository::repo::Objects;
 
 use super::record::{ChangeRecord, ChangeState};
 use super::rejected::is_accepted;
-use crate::changes::reviewing::earlier_rejections::{EarlierRejection, Link, RejectionSearch};
-use crate::changes::reviewing::request_versions::{
+use crate::changes::discussion::earlier_rejections::{EarlierRejection, Link, RejectionSearch};
+use crate::changes::discussion::shown_rejections::named_in;
+use crate::changes::versions::request_versions::{
     SignedReview, rejections_of_version, standing_reviews, standing_verdict,
 };
-use crate::changes::reviewing::shown_rejections::named_in;
 
 /// For how many changes at once `why` looks for similar rejections. That compares files, and a whole
 /// file can have thousands of changes.

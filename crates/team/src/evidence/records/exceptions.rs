@@ -15,10 +15,10 @@ use super::objections::objections;
 use super::record::{ChangeException, ChangeRecord, ExceptionKind as Kind, ForgeCommit, Weight};
 use super::testimony::Testimony;
 use crate::approver::approvers;
-use crate::changes::forge::relayed::{Relayed, RelayedAct, reason_in};
+use crate::changes::discussion::finding_state::{Mark, TrackedFinding};
 use crate::changes::messages::notice_format::{Notice, Observation, OverrulingReason};
-use crate::changes::reviewing::finding_state::{Mark, TrackedFinding};
-use crate::changes::state::versions::successor;
+use crate::changes::messages::relayed::{Relayed, RelayedAct, reason_in};
+use crate::changes::versions::replacements::successor;
 use crate::evidence::merges::cause::GapCause;
 use crate::session::witnesses::Claim;
 

@@ -25,7 +25,7 @@ pub(crate) mod search;
 pub mod testimony;
 
 pub use super::merges::commits::RequestFact;
-pub use crate::changes::reviewing::findings::Finding;
+pub use crate::changes::discussion::findings::Finding;
 pub(crate) use approvers::Approvers;
 pub use approvers::{ApprovalBasis, ModelApproval, OtherPerson, PersonApproval};
 pub use checks::{CheckOutcome, CheckRecord};

@@ -7,9 +7,9 @@ use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 
 use super::record::ChangeRecord;
-use crate::changes::forge::clearance::forge_state;
-use crate::changes::reviewing::request_versions::rejections_of_version;
-use crate::changes::state::versions::replaced_changes;
+use crate::changes::versions::clearance::forge_state;
+use crate::changes::versions::replacements::replaced_changes;
+use crate::changes::versions::request_versions::rejections_of_version;
 
 /// Returns the last rejected version of each change that has not come in, the earliest first.
 pub(crate) fn last_rejected_versions<'a>(

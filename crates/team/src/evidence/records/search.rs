@@ -13,8 +13,8 @@ use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
 
 use crate::Result;
-use crate::changes::reviewing::comments::statements_of_owners;
-use crate::changes::reviewing::request_versions::rejections_of_version;
+use crate::changes::discussion::comments::statements_of_owners;
+use crate::changes::versions::request_versions::rejections_of_version;
 use crate::evidence::earlier::Predecessor;
 use crate::evidence::facts::{ProposalFacts, signed_facts};
 use crate::evidence::merges::cause::GapCause;

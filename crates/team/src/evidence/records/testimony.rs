@@ -10,7 +10,7 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{EntryIndex, Verdict};
 
-use crate::changes::forge::relayed::Relayed;
+use crate::changes::messages::relayed::Relayed;
 use crate::evidence::facts::{ProposalFacts, ReviewFact};
 use crate::session::witnesses::{Claim, Witnesses};
 

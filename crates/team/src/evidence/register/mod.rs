@@ -31,14 +31,14 @@ use super::selection::Selection;
 use super::values::audited_values;
 use super::violation::{note_on_published_copy, verify_with_progress};
 use crate::answer::Answer;
-use crate::changes::landing::renewable::next_move;
-use crate::changes::state::proposal::ProposalState;
+use crate::changes::refs::ref_standing::ref_standing;
+use crate::changes::refs::renewable::next_move;
+use crate::changes::standing::proposal::ProposalState;
 use crate::error::Result;
-use crate::hints;
 use crate::session::ref_choice::choose_audited_ref;
 use crate::session::refresh::{Refresh, after_failed_fetch};
 use crate::session::{Session, pinned_ledger};
-use crate::{Code, Context, Note};
+use crate::{Code, Context, Note, hints};
 
 pub(crate) use charters::charter_periods;
 
@@ -364,7 +364,7 @@ fn undecided(
         let first = tally.first_version(proposal.id);
         first == proposal.id || !listed.contains(&first)
     });
-    let standing = session.ref_standing(all.iter().map(|(proposal, _)| proposal.id))?;
+    let standing = ref_standing(session, all.iter().map(|(proposal, _)| proposal.id))?;
     let mut found = Vec::new();
     for (proposal, state) in all {
         let state = if tally.is_withdrawn(proposal.id) {

@@ -10,7 +10,7 @@ use git_quorum_repository::analysis::reviewers::Reviewer;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::changes::state::proposal::ProposalState;
+use crate::changes::standing::proposal::ProposalState;
 use crate::evidence::facts::{ProposalFacts, Signer};
 
 /// The decisions and charters of a period.

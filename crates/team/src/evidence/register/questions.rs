@@ -7,7 +7,7 @@ use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::ledger::Verdict;
 
 use super::model::{Delays, Exception, ListedDecision, Question, changes};
-use crate::changes::forge::relayed::RelayedAct;
+use crate::changes::messages::relayed::RelayedAct;
 use crate::evidence::facts::{ProposalFacts, ReviewFact, Signer};
 use crate::evidence::records::record::{ChangeRecord, ExceptionKind};
 use crate::evidence::records::testimony::Testimony;

@@ -16,7 +16,7 @@ pub struct Repository {
 impl Repository {
     pub(super) fn of(session: &Session) -> Result<Self> {
         let repo = &session.repo;
-        let address = match session.backend()?.public_remote(repo)? {
+        let address = match session.backend.public_remote(repo)? {
             Some(remote) => public_address(&repo.fetch_address(&remote)?),
             None => repo.work_dir().to_string_lossy().into_owned(),
         };

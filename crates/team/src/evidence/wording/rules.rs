@@ -11,7 +11,7 @@ use git_quorum_repository::wording::{
     charter_changes, describe_approvals, describe_ci, with_and, with_or,
 };
 
-use crate::changes::state::second_person::missing_consent;
+use crate::changes::versions::second_person::missing_consent;
 use crate::evidence::findings::model::CharterOverride;
 
 /// How many refs and how many conditions a summary names.

@@ -14,8 +14,8 @@ use super::company::Checks;
 use super::files::CheckFiles;
 use super::log::{Logs, RunLog};
 use super::reruns::{self, Base, Candidate, Ended, Next, Run};
-use crate::changes::checks::check::CheckOutcome;
 use crate::changes::checks::no_result::FailedInConfinement;
+use crate::changes::reviewing::check::CheckOutcome;
 use crate::error::{Error, Result};
 use crate::masking::SecretValues;
 

@@ -30,12 +30,12 @@ use super::reports::{CHECK_BACKOFF, check_report, describe_run, is_safe_to_check
 use super::reruns::Candidate;
 use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
-use crate::changes::checks::check::check;
 use crate::changes::checks::no_result::{FilesNotFetched, announce_no_result, output_of};
 use crate::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::changes::checks::unusual_passes::changes_setup_after_failure;
-use crate::changes::state::stacks::is_tested_as_it_is;
-use crate::changes::state::status::can_go_on;
+use crate::changes::reviewing::check::check;
+use crate::changes::versions::open::can_go_on;
+use crate::changes::versions::stacks::is_tested_as_it_is;
 use crate::error::{Error, Result};
 use crate::session::Session;
 use crate::session::test_settings::has_approvals_of_quorum;

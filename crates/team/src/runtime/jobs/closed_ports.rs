@@ -9,7 +9,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::confine::listening_ports;
 
 use crate::changes::checks::no_result::FailedInConfinement;
-use crate::changes::state::stacks::has_closed_review;
+use crate::changes::versions::stacks::has_closed_review;
 use crate::network::proxy_ports;
 use crate::{Code, Error, Result};
 

@@ -6,7 +6,7 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_core::ledger::CheckReport;
 
-use crate::changes::state::status::is_pending;
+use crate::changes::versions::open::is_pending;
 use crate::session::watch_mark::CheckOf;
 
 pub fn is_deletion(tally: &Tally, id: EntryId) -> bool {

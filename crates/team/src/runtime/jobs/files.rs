@@ -8,9 +8,9 @@ use git_quorum_repository::repo::{Downloads, Lacking, NotFetched, Prepared, Repo
 
 use super::command::CheckCommand;
 use super::reruns::Run;
-use crate::changes::checks::check::{note_on_lacking, proposed_commit, refuse_lacking_in};
 use crate::changes::checks::no_result::FilesNotFetched;
-use crate::changes::state::stacks::is_approved;
+use crate::changes::reviewing::check::{note_on_lacking, proposed_commit, refuse_lacking_in};
+use crate::changes::versions::stacks::is_approved;
 use crate::error::{Error, Result};
 use crate::session::Session;
 

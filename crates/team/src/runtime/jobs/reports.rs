@@ -10,8 +10,8 @@ use git_quorum_repository::quote;
 use git_quorum_repository::store::{Soundness, check_binding};
 
 use super::log::Logs;
-use crate::changes::checks::check::CheckOutcome;
 use crate::changes::checks::disputes::disputes;
+use crate::changes::reviewing::check::CheckOutcome;
 use crate::error::Result;
 use crate::session::Session;
 

@@ -15,8 +15,8 @@ use git_quorum_repository::repo::Warmth;
 
 use super::company::Company;
 use super::due::CheckId;
-use crate::changes::checks::check::CheckOutcome;
 use crate::changes::checks::retry::SECOND_RUN;
+use crate::changes::reviewing::check::CheckOutcome;
 use crate::{Code, Error, Result};
 
 /// What a job does next.

@@ -9,22 +9,20 @@ use git_quorum_core::consensus::Subject;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::Warmth;
-use git_quorum_repository::repo::{Ident, Lacking, MergeOutcome, ReusedFolder};
+use git_quorum_repository::repo::{Ident, Lacking, MergeOutcome, ReusedFolder, Warmth};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::command::{CheckCommand, runner};
 use super::launcher::{Launcher, Purpose};
 use crate::answer::Answer;
-use crate::changes::checks::check::{CheckOutcome, outcome_of, proposed_commit, refuse_lacking};
-use crate::changes::reviewing::diff::{
+use crate::changes::reading::diff::{
     check_fetched, check_not_dropped, note_on_lower, step_after_look,
 };
+use crate::changes::reviewing::check::{CheckOutcome, outcome_of, proposed_commit, refuse_lacking};
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::Session;
-use crate::{Code, SHOWN};
+use crate::{Code, SHOWN, hints};
 
 /// A command to try on a proposal.
 #[derive(Debug, Clone)]

@@ -9,7 +9,7 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_and;
 
 use super::recorded_paths;
-use crate::changes::state::status::is_pending;
+use crate::changes::versions::open::is_pending;
 use crate::session::identity::not_a_member;
 use crate::session::own_key::OwnKey;
 use crate::session::speaker::{team_author, team_key};

@@ -12,14 +12,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::recorded_paths;
-use crate::changes::state::proposal::{ProposalState, ProposalView};
+use crate::changes::standing::proposal::{ProposalState, ProposalView};
 use crate::charter::edit::CharterEdit;
 use crate::charter::propose::{ProposeCharter, plan_charter, propose_charter};
-use crate::hints;
 use crate::session::configured_member;
 use crate::{
     Answer, Bounded, Code, Context, Error, Result, SHOWN, Session, WriteOptions, Writer,
-    choose_remote,
+    choose_remote, hints,
 };
 
 /// A member to remove.

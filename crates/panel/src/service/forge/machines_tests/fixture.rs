@@ -15,6 +15,7 @@ use git_quorum_repository::repo::testing::Sandbox;
 use git_quorum_repository::repo::{RefEdit, RefPush, Repo};
 use git_quorum_repository::store::{exchange, push_kept};
 use git_quorum_team::Context;
+use git_quorum_team::changes::forge::branches::forge_branches;
 use git_quorum_team::session::Session;
 use serde_json::{Value, json};
 
@@ -201,7 +202,7 @@ impl Machines {
         let mut driver = Driver::new(settings, true);
         driver.prepare_relay(&machine.sync().loaded.tally);
         assert!(driver.begin_relay(0).unwrap().run(&network).has_relayed());
-        machine.sync().forge_branches().unwrap()[0].rewritten
+        forge_branches(&machine.sync()).unwrap()[0].rewritten
     }
 
     /// Proposes a charter that gives a new name a liar's key. Returns an entry with that name.

@@ -3,7 +3,7 @@
 use git_quorum_forge::Error as ApiError;
 use git_quorum_team::{Code, Error};
 
-use crate::service::forge::api_error::code_of_api_error;
+use git_quorum_forge_ci::access::code_of_api_error;
 
 /// Describes a call that has failed. `what` completes "Cannot".
 pub(super) fn failed_call(what: &str, error: &ApiError) -> Error {

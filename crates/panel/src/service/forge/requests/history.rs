@@ -10,6 +10,9 @@ use git_quorum_core::consensus::Period;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{CheckReport, Receipt, RefProposal};
 use git_quorum_forge::Request;
+use git_quorum_forge_ci::workflows::{
+    Expectation, Occasion, Versions, Workflows, read_workflows, workflow_directory,
+};
 use git_quorum_repository::repo::{Carried, ObjectKind, Objects, TreeFile};
 use git_quorum_repository::store::{
     Trust, brings_merge_commit, check_binding, describe_head, merged_onto, receipt_for,
@@ -22,9 +25,6 @@ use git_quorum_team::{Error, Result};
 use super::reconciler::{HeadFacts, History};
 use super::settings::RequestSettings;
 use crate::reviewer::lock_files::{adds_packages, is_lock_file};
-use crate::workflows::{
-    Expectation, Occasion, Versions, Workflows, read_workflows, workflow_directory,
-};
 
 /// How many answers of one kind are remembered.
 const REMEMBERED: usize = 4096;

@@ -11,8 +11,8 @@ pub(crate) use git_quorum_team::session::service::{CI_CHECK, MAINTAINER_REQUIREM
 use git_quorum_team::{Code, Error, Result};
 use serde::Deserialize;
 
-use crate::service::forge::identity::Identity;
-use crate::workflows::Choice;
+use git_quorum_forge_ci::access::Identity;
+use git_quorum_forge_ci::workflows::Choice;
 
 /// The name of the commit status that a panel posts.
 pub const STATUS: &str = "git-quorum";

@@ -7,7 +7,7 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Opinion;
 use git_quorum_core::id::Digest;
 use git_quorum_repository::backoff::Backoff;
-use git_quorum_team::changes::state::versions::replaced_changes;
+use git_quorum_team::changes::versions::replacements::replaced_changes;
 
 use super::history::{is_rejected_by_owner, rejecters};
 use super::plan::{JobId, Planning, ReviewId};

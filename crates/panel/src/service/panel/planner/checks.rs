@@ -10,10 +10,10 @@ use git_quorum_core::consensus::{
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::backoff::Backoff;
-use git_quorum_team::changes::checks::check::CheckOutcome;
 use git_quorum_team::changes::checks::giving_way::allowed_time;
 use git_quorum_team::changes::checks::no_result::no_result_notices;
 use git_quorum_team::changes::checks::retry::{due_retries, evidence_of_retry};
+use git_quorum_team::changes::reviewing::check::CheckOutcome;
 use git_quorum_team::runtime::jobs::schedule::is_approved;
 use git_quorum_team::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report, waits_for_approvals};
 use git_quorum_team::{Code, Result};

@@ -7,9 +7,9 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Opinion;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Comment, Statement, Verdict};
-use git_quorum_team::changes::messages::notices::{is_disputed, needs_person, replies};
-use git_quorum_team::changes::reviewing::finding_state::{Mark, TrackedFinding, findings_of};
-use git_quorum_team::changes::reviewing::findings::latest_reviews;
+use git_quorum_team::changes::discussion::finding_state::{Mark, TrackedFinding, findings_of};
+use git_quorum_team::changes::discussion::findings::latest_reviews;
+use git_quorum_team::changes::versions::notices::{is_disputed, needs_person, replies};
 
 use super::attempts::{Attempts, hearing_key};
 use super::history::{History, rejecters};

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use git_quorum_core::consensus::{Opinion, Tally};
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::versions::replacements::{replaced_changes, successor};
+use git_quorum_team::changes::versions::request_versions::{
     last_equal_proposal, rejected_proposals, rejections_of_version, standing_reviews,
 };
-use git_quorum_team::changes::state::versions::{replaced_changes, successor};
 
 use super::situation::Situation;
 use crate::service::state::memory::Rejection;

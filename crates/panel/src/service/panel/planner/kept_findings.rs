@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::charter::Charter;
 use git_quorum_core::consensus::Tally;
-use git_quorum_team::changes::reviewing::finding_likeness::is_same_in_unchanged_file;
-use git_quorum_team::changes::reviewing::finding_state::{
+use git_quorum_team::changes::discussion::finding_state::{
     FindingState, TrackedFinding, findings_of,
 };
-use git_quorum_team::changes::reviewing::request_versions::{VERSIONS, rejected_versions};
+use git_quorum_team::changes::versions::request_versions::{VERSIONS, rejected_versions};
 
 use super::history::History;
+use crate::reviewer::finding_likeness::is_same_in_unchanged_file;
 
 /// Returns the blocking findings of earlier versions that stay, whatever their reviewers say now.
 ///

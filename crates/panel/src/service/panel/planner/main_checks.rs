@@ -6,7 +6,7 @@ use std::time::Duration;
 use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::id::Oid;
-use git_quorum_team::changes::checks::check::CheckOutcome;
+use git_quorum_team::changes::reviewing::check::CheckOutcome;
 use git_quorum_team::runtime::events::{Event, EventKind};
 use git_quorum_team::runtime::jobs::{CheckId, waits_for_approvals};
 use git_quorum_team::{Code, Result};

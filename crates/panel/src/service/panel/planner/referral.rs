@@ -7,10 +7,10 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::wording::with_commas;
+use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::changes::hazards::guards::Hazard;
 use git_quorum_team::changes::messages::notice_format::{CallReason, Notice};
-use git_quorum_team::changes::reviewing::findings::Finding;
-use git_quorum_team::changes::reviewing::request_versions::VERSIONS;
+use git_quorum_team::changes::versions::request_versions::VERSIONS;
 
 /// Why no program takes a change further.
 pub(super) enum Referral {

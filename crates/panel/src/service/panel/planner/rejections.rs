@@ -1,9 +1,9 @@
 //! What follows a rejection, which may have closed its change: late verdicts, and the end of loops.
 
-use git_quorum_team::changes::messages::notices::is_disputed;
-use git_quorum_team::changes::reviewing::finding_state::{FindingState, findings_of};
-use git_quorum_team::changes::reviewing::findings::latest_reviews;
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::discussion::finding_state::{FindingState, findings_of};
+use git_quorum_team::changes::discussion::findings::latest_reviews;
+use git_quorum_team::changes::versions::notices::is_disputed;
+use git_quorum_team::changes::versions::request_versions::{
     VERSIONS, is_answered_by_maintainer, standing_verdict,
 };
 

@@ -4,8 +4,8 @@
 use git_quorum_audit::evidence_line::EvidenceLine;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{CheckReport, Statement};
+use git_quorum_team::changes::checks::failures::signed_report;
 use git_quorum_team::changes::checks::retry::exhausted_copy;
-use git_quorum_team::changes::state::objection::signed_report;
 
 use super::plan::Planning;
 

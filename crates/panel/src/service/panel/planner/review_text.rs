@@ -5,8 +5,8 @@
 //! The rules branch on the values of this file, and never on the text.
 
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::changes::reviewing::finding_state::Mark;
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::finding_state::Mark;
+use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::reviewer_answer::is_cut;
 
 use crate::reviewer::reading::REPEATS_DISMISSED;

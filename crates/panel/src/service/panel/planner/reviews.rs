@@ -6,14 +6,14 @@ use git_quorum_core::charter::{MemberKind, MemberName};
 use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_core::id::Digest;
 use git_quorum_core::ledger::{Statement, Verdict};
-use git_quorum_team::changes::forge::inherited_findings::open_findings;
 use git_quorum_team::changes::messages::notice_format::{CallReason, Notice};
-use git_quorum_team::changes::messages::notices::call_for_person;
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::standing::status::ProposalState;
+use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::versions::notices::call_for_person;
+use git_quorum_team::changes::versions::replacements::replaced_changes;
+use git_quorum_team::changes::versions::request_versions::{
     VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
 };
-use git_quorum_team::changes::state::status::{Blocker, ProposalState};
-use git_quorum_team::changes::state::versions::replaced_changes;
 use git_quorum_team::session::witnesses::Witnesses;
 
 use super::attempts::{Attempts, StandInRun};
@@ -24,6 +24,7 @@ use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::Referral;
 use super::situation::{Guard, OpenChange, budget_holder};
+use crate::reviewer::inherited_findings::open_findings;
 use crate::reviewer::no_result::Reaction;
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;

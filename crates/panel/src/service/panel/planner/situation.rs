@@ -7,9 +7,10 @@ use std::time::Duration;
 use git_quorum_core::charter::{Charter, MemberName, RefName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{Digest, EntryId, Oid};
+use git_quorum_team::changes::discussion::finding_state::TrackedFinding;
 use git_quorum_team::changes::hazards::guards::Hazard;
-use git_quorum_team::changes::reviewing::finding_state::TrackedFinding;
-use git_quorum_team::changes::state::status::{Blocker, ProposalState, Status};
+use git_quorum_team::changes::standing::status::{ProposalState, Status};
+use git_quorum_team::changes::versions::blocker::Blocker;
 
 use crate::reviewer::reading::Reading;
 use crate::service::forge::requests::LiveProposal;

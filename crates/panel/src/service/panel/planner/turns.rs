@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::changes::landing::conflict_queue::{QueueItem, QueuePlace};
-use git_quorum_team::changes::state::status::Blocker;
-use git_quorum_team::changes::state::versions::replaced_changes;
+use git_quorum_team::changes::refs::conflict_queue::{QueueItem, QueuePlace};
+use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::versions::replacements::replaced_changes;
 
 use super::contender::{Contender, Phase, TurnState};
 use super::history::rejecters;

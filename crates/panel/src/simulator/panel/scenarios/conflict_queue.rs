@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum_team::changes::landing::conflict_queue::QueuePlace;
+use git_quorum_team::changes::refs::conflict_queue::QueuePlace;
 
 use super::super::authors::Author;
 use super::super::edits::SHARED;

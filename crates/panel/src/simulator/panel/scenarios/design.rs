@@ -2,11 +2,11 @@
 
 use git_quorum_core::consensus::Subject;
 use git_quorum_core::ledger::{AnswerProposal, Ask};
-use git_quorum_team::changes::attention::replacement_notices;
 use git_quorum_team::design::{Design, DesignState, DesignText, REPEAL, topic};
 
 use super::*;
 use crate::reviewer::prompt::review_key;
+use crate::service::replaced_design::replacement_notices;
 
 const FOR_OWNER: &str = "r1: programs never judge an answer";
 

@@ -1,6 +1,6 @@
 //! The states of findings, held approvals, and readings that outlast their version.
 
-use git_quorum_team::changes::reviewing::finding_state::{dismissed_findings, held_approvals};
+use git_quorum_team::changes::discussion::finding_state::{dismissed_findings, held_approvals};
 
 use super::*;
 

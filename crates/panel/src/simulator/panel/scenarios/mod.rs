@@ -22,10 +22,10 @@ use std::time::Duration;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Overrule, Statement, Verdict, Withdraw};
 use git_quorum_team::changes::checks::test_result::{TestedAs, test_results};
-use git_quorum_team::changes::messages::notice_format::Notice;
-use git_quorum_team::changes::reviewing::finding_state::{
+use git_quorum_team::changes::discussion::finding_state::{
     FindingState, TrackedFinding, findings_of,
 };
+use git_quorum_team::changes::messages::notice_format::Notice;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::runtime::events::EventKind;
 use git_quorum_team::runtime::jobs::has_reported;

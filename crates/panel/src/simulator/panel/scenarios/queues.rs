@@ -1,6 +1,6 @@
 //! Changes that share their test runs.
 
-use git_quorum_team::changes::state::status::{ProposalState, Status};
+use git_quorum_team::changes::standing::status::{ProposalState, Status};
 
 use super::*;
 use crate::simulator::panel::programs::Dice;

@@ -1,9 +1,9 @@
 //! The one more run that an author can ask for.
 
+use git_quorum_team::changes::checks::failures::signed_report;
 use git_quorum_team::changes::checks::retry::is_check_retried;
 use git_quorum_team::changes::checks::test_result::RetryCause;
-use git_quorum_team::changes::messages::notices::is_disputed;
-use git_quorum_team::changes::state::objection::signed_report;
+use git_quorum_team::changes::versions::notices::is_disputed;
 
 use super::*;
 

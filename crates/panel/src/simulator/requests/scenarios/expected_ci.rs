@@ -4,8 +4,8 @@ use git_quorum_audit::evidence_line::NoCi;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{self, Failure, Pending, Skipped, Success};
 use git_quorum_forge::Status;
+use git_quorum_team::changes::checks::failures::signed_report;
 use git_quorum_team::changes::checks::test_result::test_results;
-use git_quorum_team::changes::state::objection::signed_report;
 
 use super::super::world::{Setup, World};
 use super::{world, world_with};

@@ -6,8 +6,8 @@ use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 use git_quorum_forge::ReviewState::{Approved, ChangesRequested, Commented, Dismissed};
 use git_quorum_forge::{Kind, PostKind};
-use git_quorum_team::changes::reviewing::finding_state::{FindingState, findings_of};
-use git_quorum_team::changes::reviewing::findings::latest_reviews;
+use git_quorum_team::changes::discussion::finding_state::{FindingState, findings_of};
+use git_quorum_team::changes::discussion::findings::latest_reviews;
 
 use super::super::panel::BUG;
 use super::super::world::{MAINTAINERS, PROPOSER, World};

@@ -30,7 +30,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_forge::CheckState;
 use git_quorum_repository::backoff::time_between;
 use git_quorum_team::Code;
-use git_quorum_team::changes::messages::notices::needs_person;
+use git_quorum_team::changes::versions::notices::needs_person;
 
 use super::world::{Setup, World};
 use crate::simulator::forge::page::Page;

@@ -3,9 +3,9 @@
 use git_quorum_audit::provenance::panel_of;
 use git_quorum_forge::CheckState::Failure;
 use git_quorum_forge::Error;
+use git_quorum_team::changes::discussion::findings::latest_reviews;
 use git_quorum_team::changes::messages::notice_format::Observation;
-use git_quorum_team::changes::messages::notices::is_disputed;
-use git_quorum_team::changes::reviewing::findings::latest_reviews;
+use git_quorum_team::changes::versions::notices::is_disputed;
 
 use super::super::panel::BUG;
 use super::super::world::{LIAR, PROPOSER, VOTERS, World};

@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use git_quorum_core::ledger::{PullRequest, Verdict};
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::RequestState;
-use git_quorum_team::changes::forge::inherited::last_without_history;
-use git_quorum_team::changes::forge::inherited_findings::open_findings;
-use git_quorum_team::changes::forge::standing_rejections::standing_rejections;
+use git_quorum_team::changes::discussion::finding_state::Mark;
 use git_quorum_team::changes::messages::notice_format::{InheritedRejection, Notice};
-use git_quorum_team::changes::reviewing::finding_state::Mark;
+use git_quorum_team::changes::versions::inherited::last_without_history;
 
 use super::super::world::{AUTHOR, VOTERS, World};
 use super::team;
+use crate::reviewer::inherited_findings::open_findings;
 use crate::simulator::panel::{Habit, OWNER, Power, name, review};
+use crate::start::standing_rejections::standing_rejections;
 
 impl World {
     fn standing_rejections(&self) -> BTreeSet<InheritedRejection> {

@@ -4,11 +4,11 @@ use git_quorum_audit::evidence_line::{EvidenceLine, MaintainerAct, Source};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Comment, Review, Verdict};
 use git_quorum_forge::CheckState::Failure;
-use git_quorum_team::changes::messages::notices::needs_person;
-use git_quorum_team::changes::reviewing::finding_state::{
+use git_quorum_team::changes::discussion::finding_state::{
     FindingState, Mark, TrackedFinding, findings_of, findings_without_maintainers,
 };
-use git_quorum_team::changes::reviewing::request_versions::{equal_proposals, rejected_versions};
+use git_quorum_team::changes::versions::notices::needs_person;
+use git_quorum_team::changes::versions::request_versions::{equal_proposals, rejected_versions};
 
 use super::super::panel::BUG;
 use super::super::world::{PROPOSER, Setup, World};

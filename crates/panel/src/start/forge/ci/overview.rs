@@ -1,6 +1,7 @@
 //! Which CI the requests of a project wait for.
 
 use git_quorum_forge::Rules;
+use git_quorum_forge_ci::workflows::Applies;
 use git_quorum_repository::wording::with_commas;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -8,7 +9,6 @@ use serde::Serialize;
 use super::choice::CiChoice;
 use super::survey::CiSurvey;
 use crate::service::forge::requests::{CiRule, OutsideCi, STATUS};
-use crate::workflows::Applies;
 
 /// Which CI counts. All names are untrusted text.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]

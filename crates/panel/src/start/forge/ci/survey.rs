@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use git_quorum_core::id::Oid;
 use git_quorum_forge::ci::Reports;
 use git_quorum_forge::{self as api, Forge, Kind};
+use git_quorum_forge_ci::workflows::{Applies, Workflows, read_workflows};
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::Result;
 
 use crate::service::forge::requests::STATUS;
-use crate::workflows::{Applies, Workflows, read_workflows};
 
 /// How many requests are sampled.
 const REQUESTS: usize = 5;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_forge_ci::workflows::Applies;
 use git_quorum_repository::quote;
 use git_quorum_repository::wording::{with_and, with_commas};
 
@@ -10,7 +11,6 @@ use super::overview::CiOverview;
 use super::survey::{CiSurvey, Sample};
 use crate::service::forge::requests::{CiRule, OutsideCi};
 use crate::start::forge::advice::Advice;
-use crate::workflows::Applies;
 
 /// How many names are suggested for one that matches nothing.
 const NEAREST: usize = 3;

@@ -1,5 +1,5 @@
 use super::*;
-use crate::changes::forge::relayed::RelayedAct;
+use crate::changes::messages::relayed::RelayedAct;
 
 fn name(text: &str) -> MemberName {
     text.parse().unwrap()

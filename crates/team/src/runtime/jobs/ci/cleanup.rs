@@ -10,7 +10,7 @@ use git_quorum_repository::store::charter_in_force;
 
 use super::branch::ScratchBranch;
 use crate::changes::checks::retry::requested_runs;
-use crate::changes::state::status::is_pending;
+use crate::changes::versions::open::is_pending;
 use crate::error::Result;
 use crate::session::writer::Writer;
 

@@ -9,7 +9,7 @@ use git_quorum_repository::quote;
 use super::super::log::RunLog;
 use super::branch::ScratchBranch;
 use super::reader::{CiFailure, CiPass};
-use crate::changes::checks::check::CheckOutcome;
+use crate::changes::reviewing::check::CheckOutcome;
 use crate::excerpt::clipped;
 
 /// How a check has ended, with the lines of evidence for its report.

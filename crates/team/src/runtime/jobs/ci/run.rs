@@ -16,15 +16,14 @@ use super::branch::ScratchBranch;
 use super::reader::{CiFailure, CiReader, CiState, ConnectCi};
 use super::report::{RunResult, TestedCommit, failure_report, pass_report};
 use super::stand_in::StandIn;
-use crate::changes::checks::check::proposed_commit;
 use crate::changes::checks::ci_cause::unchecked;
-use crate::changes::state::stacks::is_approved;
+use crate::changes::reviewing::check::proposed_commit;
+use crate::changes::versions::stacks::is_approved;
 use crate::ci_change::CiChange;
 use crate::error::{Error, Result};
-use crate::hints;
 use crate::session::watch_mark::CheckOf;
 use crate::session::writer::Writer;
-use crate::{Code, Retry};
+use crate::{Code, Retry, hints};
 
 /// How long a named result may take to appear, and how long an outage may last.
 const START_LIMIT: Duration = Duration::from_secs(300);

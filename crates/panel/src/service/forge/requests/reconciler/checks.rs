@@ -8,11 +8,12 @@ use git_quorum_audit::evidence_line::{EvidenceLine, NoCi};
 use git_quorum_core::consensus::{ConditionKind, ConditionReport, ProposalReport, head_evidence};
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::{CheckReport, Statement, limits};
+use git_quorum_forge_ci::workflows::Versions;
 use git_quorum_repository::backoff::time_between;
 use git_quorum_repository::wording::{and_more, with_commas};
 use git_quorum_team::Result;
-use git_quorum_team::changes::messages::notices::needs_person;
-use git_quorum_team::changes::state::objection::signed_report;
+use git_quorum_team::changes::checks::failures::signed_report;
+use git_quorum_team::changes::versions::notices::needs_person;
 use git_quorum_team::logs::{MaskedLog, log_line};
 
 use super::ci_state::{self, Wait, is_waiver};
@@ -22,7 +23,6 @@ use super::untrusted;
 use crate::service::forge::requests::settings::{CI_CHECK, CiRule};
 use crate::service::forge::requests::view::SeenRequest;
 use crate::service::state::request::CiHold;
-use crate::workflows::Versions;
 
 /// How many runs a report names as passed, and as skipped.
 const NAMED: usize = 20;

@@ -6,6 +6,7 @@ use git_quorum_core::consensus::head_of_report;
 use git_quorum_core::ledger::{CheckReport, Entry, Statement};
 use git_quorum_forge::ci::{self, Blame, Policy, Reports, Verdict};
 use git_quorum_forge::{CheckState, JobLog};
+use git_quorum_forge_ci::workflows::{Demand, Expectation};
 use git_quorum_repository::backoff::time_between;
 
 use super::cure::Cure;
@@ -13,7 +14,6 @@ use super::input::Input;
 use crate::service::forge::requests::settings::{CI_CHECK, CiRule, OutsideCi, STATUS};
 use crate::service::forge::requests::view::{FailedRun, SeenCi};
 use crate::service::state::request::CiHold;
-use crate::workflows::{Demand, Expectation};
 
 /// Where the forge's CI stands for a proposal. All texts are untrusted.
 #[derive(Debug, Clone, PartialEq, Eq)]

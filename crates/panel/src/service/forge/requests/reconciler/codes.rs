@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::versions::request_versions::{
     SignedReview, equal_proposals, reviews_of_version,
 };
 use git_quorum_team::session::witnesses::Witnesses;

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use git_quorum_forge_ci::workflows::{Basis, Expectation};
+
 use super::input::Input;
 use super::settings_steps;
-use crate::workflows::{Basis, Expectation};
 
 /// After how long a run that has not started is named with the cure.
 const START_TIMEOUT: Duration = Duration::from_secs(300);

@@ -7,13 +7,13 @@ use git_quorum_core::consensus::{Period, Tally};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{CheckReport, Head, Receipt};
 use git_quorum_forge::Request;
+use git_quorum_forge_ci::workflows::{Expectation, Versions};
 use git_quorum_team::Result;
 use git_quorum_team::changes::forge::attendance::Attendance;
 
 use crate::service::forge::requests::settings::RequestSettings;
 use crate::service::forge::requests::view::{ForgeView, SeenRequest};
 use crate::service::forge::requests::waits::Waits;
-use crate::workflows::{Expectation, Versions};
 
 /// The ledger, the forge and one branch at one moment.
 pub(crate) struct Input<'a> {

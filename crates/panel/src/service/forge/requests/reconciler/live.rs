@@ -7,7 +7,7 @@ use git_quorum_core::consensus::{ProposalReport, State};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Verdict;
 use git_quorum_team::Result;
-use git_quorum_team::changes::forge::inherited::unanswered_by_owners;
+use git_quorum_team::changes::versions::inherited::unanswered_by_owners;
 
 use super::cause::Cause;
 use super::input::{HeadFacts, Input};

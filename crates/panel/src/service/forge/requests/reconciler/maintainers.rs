@@ -6,7 +6,7 @@ use git_quorum_audit::evidence_line::{MaintainerAct, Source};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ConditionReport, ProposalReport};
 use git_quorum_forge::Account;
-use git_quorum_team::changes::reviewing::request_versions::{SignedReview, rejections_of_version};
+use git_quorum_team::changes::versions::request_versions::{SignedReview, rejections_of_version};
 
 use super::codes::{self, FindingsCode};
 use super::people::People;

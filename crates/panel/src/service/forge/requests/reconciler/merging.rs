@@ -8,8 +8,8 @@ use git_quorum_forge::{Answer, MergeMethod};
 use git_quorum_repository::backoff::time_between;
 use git_quorum_repository::repo::lock_command;
 use git_quorum_team::Result;
-use git_quorum_team::changes::forge::inherited::last_without_history;
-use git_quorum_team::changes::messages::notices::needs_person;
+use git_quorum_team::changes::versions::inherited::last_without_history;
+use git_quorum_team::changes::versions::notices::needs_person;
 
 use super::input::Input;
 use super::people::People;

@@ -10,7 +10,7 @@ use git_quorum_core::ledger::{ForgeStatement, PullRequest, Receipt, Statement};
 use git_quorum_forge::{MergeMethod, NewRequest, NewReview, Post, Status};
 use git_quorum_team::Error;
 use git_quorum_team::changes::messages::notice_format::{CallReason, Notice};
-use git_quorum_team::changes::messages::notices::{may_ask_for_person, needs_person};
+use git_quorum_team::changes::versions::notices::{may_ask_for_person, needs_person};
 use git_quorum_team::logs::MaskedLog;
 
 use super::cause::Cause;

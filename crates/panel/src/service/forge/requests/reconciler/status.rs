@@ -7,8 +7,8 @@ use git_quorum_core::consensus::{ConditionKind, ProposalReport, State};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{CheckState, MergeMethod, Status, text};
-use git_quorum_team::changes::messages::notices::{is_disputed, needs_person};
-use git_quorum_team::changes::reviewing::request_versions::carried_rejections;
+use git_quorum_team::changes::versions::notices::{is_disputed, needs_person};
+use git_quorum_team::changes::versions::request_versions::carried_rejections;
 
 use super::checks::{self, Ci};
 use super::input::{HeadFacts, Input};

@@ -7,10 +7,10 @@ use git_quorum_core::consensus::{ConditionKind, ProposalReport, head_evidence};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Verdict, limits};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::forge::relayed::REASON;
-use git_quorum_team::changes::reviewing::finding_state::{Mark, findings_without_maintainers};
-use git_quorum_team::changes::reviewing::findings::latest_reviews;
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::discussion::finding_state::{Mark, findings_without_maintainers};
+use git_quorum_team::changes::discussion::findings::latest_reviews;
+use git_quorum_team::changes::messages::relayed::REASON;
+use git_quorum_team::changes::versions::request_versions::{
     SignedReview, is_answered_by_maintainer,
 };
 use git_quorum_team::excerpt::clipped;

@@ -2,7 +2,7 @@
 
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::{MergeMethod, ReviewState};
-use git_quorum_team::changes::forge::clearance::merge_of;
+use git_quorum_team::changes::versions::clearance::merge_of;
 
 use super::super::super::panel::BUG;
 use super::super::super::world::World;

@@ -3,9 +3,9 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ConditionKind, ProposalReport, State};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_team::changes::forge::relayed::Relayed;
 use git_quorum_team::changes::messages::notice_format::OverrulingReason;
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::messages::relayed::Relayed;
+use git_quorum_team::changes::versions::request_versions::{
     equal_proposals, rejections_of_version, standing_verdict,
 };
 use git_quorum_team::session::machines::Machine;

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Overrule, Review, Statement, Verdict};
-use git_quorum_team::changes::forge::relayed::{Relayed, RelayedAct};
+use git_quorum_team::changes::discussion::findings::latest_reviews;
 use git_quorum_team::changes::messages::notice_format::{Notice, OverrulingReason};
-use git_quorum_team::changes::reviewing::findings::latest_reviews;
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::messages::relayed::{Relayed, RelayedAct};
+use git_quorum_team::changes::versions::request_versions::{
     carried_rejections, rejections_of_version,
 };
 

@@ -7,7 +7,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Statement;
 use git_quorum_team::changes::messages::notice_format::Notice;
 use git_quorum_team::changes::messages::pause::paused_reviewers;
-use git_quorum_team::changes::reviewing::request_versions::standing_verdict;
+use git_quorum_team::changes::versions::request_versions::standing_verdict;
 use git_quorum_team::session::machines::Machine;
 
 use crate::service::forge::requests::reconciler::input::Input;

@@ -6,9 +6,9 @@ use git_quorum_audit::evidence_line::{MaintainerAct, Source};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Comment;
 use git_quorum_forge::Answer;
-use git_quorum_team::changes::reviewing::findings::latest_reviews;
-use git_quorum_team::changes::reviewing::request_versions::rejections_of_version;
-use git_quorum_team::changes::state::objection::signed_report;
+use git_quorum_team::changes::checks::failures::signed_report;
+use git_quorum_team::changes::discussion::findings::latest_reviews;
+use git_quorum_team::changes::versions::request_versions::rejections_of_version;
 
 use super::context::Page;
 use super::markdown;

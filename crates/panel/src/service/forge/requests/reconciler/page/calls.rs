@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use git_quorum_audit::provenance::is_for_maintainer;
-use git_quorum_team::changes::reviewing::findings::latest_reviews;
+use git_quorum_team::changes::discussion::findings::latest_reviews;
 
 use super::context::Page;
 use super::markdown;

@@ -2,8 +2,8 @@
 
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_forge::RequestState;
-use git_quorum_team::changes::reviewing::finding_state::{TrackedFinding, findings_of};
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::finding_state::{TrackedFinding, findings_of};
+use git_quorum_team::changes::discussion::findings::Finding;
 
 use super::layout;
 use super::problems::{self, Fate, Problem};

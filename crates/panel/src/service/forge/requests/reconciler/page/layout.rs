@@ -7,7 +7,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_forge::{Kind, Request, text};
 use git_quorum_repository::wording::{counted, with_and};
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::findings::Finding;
 
 use super::markdown::{self, folded, limited, prose};
 

@@ -2,7 +2,7 @@
 
 use git_quorum_forge::text;
 use git_quorum_repository::wording::and_more;
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::findings::Finding;
 
 /// The longest name or path, and the longest text by a model or a person, in bytes.
 const NAME_BYTES: usize = 200;

@@ -6,11 +6,11 @@ use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_forge::text;
 use git_quorum_repository::backoff::time_between;
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::messages::notices::is_disputed;
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::checks::failures::signed_report;
+use git_quorum_team::changes::versions::notices::is_disputed;
+use git_quorum_team::changes::versions::request_versions::{
     VERSIONS, rejected_versions, rejections_of_version,
 };
-use git_quorum_team::changes::state::objection::signed_report;
 
 use super::context::Page;
 use super::markdown::{paragraphs, prose, some_of};

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::changes::reviewing::finding_likeness::{is_same, repeats};
-use git_quorum_team::changes::reviewing::finding_state::{
+use git_quorum_team::changes::discussion::finding_state::{
     FindingState, TrackedFinding, findings_of, findings_without_maintainers,
 };
-use git_quorum_team::changes::reviewing::findings::Finding;
+use git_quorum_team::changes::discussion::findings::Finding;
 
 use super::layout::{is_one_problem, shares_line};
+use crate::reviewer::finding_likeness::{is_same, repeats};
 use crate::service::forge::requests::reconciler::input::Input;
 
 /// How many proposals back the findings are followed.

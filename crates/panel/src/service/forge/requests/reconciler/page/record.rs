@@ -9,14 +9,14 @@ use git_quorum_core::consensus::head_of_report;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Verdict};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::forge::inherited::unanswered_inherited;
-use git_quorum_team::changes::forge::relayed::{Relayed, reason_in};
+use git_quorum_team::changes::checks::failures::signed_report;
+use git_quorum_team::changes::discussion::findings::{Finding, latest_reviews};
 use git_quorum_team::changes::messages::notice_format::{Notice, OverrulingReason};
-use git_quorum_team::changes::reviewing::findings::{Finding, latest_reviews};
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::messages::relayed::{Relayed, reason_in};
+use git_quorum_team::changes::versions::inherited::unanswered_inherited;
+use git_quorum_team::changes::versions::request_versions::{
     comments_of_version, reviews_of_version,
 };
-use git_quorum_team::changes::state::objection::signed_report;
 use git_quorum_team::reviewer_answer::is_cut;
 
 use super::answers::{ignores_some, parse_dispute};

@@ -2,7 +2,7 @@
 
 use git_quorum_forge::{CheckState, RequestState};
 use git_quorum_repository::wording::{counted, with_and};
-use git_quorum_team::changes::reviewing::finding_state::{Mark, TrackedFinding};
+use git_quorum_team::changes::discussion::finding_state::{Mark, TrackedFinding};
 
 use super::context::Page;
 use super::layout::{self, LIST_BYTES, PROBLEM_BYTES, Reported, with_details};

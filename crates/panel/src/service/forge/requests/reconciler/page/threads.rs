@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use git_quorum_forge::{LineComment, NewReview};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::reviewing::request_versions::{
+use git_quorum_team::changes::versions::request_versions::{
     VERSIONS, rejected_versions, rejections_of_version,
 };
 

@@ -1,0 +1,361 @@
+//! What others have written to the author of a change, and which of it she was shown.
+//!
+//! The ledger cannot tell what she has read: her tool fetches before it signs, so her revision can
+//! follow a remark that she never saw. So the clone remembers what it has printed. If that memory is
+//! lost, she sees the same words once more.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use git_quorum_audit::judgements::causal_rank;
+use git_quorum_audit::provenance::Provenance;
+use git_quorum_core::charter::{MemberKind, MemberName};
+use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
+use git_quorum_core::ledger::{Entry, Verdict};
+use git_quorum_repository::repo::Repo;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::progress::Complaint;
+use crate::Result;
+use crate::changes::discussion::comments::last_review;
+use crate::changes::discussion::finding_state::Mark;
+use crate::changes::discussion::findings::SignedFinding;
+use crate::changes::discussion::former_members::is_removed;
+use crate::changes::discussion::remark::{Place, Remark};
+use crate::changes::discussion::thread_reply::{ThreadReply, thread_id};
+use crate::changes::discussion::threads::threads;
+use crate::changes::messages::notice_format::NoticeKind;
+use crate::changes::reading::cited_lines::{QUOTED_LINES, lines_at};
+use crate::changes::standing::origins::Origins;
+use crate::changes::versions::replacements::{replaced_changes, successor};
+use crate::changes::versions::request_versions::{
+    SignedReview, comments_of_version, reviews_of_version,
+};
+use crate::changes::workspace::commits::changes_below;
+use crate::list::Bounded;
+use crate::logs::{FailureLog, LogName};
+use crate::session::Session;
+use crate::session::memo::Memo;
+
+/// After how many bytes of text an output lists no further entry. The next wait shows the rest.
+const OUTPUT_BYTES: usize = 24_000;
+
+/// What others have written about a member's changes.
+#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
+pub struct Feedback {
+    /// The comments, rejections and words of approval that the author has not been shown or has not
+    /// answered, the earliest first. Absent if there are none.
+    #[serde(default, skip_serializing_if = "is_empty")]
+    pub feedback: Bounded<Message>,
+    /// The author. `None` if there is nothing for her.
+    #[serde(skip)]
+    author: Option<MemberName>,
+    /// What to remember once this is printed.
+    #[serde(skip)]
+    new_keys: BTreeSet<String>,
+}
+
+fn is_empty(messages: &Bounded<Message>) -> bool {
+    messages.shown.is_empty()
+}
+
+/// A comment, or the text of a review. Its texts are untrusted.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Message {
+    /// The version of the change that it is about.
+    pub change_id: EntryId,
+    /// The revision that has replaced that version. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replaced_by: Option<EntryId>,
+    /// The entry that holds it.
+    pub entry: EntryId,
+    /// Who wrote it.
+    pub member: MemberName,
+    /// The verdict of a review. Absent for a comment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<Verdict>,
+    /// Whether it is a comment after which its member has approved. Absent otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub comes_with_approval: bool,
+    /// The place at which it points. Absent if it is about the whole change.
+    #[serde(flatten, skip_serializing_if = "Option::is_none")]
+    pub place: Option<Place>,
+    /// The id of the remark that it is or that it replies to, for `comment --reply`. Absent otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub thread: Option<String>,
+    /// Whether it replies to that remark. Absent if it does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_reply: bool,
+    /// The start of the first line of that place. Absent if it cannot be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
+    /// The starts of the next lines of a range, up to nine. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further_lines: Vec<String>,
+    /// The words, uncut, followed by the excerpt of the log.
+    pub text: String,
+    /// The log of the command that has failed before a review. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log: Option<FailureLog>,
+    /// Whether this clone shows it to the author for the first time.
+    pub is_new: bool,
+}
+
+impl Message {
+    /// Returns the change on which the author replies.
+    pub fn present_change(&self) -> EntryId {
+        self.replaced_by.unwrap_or(self.change_id)
+    }
+
+    fn key(&self) -> String {
+        key_of(self.change_id, self.entry)
+    }
+}
+
+fn key_of(change: EntryId, entry: EntryId) -> String {
+    format!("{change} {entry}")
+}
+
+fn memo_of<'a>(author: &MemberName, repo: &'a Repo) -> Memo<'a> {
+    Memo::named(&format!("feedback-shown-{author}"), repo)
+}
+
+impl Feedback {
+    /// Collects what was written to `author` about these changes, the changes below them, and the
+    /// earlier versions of both. Leaves out the changes of other members and of other working trees.
+    pub fn on(session: &Session, author: &MemberName, changes: &[EntryId]) -> Result<Self> {
+        let tally = &session.loaded.tally;
+        let shown = BTreeSet::from_iter(memo_of(author, &session.repo).lines());
+        let mut messages = Vec::new();
+        for change in related_changes(session, changes)? {
+            if tally
+                .proposal(change)
+                .is_some_and(|it| it.author == *author)
+            {
+                messages.extend(due_messages(session, author, change, &shown)?);
+            }
+        }
+        if messages.is_empty() {
+            return Ok(Self::default());
+        }
+        let origins = Origins::of(session)?;
+        messages.retain(|it| !origins.is_elsewhere(it.present_change()));
+        let feedback = fitting(tally, messages);
+        let new = feedback.shown.iter().filter(|it| it.is_new);
+        Ok(Self {
+            new_keys: new.map(Message::key).collect(),
+            author: Some(author.clone()),
+            feedback,
+        })
+    }
+
+    /// Returns the last message that ends a wait early: a new comment, or a new rejection that has
+    /// crossed a revision. Any other rejection changes the state of its change, and the remarks of an
+    /// approval ask for no revision.
+    pub fn interruption(&self) -> Option<&Message> {
+        self.feedback.shown.iter().rfind(|it| {
+            let has_crossed = it.verdict == Some(Verdict::Reject) && it.replaced_by.is_some();
+            let is_comment = it.verdict.is_none() && !it.comes_with_approval;
+            it.is_new && (is_comment || has_crossed)
+        })
+    }
+
+    /// Drops what was shown before, except for these changes.
+    pub(crate) fn repeat_only(&mut self, changes: &[EntryId]) {
+        let messages = &mut self.feedback.shown;
+        messages.retain(|it| it.is_new || changes.contains(&it.change_id));
+    }
+
+    /// Returns whether a finding of a task only repeats the start of one of these messages.
+    pub fn has_finding(&self, signed: &SignedFinding) -> bool {
+        let finding = &signed.finding;
+        self.feedback.shown.iter().any(|message| {
+            let is_at = |place: &Place| {
+                place.file == finding.file && place.new_line().map(u64::from) == finding.line
+            };
+            message.member == signed.member && message.place.as_ref().is_some_and(is_at)
+        })
+    }
+
+    /// Drops the rejections that the same output has as complaints. They still count as shown.
+    pub(crate) fn leave_out(&mut self, complaints: &[Complaint]) {
+        self.feedback.shown.retain(|message| {
+            let is_same = |it: &Complaint| {
+                let words = Remark::parse(&it.text).map(|remark| remark.words);
+                it.member == message.member && *words.as_ref().unwrap_or(&it.text) == message.text
+            };
+            message.verdict != Some(Verdict::Reject) || !complaints.iter().any(is_same)
+        });
+    }
+
+    /// Notes that the author has seen all of this. Call it only after the output was written, so that
+    /// a killed command loses nothing.
+    pub fn mark_as_shown(&self, repo: &Repo) {
+        if let Some(author) = &self.author {
+            memo_of(author, repo).add(self.new_keys.iter().cloned());
+        }
+    }
+}
+
+/// Returns the first versions of some changes, and of all that they replace or are built on.
+fn related_changes(session: &Session, changes: &[EntryId]) -> Result<BTreeSet<EntryId>> {
+    let tally = &session.loaded.tally;
+    let mut due = Vec::new();
+    for change in changes {
+        due.extend(changes_below(session, *change)?);
+    }
+    let mut related = BTreeSet::new();
+    while let Some(change) = due.pop().map(|it| tally.first_version(it)) {
+        if related.insert(change) {
+            due.extend(replaced_changes(tally, change));
+            due.extend(tally.lower_change(change));
+        }
+    }
+    Ok(related)
+}
+
+/// Returns what is new about one version, and what its author has neither replied to nor revised.
+fn due_messages(
+    session: &Session,
+    author: &MemberName,
+    change: EntryId,
+    shown: &BTreeSet<String>,
+) -> Result<Vec<Message>> {
+    let tally = &session.loaded.tally;
+    let dag = tally.dag();
+    let mut replies = Vec::new();
+    let mut texts = Vec::new();
+    for (entry, comment) in comments_of_version(tally, change) {
+        if NoticeKind::of(&comment.text).is_some() {
+            continue;
+        }
+        if entry.member == *author {
+            let thread = ThreadReply::parse(&comment.text).map(|it| it.thread);
+            replies.extend(dag.find(entry.id).map(|index| (index, thread)));
+        } else if !only_marks_findings(&comment.text) && !ThreadReply::is_bare_mark(&comment.text) {
+            texts.push((entry, comment.proposal, None, &comment.text, None));
+        }
+    }
+    for signed in reviews_of_version(tally, change) {
+        let SignedReview { entry, review } = signed;
+        if entry.member != *author && is_for_author(session, signed)? {
+            let log = LogName::in_review(review);
+            texts.push((
+                entry,
+                review.proposal,
+                Some(review.verdict),
+                &review.text,
+                log,
+            ));
+        }
+    }
+    if texts.is_empty() {
+        return Ok(Vec::new());
+    }
+    let replaced_by = successor(tally, change).map(|it| tally.first_version(it));
+    let all_threads = threads(tally, change);
+    let mut messages = Vec::new();
+    for (entry, proposal, verdict, text, log_name) in texts {
+        let is_new = !shown.contains(&key_of(change, entry.id));
+        let is_taken_back =
+            verdict.is_some() && last_review(session, proposal, &entry.member) != Some(entry.id);
+        let reply = ThreadReply::parse(text);
+        let id = reply
+            .as_ref()
+            .map_or_else(|| thread_id(entry.id, text), |it| it.thread.clone());
+        let thread = all_threads.iter().find(|it| it.id == id);
+        // A reply to one remark leaves the other remarks unanswered.
+        let is_answered = replies.iter().any(|(own, named)| {
+            let is_about_it = thread.is_none() || named.as_ref().is_none_or(|it| *it == id);
+            is_about_it
+                && dag
+                    .find(entry.id)
+                    .is_some_and(|said| dag.reaches(said, *own))
+        });
+        let is_settled = is_taken_back
+            || is_answered
+            || replaced_by.is_some()
+            || thread.is_some_and(|it| it.is_done);
+        if is_removed(tally, &entry.member) || (!is_new && is_settled) {
+            continue;
+        }
+        let is_reply = thread.is_some() && reply.is_some();
+        let words = match (thread, reply) {
+            (Some(_), Some(reply)) => reply.words,
+            (Some(thread), None) => thread.remark.words.clone(),
+            (None, _) => text.clone(),
+        };
+        let log = log_name.map(|it| FailureLog::fetch(&session.repo, it));
+        let mut lines = match thread {
+            Some(it) => lines_at(session, it.proposal, &it.remark.place, QUOTED_LINES).into_iter(),
+            None => Vec::new().into_iter(),
+        };
+        messages.push(Message {
+            change_id: change,
+            replaced_by,
+            entry: entry.id,
+            member: entry.member.clone(),
+            verdict,
+            comes_with_approval: verdict.is_none() && precedes_approval(tally, change, entry),
+            source: lines.next(),
+            further_lines: lines.collect(),
+            place: thread.map(|it| it.remark.place.clone()),
+            thread: thread.map(|it| it.id.clone()),
+            is_reply,
+            text: FailureLog::after_text(log.as_ref(), &words),
+            log,
+            is_new,
+        });
+    }
+    Ok(messages)
+}
+
+/// Returns whether the member of an entry has approved a change after it, and still does.
+fn precedes_approval(tally: &Tally, change: EntryId, entry: &Entry) -> bool {
+    let reviews = reviews_of_version(tally, change).into_iter();
+    let own = reviews.filter(|it| it.entry.member == entry.member);
+    own.max_by_key(|it| it.entry.seq)
+        .is_some_and(|it| it.review.verdict == Verdict::Approve && it.entry.seq >= entry.seq)
+}
+
+/// Such a comment, as an owner's dismissal, is meant for the panel and asks nothing of the author.
+fn only_marks_findings(text: &str) -> bool {
+    text.lines().all(|line| Mark::parse(line).is_some())
+}
+
+/// Returns whether the text of a review is meant for the author. An agent's approval only says what
+/// was checked, and a panel tracks the findings of its reviewer programs by itself.
+fn is_for_author(session: &Session, signed: SignedReview<'_>) -> Result<bool> {
+    let SignedReview { entry, review } = signed;
+    let is_empty = review.text.trim().is_empty() && LogName::in_review(review).is_none();
+    if is_empty || Provenance::of(&review.evidence).is_some() {
+        return Ok(false);
+    }
+    let member = session.charter()?.1.member(&entry.member);
+    Ok(review.verdict == Verdict::Reject || member.is_some_and(|it| it.kind == MemberKind::Human))
+}
+
+/// Keeps the entries that fit into one output, the new ones first, and puts them in causal order.
+fn fitting(tally: &Tally, messages: Vec<Message>) -> Bounded<Message> {
+    let mut entries: BTreeMap<_, Vec<Message>> = BTreeMap::new();
+    for message in messages {
+        let position = (causal_rank(tally, message.entry), message.entry);
+        let entry = entries.entry((!message.is_new, position)).or_default();
+        entry.push(message);
+    }
+    let mut fitted = Bounded::default();
+    let mut bytes = 0;
+    for entry in entries.into_values() {
+        if bytes > OUTPUT_BYTES {
+            fitted.more += entry.len();
+            continue;
+        }
+        bytes += entry.iter().map(|it| it.text.len()).sum::<usize>();
+        fitted.shown.extend(entry);
+    }
+    fitted
+        .shown
+        .sort_by_key(|it| (causal_rank(tally, it.entry), it.entry));
+    fitted
+}

@@ -1,0 +1,129 @@
+//! What the author and the reviewers of a change are warned of (`ledger-spec/duties.md`,
+//! "Warnings"). A warning blocks nothing.
+
+use std::collections::BTreeMap;
+
+use git_quorum_core::id::Oid;
+use git_quorum_repository::quote;
+use git_quorum_repository::repo::objects::patch::Span;
+use git_quorum_repository::repo::public_address;
+use git_quorum_repository::store::is_dated_after;
+use git_quorum_repository::wording::counted;
+
+use super::history::new_commits;
+use crate::changes::checks::unusual_passes::unusual_passes;
+use crate::changes::hazards::binaries::BinaryGuard;
+use crate::changes::hazards::guards::{Hazard, HazardKind, inspect};
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::workspace::borrowed::Borrowed;
+use crate::{Clock as _, Result, Session, SystemClock};
+
+/// How many hazards of one change are named.
+const HAZARDS_SHOWN: usize = 5;
+
+/// How far the date of a commit may lie ahead, because clocks and time zones can be wrong.
+const SECONDS_AHEAD: u64 = 24 * 60 * 60;
+
+impl Session {
+    /// Returns the warnings about a change, a sentence each. The list is empty if the change is
+    /// decided, or if its commits are not here. Uses no network.
+    pub(crate) fn warnings(&self, change: &ProposalView) -> Result<Vec<String>> {
+        let objects = self.loaded.objects();
+        let (Some(name), Some(to)) = (change.subject.ref_name(), change.to) else {
+            return Ok(Vec::new());
+        };
+        if change.is_done()
+            || !objects.contains(to)?
+            || !objects.contains(change.from.unwrap_or(to))?
+        {
+            return Ok(Vec::new());
+        }
+        let mut warnings = unusual_passes(&self.loaded.tally, change.change_id);
+        warnings.extend(warning_on_dates(self, change.from, to)?);
+        let Some(from) = change.from else {
+            return Ok(warnings);
+        };
+        if !name.as_str().starts_with("refs/heads/") {
+            return Ok(warnings);
+        }
+        warnings.extend(Borrowed::find(self, name, &[from], to)?.map(|it| it.to_string()));
+        if let Some((path, attribute)) = objects.converted_on_checkout(from, to)? {
+            warnings.push(format!(
+                "The attribute {attribute} converts {} on checkout, so that file can differ from \
+                 what the patch shows.",
+                quote::path(&*String::from_utf8_lossy(&path))
+            ));
+        }
+        warnings.extend(warnings_on_addresses(self, from, to)?);
+        let hazards = self.hazards(from, to)?;
+        for hazard in hazards.iter().take(HAZARDS_SHOWN) {
+            warnings.push(format!("In this change, {hazard}."));
+        }
+        if hazards.len() > HAZARDS_SHOWN {
+            let more = counted(hazards.len() - HAZARDS_SHOWN, "more such file");
+            warnings.push(format!("The change has {more}."));
+        }
+        Ok(warnings)
+    }
+
+    /// Returns all that a new panel would hold, as far as this clone can tell.
+    fn hazards(&self, from: Oid, to: Oid) -> Result<Vec<Hazard>> {
+        let objects = self.loaded.objects();
+        let inspection = inspect(objects, Some(from), to)?;
+        let mut hazards = inspection.hazards;
+        // Reading the addresses starts Git, which most changes can do without.
+        let landed = if inspection.submodules.is_empty() {
+            BTreeMap::new()
+        } else {
+            objects.submodule_addresses(Some(from))?
+        };
+        for pointer in inspection.submodules {
+            let is_known = landed
+                .values()
+                .any(|it| Some(it) == pointer.address.as_ref());
+            let kind = match self.repo.is_pushed_in_submodule(pointer.commit)? {
+                Some(false) => HazardKind::Unpushed,
+                _ if !is_known => HazardKind::NewAddress,
+                None => HazardKind::UnknownCommit,
+                Some(true) => continue,
+            };
+            hazards.push(kind.at(&pointer.path));
+        }
+        let binaries = BinaryGuard { holds_all: true };
+        hazards.extend(binaries.inspect(objects, (Some(from), to), Some(from))?);
+        Ok(hazards)
+    }
+}
+
+/// Names every address, however many there are, because an approval lets testers contact it.
+fn warnings_on_addresses(session: &Session, from: Oid, to: Oid) -> Result<Vec<String>> {
+    let mut warnings = Vec::new();
+    for new in session.loaded.objects().new_addresses(from, to)? {
+        let user = match &new.submodule {
+            Some(path) => format!("the submodule {}", quote::path(path)),
+            None => "Git LFS".to_owned(),
+        };
+        warnings.push(format!(
+            "The change gives {user} the new address {}, which testers contact once the \
+             change is approved.",
+            quote::path(public_address(&new.address))
+        ));
+    }
+    Ok(warnings)
+}
+
+fn warning_on_dates(session: &Session, from: Option<Oid>, to: Oid) -> Result<Option<String>> {
+    let objects = session.loaded.objects();
+    let tomorrow = SystemClock::default().entry_time() + SECONDS_AHEAD;
+    let commits = new_commits(session, Span { from, to: Some(to) })?;
+    let ahead = commits
+        .iter()
+        .find(|it| is_dated_after(objects, from, **it, tomorrow));
+    Ok(ahead.map(|commit| {
+        format!(
+            "Commit {} is dated more than a day ahead. The commits that tools make on top of it \
+             can inherit that date.",
+            commit.short()
+        )
+    }))
+}

@@ -1,0 +1,11 @@
+//! What this clone knows about its changes: their branches and commits, and how a user names them.
+
+pub(crate) mod borrowed;
+pub mod commits;
+pub(crate) mod lookup;
+pub(crate) mod proposed_commit;
+pub(crate) mod rewrites;
+pub(crate) mod same_work;
+pub(crate) mod squash_text;
+pub(crate) mod stack_files;
+pub(crate) mod withheld;
