@@ -162,6 +162,12 @@ fn the_teams_of_0_9_0_go_on() {
 }
 
 #[test]
+fn the_teams_of_0_11_0_go_on() {
+    run_check_and_land(&unpack("0.11.0-2196394b", "team"), "later");
+    decide_open_proposal(&unpack("0.11.0-2196394b", "sha256"));
+}
+
+#[test]
 fn the_teams_of_0_8_0_go_on() {
     for release in ["0.8.0-241385de", "0.8.0-97135239"] {
         run_check_and_land(&unpack(release, "team"), "later");

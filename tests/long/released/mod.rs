@@ -6,6 +6,7 @@ mod gitea;
 mod ledgers;
 mod machines;
 mod panel;
+mod recipe;
 mod requests;
 mod team;
 mod upkeep;

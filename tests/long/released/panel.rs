@@ -217,6 +217,12 @@ fn a_panel_of_0_9_0_goes_on_in_direct_mode() {
     in_namespaces(|| go_on_in_direct_mode("0.9.0-ddb7ee23"));
 }
 
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn a_panel_of_0_11_0_goes_on_in_direct_mode() {
+    in_namespaces(|| go_on_in_direct_mode("0.11.0-2196394b"));
+}
+
 fn go_on_in_direct_mode(release: &str) {
     let solo = unpack(release, "panel.tgz");
     start_and_land(&solo, release);

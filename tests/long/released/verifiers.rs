@@ -29,3 +29,9 @@ fn both_verifiers_find_the_decisions_of_0_7_0_and_0_8_0() {
 fn both_verifiers_find_the_decisions_of_0_9_0() {
     assert_recorded_decisions("0.9.0-ddb7ee23");
 }
+
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
+fn both_verifiers_find_the_decisions_of_0_11_0() {
+    assert_recorded_decisions("0.11.0-2196394b");
+}

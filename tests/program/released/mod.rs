@@ -10,10 +10,10 @@ mod verifiers;
 
 #[expect(dead_code, reason = "it needs a member's clone, so it only has to compile")]
 #[rustfmt::skip]
-#[path = "../../released/0.10.0-36866ad5/front_page.rs"]
+#[path = "../../released/0.11.0-2196394b/front_page.rs"]
 mod front_page;
 #[rustfmt::skip]
-#[path = "../../released/0.10.0-36866ad5/orchestrator.rs"]
+#[path = "../../released/0.11.0-2196394b/orchestrator.rs"]
 mod orchestrator;
 
 #[test]

@@ -57,7 +57,7 @@ class Team:
         self.commit(founder, "list.txt", "".join(f"line {n}\n" for n in range(20)))
         git(founder, "push", "-u", "origin", "main")
         for member in MEMBERS:
-            quorum(keys, "keygen", member)
+            quorum(keys, "keygen", member, "--dir", keys)
             options = [*options, "--member", f"{member}={keys / member}.pub"]
         identity = ["--as", "alice", "--key", keys / "alice"]
         created = quorum(

@@ -1,4 +1,4 @@
-"""The owner's machine in /srv/solo, on which the scripts beside this file record their panels."""
+"""The owner's machine in /srv/solo, on which the scripts beside this file record their data."""
 
 import json
 import pathlib
@@ -130,7 +130,7 @@ def set_intervals(seconds: int, home: pathlib.Path = HOME) -> None:
 
 def start_with_quick_polls(*options: str) -> None:
     """Starts a panel that polls and pushes each second, so that its tests do not have to wait."""
-    git("quorum", "keygen", "owner", directory=ROOT)
+    git("quorum", "keygen", "owner", "--dir", ROOT, directory=ROOT)
     git("quorum", "start", OWNER_OPTION, *PANEL_OPTIONS, *options)
     set_intervals(1)
     git("quorum", "start", OWNER_OPTION)

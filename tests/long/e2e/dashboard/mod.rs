@@ -7,10 +7,10 @@ mod her_key;
 mod her_ledger;
 mod her_passphrase;
 mod lists;
-mod review;
+pub mod review;
 mod service;
 mod tab;
-mod terminal;
+pub mod terminal;
 mod threads;
 
 use std::time::Duration;
