@@ -31,15 +31,18 @@ fn sentences(note: &Note) -> String {
             "The hooks of git-quorum are no longer in place ({why}). Install them again: git quorum install"
         ),
         Note::ForOwner(next) => format!("In the owner's clone, {}", next.text),
-        Note::Behind(branch) => format!(
-            "{branch} is behind what has landed, because other commits, uncommitted work or \
-             an unfinished command of Git are in the way. Finish that, and run: git quorum sync"
-        ),
-        Note::NotMoved { branch, why } => format!(
-            "{branch} is behind what has landed, and cannot be moved: \"{}\". \
-             Remove the cause, and run: git quorum sync",
-            Vec::from_iter(why.split_whitespace()).join(" ")
-        ),
+        Note::NotMoved {
+            branch,
+            why,
+            is_elsewhere,
+        } => {
+            let advice = if *is_elsewhere {
+                "Another working tree has it, which only its owner may change."
+            } else {
+                "Remove the cause, and run `git quorum sync`."
+            };
+            format!("{branch} is behind what has landed. {advice} The cause: {why}")
+        }
         Note::HeldByRemovedTree(branch) => format!(
             "{branch} is behind what has landed, because a worktree that was deleted still has it. \
              Run: git worktree prune && git quorum sync"

@@ -6,6 +6,7 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::{shell_path, shell_word};
+use git_quorum_repository::repo::fast_forward_arguments;
 use git_quorum_repository::store::BoundField;
 
 pub(crate) const PROPOSE_AND_WAIT: &str = "git quorum propose --wait";
@@ -138,8 +139,7 @@ pub(crate) fn switch_back(to: &str, detach: bool) -> Hint {
 /// Moves the branch that is checked out. `None` means that it was deleted.
 pub(crate) fn fast_forward(to: Option<Oid>) -> Hint {
     match to {
-        // Git would take a short id for a tag of that name.
-        Some(to) => Hint::command(format!("git merge --ff-only {to}")),
+        Some(to) => Hint::command(format!("git {}", fast_forward_arguments(to))),
         None => Hint::words("check out another branch first"),
     }
 }
@@ -153,7 +153,7 @@ pub(crate) fn fast_forward_in(worktree: &Path, to: Option<Oid>) -> Hint {
 
     let worktree = shell_path(worktree);
     Hint::command(match to {
-        Some(to) => format!("git -C {worktree} merge --ff-only {to}"),
+        Some(to) => format!("git -C {worktree} {}", fast_forward_arguments(to)),
         None => format!("git -C {worktree} switch --detach"),
     })
 }

@@ -35,17 +35,17 @@ pub enum Note {
     },
     /// What the owner of a panel does next, in her own clone.
     ForOwner(Hint),
-    /// This branch of the clone lacks commits that have landed. Holds its short name.
-    Behind(String),
-    /// Like [`Note::Behind`], because Git keeps the branch for a working tree that was deleted.
-    HeldByRemovedTree(String),
-    /// Like [`Note::Behind`], with a known cause.
+    /// A branch of the clone lacks commits that have landed.
     NotMoved {
         /// Its short name.
         branch: String,
-        /// The cause, mostly in Git's words.
+        /// The cause, which may be in Git's words.
         why: String,
+        /// Whether another working tree has the branch.
+        is_elsewhere: bool,
     },
+    /// Like [`Note::NotMoved`], because Git keeps the branch for a working tree that was deleted.
+    HeldByRemovedTree(String),
     /// Changes that are built on a landed one still wait for other members. Holds their titles.
     OpenAbove(BTreeMap<EntryId, String>),
     /// A tag names a commit that has landed as another one.

@@ -169,11 +169,8 @@ fn without_a_server_a_landing_waits_only_for_edits_that_are_in_its_way() {
     for seat in [&alice, &bob, &alice] {
         seat.sync();
     }
-    says(
-        &app.no(6, "CHECKED_OUT", &WATCH),
-        "next",
-        &["merge --ff-only"],
-    );
+    let refused = app.no(6, "CHECKED_OUT", &WATCH);
+    says(&refused, "message", &["uncommitted work in one would"]);
     assert_eq!(app.works("cat one"), "hers\n");
     app.git(&["rm", "--force", "one"]);
     watch(&app);

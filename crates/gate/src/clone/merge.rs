@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::State;
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::repo::{Objects, Repo};
+use git_quorum_repository::repo::{Objects, Repo, fast_forward_arguments};
 
 use super::keeper;
 use crate::protected::{explain_state, rank};
@@ -144,8 +144,7 @@ impl Merge {
         let help = if scene.has_landed(&self.branch, Some(self.head), id) {
             "the branch has this change already"
         } else {
-            // The whole id, because Git would take a short one for a tag of that name.
-            let mut command = format!("git merge --ff-only {decided}");
+            let mut command = format!("git {}", fast_forward_arguments(decided));
             if !self.objects.contains(decided).unwrap_or(false) {
                 command.insert_str(0, "git quorum sync && ");
             }

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use git_quorum_core::id::Oid;
 
+use super::branches::FAST_FORWARD;
 use super::{Repo, RepoError};
 use crate::quote::{shell_path, shell_word};
 
@@ -44,6 +45,12 @@ pub fn in_bare_repository(line: &str, git_dir: &Path) -> String {
         }
     }
     commands.join(" && ")
+}
+
+/// Returns the arguments of `git` that fast-forward the checked-out branch as carefully as we do.
+pub fn fast_forward_arguments(to: Oid) -> String {
+    // Git would take a short id for a tag of that name.
+    format!("merge {} {to}", FAST_FORWARD.join(" "))
 }
 
 /// Where the user goes on with a commit. No command of ours detaches her `HEAD` for that.

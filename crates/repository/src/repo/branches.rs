@@ -6,16 +6,33 @@ use git_quorum_core::id::Oid;
 
 use super::process::git::parse_oid;
 use super::process::user_hooks::HookCall;
-use super::{RefEdit, Repo, RepoError};
+use super::{RefEdit, Repo, RepoError, TreeObstacle};
 
-/// Whether a branch has moved. The error has the cause, such as Git's words, or is empty.
-type Moved = Result<(), String>;
+/// Whether a branch has moved.
+pub(super) type Moved = Result<(), TreeObstacle>;
+
+/// The options of `git merge` that lose nothing. By default Git overwrites ignored files, and with
+/// `merge.autoStash` it writes conflict markers into edited ones.
+pub(super) const FAST_FORWARD: [&str; 4] = [
+    "--ff-only",
+    "--no-overwrite-ignore",
+    "--no-autostash",
+    "--no-squash",
+];
+
+/// Who has a branch checked out.
+enum Holder {
+    Nobody,
+    Tree(Box<Repo>),
+    /// No file can move there now.
+    Unfit(TreeObstacle),
+}
 
 /// Which uncommitted changes a working tree may have when its branch moves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Edits {
     Forbidden,
-    /// Those that the move does not touch. Git decides that, as in any fast-forward.
+    /// Those that the move does not touch.
     OfOtherFiles,
 }
 
@@ -71,123 +88,93 @@ impl Repo {
     /// Moves a branch forward, with the files if it is checked out here. It stays if that
     /// would lose a commit, an edit or an ignored file, or if another working tree has the branch.
     pub fn fast_forward(&self, branch: &str, to: Oid) -> Result<Moved, RepoError> {
-        let trees = self.checkouts()?.iter().filter(|it| it.0 == branch).count();
-        self.advance(branch, to, trees)
-    }
-
-    /// The same, for a branch that `trees` working trees have checked out.
-    fn advance(&self, branch: &str, to: Oid, trees: usize) -> Result<Moved, RepoError> {
-        let old = self.read(branch)?;
-        if old == Some(to) {
-            return Ok(Ok(()));
-        }
-        if trees > 1 {
-            // The others would be left with the reverse of the move staged.
-            return Ok(Err("several worktrees have it checked out".to_owned()));
-        }
-        if self.head()?.as_deref() == Some(branch) {
-            // With `merge.autoStash`, Git would write conflict markers into edited files.
-            let careful = ["--no-overwrite-ignore", "--no-autostash", "--no-squash"];
-            let merge = self
-                .git("merge")
-                .args(["--quiet", "--ff-only"])
-                .args(careful);
-            let run = self.run_with_hooks("merge", merge.arg(to.to_string()))?;
-            if !run.has_passed() {
-                if let Some(old) = old {
-                    self.undo_checkout(branch, old, to)?;
-                }
-                return Ok(Err(run.into_output(&self.own_dir).message()));
-            }
-            if self.is_on("submodule.recurse")? {
-                // As after `git pull`. If this fails, `git status` shows the submodule.
-                let update = ["update", "--quiet", "--recursive", "--checkout"];
-                self.run_with_hooks("submodule", self.git("submodule").args(update))?;
-            }
-            return Ok(Ok(()));
-        }
-        if let Some(old) = old
-            && (trees > 0 || !self.objects()?.is_ancestor(old, to)?)
+        if self.head()?.as_deref() != Some(branch)
+            && self.read(branch)? != Some(to)
+            && self.checked_out()?.contains_key(branch)
         {
-            return Ok(Err(String::new()));
+            return Ok(Err(TreeObstacle::OtherTree));
         }
-        let edit = RefEdit::change(branch.to_owned(), old, Some(to));
-        Ok(self.transaction(&[edit]).map_err(|error| error.to_string()))
+        self.catch_up(branch, to, Edits::OfOtherFiles)
     }
 
     /// Moves a branch forward, in whichever working tree has it. It stays if that tree has
     /// uncommitted changes that `edits` does not allow, or is in the middle of a command such as a
     /// merge or a bisection.
     pub fn catch_up(&self, branch: &str, to: Oid, edits: Edits) -> Result<Moved, RepoError> {
-        if self.read(branch)? == Some(to) {
+        let old = self.read(branch)?;
+        if old == Some(to) {
             return Ok(Ok(()));
         }
+        if let Some(old) = old
+            && !self.objects()?.is_ancestor(old, to)?
+        {
+            return Ok(Err(TreeObstacle::OtherCommits));
+        }
+        match self.holder_of(branch)? {
+            Holder::Nobody => {
+                let edit = RefEdit::change(branch.to_owned(), old, Some(to));
+                let moved = self.transaction(&[edit]);
+                Ok(moved.map_err(|error| TreeObstacle::Git(error.to_string())))
+            }
+            Holder::Tree(tree) => tree.fast_forward_head(to, edits),
+            Holder::Unfit(obstacle) => Ok(Err(obstacle)),
+        }
+    }
+
+    /// Returns what would stop [`Self::catch_up`] in a working tree now, if edits of other files are
+    /// allowed. Changes nothing.
+    pub fn obstacle_to(&self, branch: &str, to: Oid) -> Result<Option<TreeObstacle>, RepoError> {
+        match self.holder_of(branch)? {
+            Holder::Nobody => Ok(None),
+            Holder::Tree(tree) if tree.is_being_updated()? => Ok(Some(TreeObstacle::Busy)),
+            Holder::Tree(tree) => tree.obstacle_in_files(to),
+            Holder::Unfit(obstacle) => Ok(Some(obstacle)),
+        }
+    }
+
+    fn holder_of(&self, branch: &str) -> Result<Holder, RepoError> {
         let mut trees = self.checkouts()?;
         trees.retain(|(name, _)| name == branch);
-        let Some((_, top)) = trees.first() else {
-            return self.advance(branch, to, 0);
+        let top = match trees.as_slice() {
+            [] => return Ok(Holder::Nobody),
+            [(_, top)] => top,
+            _ => return Ok(Holder::Unfit(TreeObstacle::SeveralTrees)),
         };
-        let tree = match self.working_tree_at(top)? {
-            Some(tree) if !tree.is_halfway() => tree,
-            _ => return Ok(Err(String::new())),
+        // The top of a working tree is not known if its git directory lies elsewhere.
+        let tree = if !self.is_bare() && self.head()?.as_deref() == Some(branch) {
+            self.clone()
+        } else if let Some(tree) = self.working_tree_at(top)? {
+            tree
+        } else if top.exists() {
+            return Ok(Holder::Unfit(TreeObstacle::OtherTree));
+        } else {
+            return Ok(Holder::Unfit(TreeObstacle::Removed));
         };
-        if tree.has_edits(to)? {
-            if let Some(halfway) = tree.interrupted_move(branch, to, edits)? {
-                if let Err(why) = tree.advance(branch, halfway, trees.len())? {
-                    return Ok(Err(why));
-                }
-            } else if edits == Edits::Forbidden {
-                return Ok(Err(String::new()));
-            }
+        // A bisection has detached `HEAD`, and will return to the branch.
+        if tree.is_halfway() || tree.head()?.as_deref() != Some(branch) {
+            return Ok(Holder::Unfit(TreeObstacle::Unfinished));
         }
-        tree.advance(branch, to, trees.len())
+        Ok(Holder::Tree(Box::new(tree)))
     }
 
-    /// Returns the commit on the way to `goal` whose files are checked out, although the branch is
-    /// not there yet. A fast-forward that was killed leaves this state.
-    fn interrupted_move(
-        &self,
-        branch: &str,
-        goal: Oid,
-        edits: Edits,
-    ) -> Result<Option<Oid>, RepoError> {
-        let objects = self.objects()?;
-        let staged = self.git("write-tree").output()?.text();
-        for commit in self.commits_between(self.read(branch)?.as_slice(), goal)? {
-            if objects.tree_of(commit)?.to_string() == staged.trim()
-                && (edits == Edits::OfOtherFiles || !self.has_edits(commit)?)
-            {
-                return Ok(Some(commit));
-            }
+    fn fast_forward_head(&self, to: Oid, edits: Edits) -> Result<Moved, RepoError> {
+        // The files that an interrupted update has left would pass for edits.
+        self.undo_interrupted_update()?;
+        if edits == Edits::Forbidden && self.has_edits(to)? {
+            return Ok(Err(TreeObstacle::Edits));
         }
-        Ok(None)
-    }
-
-    /// Brings back the files of `old` if exactly those of `goal` are staged. Git writes the files
-    /// first, and leaves them when a lock or a hook then keeps the branch from moving.
-    fn undo_checkout(&self, branch: &str, old: Oid, goal: Oid) -> Result<(), RepoError> {
-        let diff = self
-            .git("diff-index")
-            .args(["--cached", "--quiet", &goal.to_string(), "--"]);
-        if !diff.output()?.status.success() || self.read(branch)? != Some(old) {
-            return Ok(());
+        let merge = self.git("merge").arg("--quiet").args(FAST_FORWARD);
+        let moved = self.update_files(to, "merge", merge.arg(to.to_string()))?;
+        if moved.is_ok() && self.is_on("submodule.recurse")? {
+            // As after `git pull`. If this fails, `git status` shows the submodule.
+            let update = ["update", "--quiet", "--recursive", "--checkout"];
+            self.run_with_hooks("submodule", self.git("submodule").args(update))?;
         }
-        // Git refuses if that would lose an edit. The caller reports the first failure.
-        let change_files = |from: Oid, to: Oid| {
-            self.git("read-tree")
-                .args(["-m", "-u", &from.to_string(), &to.to_string()])
-                .output()
-        };
-        change_files(goal, old)?;
-        // The lock may have been that of her own `git pull`.
-        if self.read(branch)? == Some(goal) {
-            change_files(old, goal)?;
-        }
-        Ok(())
+        Ok(moved)
     }
 
     /// Returns whether tracked files differ from `HEAD`. A submodule does not count: it lags after
-    /// each landing that moves it. Nor do the files of `goal`, which Git leaves if it is killed.
+    /// each landing that moves it. Nor do the files of `goal`, which a refused `git pull` leaves.
     pub fn has_edits(&self, goal: Oid) -> Result<bool, RepoError> {
         let changed = self.uncommitted()?.changed;
         if changed
@@ -322,80 +309,5 @@ impl Repo {
         let (tree, by) = (String::from_utf8_lossy(&tree), "git-quorum <> 0 +0000");
         let raw = format!("tree {tree}author {by}\ncommitter {by}\n\nAdd {name}\n");
         objects.write_commit(raw.as_bytes())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::fs;
-
-    use super::Edits;
-    use crate::repo::testing::Sandbox;
-
-    #[test]
-    fn a_move_that_is_stopped_halfway_stages_nothing_for_long() {
-        let sandbox = Sandbox::new();
-        let repo = sandbox.with_worktree("clone");
-        let branch = repo.head().unwrap().unwrap();
-        let one = sandbox.commit_text(&repo, &[], &[("f", "1")]);
-        let two = sandbox.commit_text(&repo, &[one], &[("f", "2"), ("new", "")]);
-        let three = sandbox.commit_text(&repo, &[two], &[("f", "3")]);
-        let assert_clean_at = |commit| {
-            let files = repo.uncommitted().unwrap();
-            assert!(
-                files.changed.is_empty() && files.untracked.is_empty(),
-                "{files:?}"
-            );
-            assert_eq!(repo.read(&branch).unwrap(), Some(commit));
-        };
-        repo.fast_forward(&branch, one).unwrap().unwrap();
-
-        sandbox.hook(
-            &repo,
-            "reference-transaction",
-            "#!/bin/sh\n! grep -q refs/heads/\n",
-        );
-        assert!(
-            repo.catch_up(&branch, two, Edits::Forbidden)
-                .unwrap()
-                .is_err()
-        );
-        assert_clean_at(one);
-        sandbox.hook(&repo, "reference-transaction", "#!/bin/sh\n");
-
-        // This is what a killed fast-forward leaves.
-        sandbox.git(
-            repo.work_dir(),
-            &["read-tree", "-m", "-u", &two.to_string()],
-        );
-        fs::write(repo.work_dir().join("f"), "hers").unwrap();
-        assert!(
-            repo.catch_up(&branch, three, Edits::Forbidden)
-                .unwrap()
-                .is_err()
-        );
-        sandbox.git(repo.work_dir(), &["restore", "f"]);
-        repo.catch_up(&branch, three, Edits::Forbidden)
-            .unwrap()
-            .unwrap();
-        assert_clean_at(three);
-    }
-
-    #[test]
-    fn a_fast_forward_overwrites_no_ignored_untracked_or_edited_file() {
-        for name in ["ignored", "untracked", "edited"] {
-            let sandbox = Sandbox::new();
-            let repo = sandbox.with_worktree("clone");
-            repo.set_config("merge.autoStash", "true").unwrap();
-            let branch = repo.head().unwrap().unwrap();
-            let ignore = (".gitignore", "ignored\n");
-            let old = sandbox.commit_text(&repo, &[], &[ignore, ("edited", "old\n")]);
-            repo.fast_forward(&branch, old).unwrap().unwrap();
-            let new = sandbox.commit_text(&repo, &[old], &[ignore, (name, "new\n")]);
-            let file = repo.work_dir().join(name);
-            fs::write(&file, "hers\n").unwrap();
-            assert!(repo.fast_forward(&branch, new).unwrap().is_err(), "{name}");
-            assert_eq!(fs::read_to_string(&file).unwrap(), "hers\n");
-        }
     }
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use git_quorum_core::id::Oid;
 
-use super::process::git;
+use super::branches::Moved;
 use super::working_trees::IN_PROGRESS;
 use super::{Repo, RepoError};
 
@@ -127,9 +127,9 @@ impl Repo {
             || exists("REVERT_HEAD")
     }
 
-    /// Checks out a commit, and moves the current branch there. Git refuses to overwrite a file that
-    /// is in no commit.
-    pub fn move_head(&self, to: Oid) -> Result<(), RepoError> {
+    /// Checks out a commit, and moves the current branch there. It stays if that would overwrite a
+    /// file that is in no commit.
+    pub fn move_head(&self, to: Oid) -> Result<Moved, RepoError> {
         let head = self.head()?;
         let place = match head.as_ref().and_then(|it| it.strip_prefix("refs/heads/")) {
             Some(branch) => format!("--force-create={branch}"),
@@ -140,15 +140,6 @@ impl Repo {
             // `git switch -` would take Git's own words for a visit of this branch.
             .env("GIT_REFLOG_ACTION", "git-quorum: landed")
             .args(["--quiet", "--no-overwrite-ignore", &place]);
-        let run = self.run_with_hooks("switch", switch.arg(to.to_string()))?;
-        if run.has_passed() {
-            return Ok(());
-        }
-        // Git also fails after the move, with the status of a `post-checkout` hook.
-        if self.resolve("HEAD")? == Some(to) {
-            run.show();
-            return Ok(());
-        }
-        Err(git::failed("switch", &run.into_output(&self.own_dir)).into())
+        self.update_files(to, "switch", switch.arg(to.to_string()))
     }
 }

@@ -169,6 +169,7 @@ impl Repo {
     pub fn unsaved_paths(&self) -> Result<Vec<String>, RepoError> {
         let status = self
             .git("status")
+            .env("GIT_OPTIONAL_LOCKS", "0")
             .args(["--porcelain", "-z", "--no-renames", "--ignored"])
             .args(["--untracked-files=normal", "--ignore-submodules=none"])
             .run()?;

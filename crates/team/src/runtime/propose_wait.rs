@@ -487,8 +487,11 @@ fn catch_up(session: &Session, proposed: &Head, view: &mut Awaited) -> Result<()
     {
         if repo.is_halfway() || (!files.changed.is_empty() && repo.has_edits(landed)?) {
             view.not_moved = Some("it has uncommitted changes".to_owned());
-        } else if let Err(error) = repo.move_head(landed) {
-            view.not_moved = Some(error.to_string());
+        } else {
+            view.not_moved = match repo.move_head(landed) {
+                Ok(moved) => moved.err().map(|obstacle| obstacle.to_string()),
+                Err(error) => Some(error.to_string()),
+            };
         }
     }
     view.uncommitted = Bounded::first([files.changed, files.untracked].concat(), SHOWN);

@@ -4,6 +4,7 @@ pub mod agreed_ledger;
 pub mod author;
 pub mod backend;
 pub(crate) mod binding;
+pub mod blocked_landing;
 pub(crate) mod close_lane;
 mod exchange;
 pub(crate) mod forge_branch;

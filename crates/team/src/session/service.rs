@@ -2,7 +2,7 @@
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::Oid;
-use git_quorum_repository::repo::{Edits, Repo};
+use git_quorum_repository::repo::{Edits, Repo, TreeObstacle};
 
 use super::Session;
 use crate::{Note, Result};
@@ -39,14 +39,21 @@ pub fn follow_landing(repo: &Repo, branch: &str, landed: Oid) -> Result<Option<N
     // The landing has happened, whatever stops Git here.
     let moved = repo.catch_up(branch, landed, Edits::Forbidden);
     lock.complete();
-    let Err(why) = moved.unwrap_or_else(|error| Err(error.to_string())) else {
-        return Ok(None);
+    let obstacle = match moved {
+        Ok(Ok(())) => return Ok(None),
+        Ok(Err(obstacle)) => obstacle,
+        Err(error) => TreeObstacle::Git(error.to_string()),
     };
     let short = RefName::shorten(branch).to_owned();
-    Ok(Some(match repo.checked_out()?.get(branch) {
-        Some(top) if !top.exists() => Note::HeldByRemovedTree(short),
-        _ if why.is_empty() => Note::Behind(short),
-        _ => Note::NotMoved { branch: short, why },
+    if obstacle == TreeObstacle::Removed {
+        return Ok(Some(Note::HeldByRemovedTree(short)));
+    }
+    let is_elsewhere =
+        repo.checked_out()?.contains_key(branch) && repo.head()?.as_deref() != Some(branch);
+    Ok(Some(Note::NotMoved {
+        branch: short,
+        why: obstacle.to_string(),
+        is_elsewhere,
     }))
 }
 

@@ -7,7 +7,8 @@ use git_quorum_audit::left_out::is_left_out;
 use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::landing::{furthest, path};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_repository::quote::shell_path;
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Edits, RefEdit, Repo, obstacle_behind};
 use git_quorum_repository::store::{BindingError, PushOutcome, RefUpdate, check_binding};
 use git_quorum_repository::wording::{approval_count, override_clause};
@@ -17,9 +18,11 @@ use serde::Serialize;
 use crate::answer::Answer;
 use crate::changes::refs::bypass::bypass_at;
 use crate::error::{Error, Result};
+use crate::session::blocked_landing::{TriedMove, reason, record_failed_moves};
 use crate::session::host_answers::{HostAnswer, HostAnswers};
 use crate::session::participant::Participant;
 use crate::session::remote::{PUSH_TRIES, PushReply};
+use crate::session::speaker::team_author;
 use crate::{Code, hints};
 
 /// Refs that were moved.
@@ -62,6 +65,7 @@ pub struct Stuck {
 
 /// A ref that is to move, and why.
 struct Landing {
+    name: RefName,
     update: RefUpdate,
     old: Option<Oid>,
     decisions: Vec<EntryId>,
@@ -377,6 +381,7 @@ fn landing(
         rewrite,
     };
     Some(Landing {
+        name: last.name.clone(),
         update,
         old,
         decisions,
@@ -408,48 +413,73 @@ fn land_here(participant: &Participant, attempt: &Attempt<'_>) -> Result<Landing
     }
     let checked_out = repo.checked_out()?;
     let mut edits = Vec::new();
+    let mut failed = Vec::new();
     let mut outcome = Ok(());
-    for Landing { update, old, .. } in &found.moving {
-        match checked_out.get(&update.name) {
-            Some(worktree) => outcome = outcome.and(land_in_tree(repo, update, worktree)),
-            None => edits.push(RefEdit::change(update.name.clone(), *old, update.value)),
+    for landing in &found.moving {
+        let RefUpdate { name, value, .. } = &landing.update;
+        let Some(worktree) = checked_out.get(name) else {
+            edits.push(RefEdit::change(name.clone(), landing.old, *value));
+            continue;
+        };
+        if repo.has_remotes()? {
+            outcome = outcome.and(Err(checked_out_with_remote(repo, name, *value, worktree)?));
+            continue;
+        }
+        let tried = TriedMove {
+            name: landing.name.clone(),
+            from: landing.old,
+            forward_to: if landing.update.rewrite { None } else { *value },
+        };
+        if let Err(error) = land_in_tree(repo, &tried, worktree) {
+            outcome = outcome.and(Err(error));
+            failed.push(tried);
         }
     }
-    repo.transaction(&edits)?;
+    let moved = repo.transaction(&edits);
+    record_failed_moves(repo, failed);
+    moved?;
     outcome.map(|()| found)
 }
 
-/// Fast-forwards a working tree, if there is no server to land on and no edit is in the way.
-/// Otherwise the error names the command.
-fn land_in_tree(repo: &Repo, update: &RefUpdate, worktree: &Path) -> Result<()> {
-    let RefUpdate {
-        name,
-        value,
-        rewrite,
-    } = update;
-    let mut obstacle = String::new();
-    if let Some(to) = value
-        && !rewrite
-        && !repo.has_remotes()?
-    {
-        let moved = repo.catch_up(name, *to, Edits::OfOtherFiles)?;
-        if moved.is_ok() {
-            return Ok(());
+/// Fast-forwards a working tree, unless work of its owner is in the way.
+fn land_in_tree(repo: &Repo, tried: &TriedMove, worktree: &Path) -> Result<()> {
+    let name = tried.name.as_str();
+    let mut why = "it is checked out".to_owned();
+    if let Some(to) = tried.forward_to {
+        match repo.catch_up(name, to, Edits::OfOtherFiles)? {
+            Ok(()) => return Ok(()),
+            Err(obstacle) => why = obstacle.to_string(),
         }
-        // A watch prints only the message, so that has the command too.
-        obstacle = format!(
-            " Stash or finish the work there, or run: git -C {} merge --ff-only {to}",
-            shell_path(worktree)
-        );
     }
-    let is_here = !repo.is_bare() && repo.head()?.as_ref() == Some(name);
-    let (mut message, next) = if is_here {
-        let message = format!("{name} is the checked-out branch of this clone.");
-        (message, hints::fast_forward(*value))
-    } else {
-        let message = format!("{name} is checked out in {}.", worktree.display());
-        (message, hints::fast_forward_in(worktree, *value))
+    let Some(blocked) = tried.blocked(repo)? else {
+        let message = reason(&tried.name, worktree, why.trim_end_matches('.'));
+        return Err(Error::new(Code::CheckedOut, message).hint(hints::land(None)));
     };
-    message += &obstacle;
-    Err(Error::new(Code::CheckedOut, message).hint(next))
+    // Where agents share her clone, even the working tree of this command may be hers.
+    let is_own = is_checked_out_here(repo, name)? && team_author(repo)?.is_none();
+    let hint = if is_own {
+        blocked.hint
+    } else {
+        Hint::words("only the owner of that working tree may change it, so stop and tell her")
+    };
+    Err(Error::new(Code::CheckedOut, blocked.reason).hint(hint))
+}
+
+/// A clone with a remote lands there, so `--local` leaves its working trees to their users.
+fn checked_out_with_remote(
+    repo: &Repo,
+    name: &str,
+    value: Option<Oid>,
+    worktree: &Path,
+) -> Result<Error> {
+    if is_checked_out_here(repo, name)? {
+        let message = format!("{name} is the checked-out branch of this clone.");
+        return Ok(Error::new(Code::CheckedOut, message).hint(hints::fast_forward(value)));
+    }
+    let message = format!("{name} is checked out in {}.", quote::path(worktree));
+    Ok(Error::new(Code::CheckedOut, message).hint(hints::fast_forward_in(worktree, value)))
+}
+
+fn is_checked_out_here(repo: &Repo, name: &str) -> Result<bool> {
+    Ok(!repo.is_bare() && repo.head()?.as_deref() == Some(name))
 }
