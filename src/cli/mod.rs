@@ -26,6 +26,7 @@ mod people;
 mod presentation;
 mod progress;
 mod quoted_output;
+mod recovery;
 mod remark_args;
 mod reply;
 mod report;
@@ -164,6 +165,7 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
     if matches!(command, Command::Hook(_)) {
         return command.run();
     }
+    recovery::arrange_for(&command);
     if let Command::Status(_)
     | Command::Next(_)
     | Command::Sync(_)

@@ -132,6 +132,9 @@ pub(crate) fn open_repo() -> Result<Repo, Failure> {
     let repo = through_proxy(found)?.watched(progress::watcher());
     style::apply_settings(&repo)?;
     let is_first = FIRST_REPO.set(repo.clone()).is_ok();
+    if is_first && let Some(prepare) = BEFORE_FIRST_USE.get() {
+        prepare(&repo);
+    }
     // At once, because a command may go on to wait, or to ask for her passphrase.
     if is_first
         && !is_json()
@@ -143,6 +146,13 @@ pub(crate) fn open_repo() -> Result<Repo, Failure> {
 }
 
 static FIRST_REPO: OnceLock<Repo> = OnceLock::new();
+static BEFORE_FIRST_USE: OnceLock<fn(&Repo)> = OnceLock::new();
+
+/// Sets what happens to the command's repository when it is first opened. Some commands open none.
+pub(super) fn before_first_use(prepare: fn(&Repo)) {
+    // The first choice counts: a process runs one command.
+    let _ = BEFORE_FIRST_USE.set(prepare);
+}
 
 /// Returns the repository that the command has opened, without asking Git again.
 pub(super) fn repo_of_command() -> Result<Repo, Failure> {

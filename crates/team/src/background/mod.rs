@@ -8,6 +8,7 @@ mod login;
 mod new_agent;
 pub mod process;
 mod registration;
+mod restart;
 mod stopped;
 mod units;
 mod watcher;

@@ -51,7 +51,7 @@ const OF_GIT: [&str; 12] = [
 ];
 
 /// The file in which a clone keeps where its git directory was when its watcher started.
-const STARTED_AT: &str = "watcher-path";
+pub(super) const STARTED_AT: &str = "watcher-path";
 
 /// A wrong option, a clone or member that is gone, and a newer ledger do not pass with time.
 const FINAL_STATUSES: [u8; 4] = [
@@ -124,11 +124,11 @@ pub struct BackgroundWatcher<'a> {
     host: &'a Host,
     git_dir: PathBuf,
     /// The working tree in which it runs.
-    tree: PathBuf,
+    pub(super) tree: PathBuf,
     /// Tells its unit from those of other clones.
     id: String,
     /// Its files are outside of the clone, where an agent in a sandbox could change its options.
-    directory: PathBuf,
+    pub(super) directory: PathBuf,
     pub options: WatcherOptions,
 }
 
@@ -192,7 +192,7 @@ impl<'a> BackgroundWatcher<'a> {
 
     /// Replaces the `last` watcher by one with these options. Returns what keeps it running.
     pub fn start(&self, last: &Self, notes: &mut Vec<Note>) -> Result<Manager> {
-        let _turn = lock::wait_for(&self.directory.join("start.lock"))?;
+        let _turn = self.wait_for_turn()?;
         replace(&self.options_file(), json_line(&self.options)?.as_ref())?;
         if last.id != self.id {
             last.stop()?;
@@ -207,11 +207,19 @@ impl<'a> BackgroundWatcher<'a> {
         self.end_process()?;
         registration.launch(notes)?;
         wait_for(START_TIME, || self.process()).ok_or_else(|| self.not_started(&registration))?;
-        Ok(registration.manager())
+        let manager = registration.manager();
+        self.set_wanted(manager == Manager::Detached)?;
+        Ok(manager)
+    }
+
+    /// Keeps other commands from starting the watcher until the file is dropped.
+    pub(super) fn wait_for_turn(&self) -> Result<File> {
+        lock::wait_for(&self.directory.join("start.lock"))
     }
 
     /// Ends the watcher until its next start. Returns whether it ran.
     pub fn stop(&self) -> Result<bool> {
+        self.set_wanted(false)?;
         Registration::of(self).stop()
     }
 
@@ -279,7 +287,7 @@ impl<'a> BackgroundWatcher<'a> {
         self.directory.join("process")
     }
 
-    fn not_started(&self, registration: &Registration<'_>) -> Error {
+    pub(super) fn not_started(&self, registration: &Registration<'_>) -> Error {
         // Under systemd there is no such file.
         let log = fs::read_to_string(self.log()).unwrap_or_default();
         let mut message = format!("The watcher did not start. {}", start_of(&log, REASON));

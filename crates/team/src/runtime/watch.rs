@@ -29,6 +29,7 @@ use crate::changes::forge::request::RequestView;
 use crate::changes::standing::pending::record_owed;
 use crate::error::Result;
 use crate::note::Note;
+use crate::session::speaker::team_author;
 use crate::session::watch_mark::{Mark, mark_landing_account, mark_watching};
 use crate::session::watch_report::WatchReport;
 use crate::{Code, Context, Identity, Session, WriteOptions};
@@ -208,6 +209,11 @@ pub fn watch_in_full(
         ..LoopOptions::default()
     };
     let member = CloneNode::open(&repo.yielding_to_fetches(), context, options, plan)?;
+    if member.plan.lander.is_some() && team_author(repo)?.is_some() {
+        // The last watcher may have ended before her files followed a landing. If they cannot follow
+        // now, her next `sync` says why.
+        let _ = member.session.follow_landings();
+    }
     let mut moment = Moment::of(&member.session)?;
     match since {
         Some(since) if since.lanes.ledger == member.session.ledger() => moment.bookmark = since,

@@ -54,6 +54,11 @@ pub fn record_end(repo: &Repo, why: &str) {
     repo.write_cache(&path_of_end(repo), why.as_bytes());
 }
 
+/// Returns whether that record exists.
+pub(crate) fn has_ended(repo: &Repo) -> bool {
+    path_of_end(repo).exists()
+}
+
 /// Removes that record, because the watcher runs again or its user has stopped it.
 pub fn forget_end(repo: &Repo) {
     // The record is nearly always absent. One that stays only causes a note.

@@ -223,7 +223,7 @@ fn note_on_reboots(watch: WatchCommand, manager: Manager, linger: Option<String>
         ),
         (Manager::Detached, None) => format!(
             "The watcher will not survive a reboot, because no service manager runs it. After one, \
-             run: {watch} --background"
+             your next command in a terminal starts it again, and so does: {watch} --background"
         ),
         (_, Some(command)) => format!(
             "The watcher ends when you log out. To keep it, run this, as root if it is refused: \
