@@ -4,6 +4,7 @@ use std::num::NonZeroUsize;
 
 use git_quorum_core::charter::RefName;
 use git_quorum_repository::hint::Rank;
+use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::store::charter_in_force;
 use git_quorum_repository::wording::{counted, describe_threshold};
 use git_quorum_team::changes::agenda::standing_out::{StandsOut, standing_out};
@@ -11,6 +12,7 @@ use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches}
 use git_quorum_team::changes::forge::roster::MachineRoster;
 use git_quorum_team::changes::standing::dormant::dormant_count;
 use git_quorum_team::changes::standing::pending::{Knowledge, Owed, Waits};
+use git_quorum_team::changes::workspace::spent_worktrees::spent_worktrees;
 use git_quorum_team::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use git_quorum_team::{Answer, Bounded, Result, SHOWN, Session};
 use schemars::JsonSchema;
@@ -147,6 +149,9 @@ pub(crate) fn run(args: StatusArgs) -> CommandResult {
     };
     lines.extend(dormant.map(texts::proposal::dormant));
     lines.extend(texts::request::branch_lines(&branches));
+    if !args.mine && !shell::is_json() {
+        lines.extend(offer_to_remove_worktrees(&session));
+    }
     if panel.is_none() && has_no_vote(&session)? {
         lines.push(Text::from(
             "this is what your last sync found; to fetch what is new: git quorum sync",
@@ -154,6 +159,24 @@ pub(crate) fn run(args: StatusArgs) -> CommandResult {
     }
     let answer = answer.map(|overview| WithDormant { overview, dormant });
     reply_with_panel(&session, panel, answer, &waits, branches, lines, args.all)
+}
+
+/// Returns a line with one command that removes the worktrees of landed changes, if there are any.
+fn offer_to_remove_worktrees(session: &Session) -> Option<Text> {
+    // A worktree that cannot be read must not hide the state of the ledger.
+    let trees = spent_worktrees(session).ok()?;
+    if trees.is_empty() {
+        return None;
+    }
+    // Git looks for edits again, in case an agent has gone on meanwhile.
+    let removals = trees
+        .iter()
+        .map(|top| format!("git worktree remove {}", shell_path(top)));
+    Some(Text::from(format!(
+        "to remove {} whose work has landed: {}",
+        counted(trees.len(), "clean worktree"),
+        Vec::from_iter(removals).join(" && ")
+    )))
 }
 
 /// Returns whether this clone's member has no vote, and so no watcher that fetches for her.

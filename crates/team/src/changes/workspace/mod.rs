@@ -6,6 +6,7 @@ pub(crate) mod lookup;
 pub(crate) mod proposed_commit;
 pub(crate) mod rewrites;
 pub(crate) mod same_work;
+pub mod spent_worktrees;
 pub(crate) mod squash_text;
 pub(crate) mod stack_files;
 pub(crate) mod withheld;
