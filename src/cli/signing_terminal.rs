@@ -2,6 +2,7 @@
 
 use git_quorum_core::charter::{MemberName, ProposedCharter};
 use git_quorum_core::consensus::Tally;
+use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::charter_changes;
@@ -40,6 +41,7 @@ impl Terminal for SigningTerminal {
             }
             // A title such as "Fix a typo" says nothing about who is removed.
             details = charter_difference(tally, id);
+            details.extend(loss_of(tally, id));
         }
         match statement {
             Statement::Comment(comment) => {
@@ -57,5 +59,20 @@ impl Terminal for SigningTerminal {
         let mut lines = vec![heading];
         lines.extend(details.iter().map(|line| format!("    {line}")));
         lines
+    }
+}
+
+/// Says what a proposal takes away from its ref. Returns `None` if it only adds commits.
+fn loss_of(tally: &Tally, id: EntryId) -> Option<String> {
+    let change = tally.ref_change(id)?;
+    let name = change.name.short();
+    match (change.from, change.to) {
+        (Some(_), None) => Some(format!("DELETES {name}")),
+        (Some(from), Some(to)) if change.rewrite => Some(format!(
+            "REWRITES {name}, and DROPS the commits that {} has and {} lacks",
+            from.short(),
+            to.short()
+        )),
+        _ => None,
     }
 }

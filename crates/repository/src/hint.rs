@@ -70,6 +70,12 @@ impl Hint {
         Self::after(&format!("{words}, which {loss}"), command).warning_of(Some(loss))
     }
 
+    /// The same advice for a command that destroys the work of others. It is only in the words, and
+    /// so never the next step, which agents run unread.
+    pub fn last_resort(words: &str, loss: &str, command: impl Into<String>) -> Self {
+        Self::words(Self::destructive(words, loss, command).text)
+    }
+
     /// Words after which the user repeats her command. `git` is that program with its options.
     pub fn repeating(text: impl Into<String>, git: impl Into<String>) -> Self {
         Self {

@@ -396,7 +396,7 @@ pub fn path_setting(path: &std::path::Path) -> Result<String> {
 }
 
 fn delete_on_remote(remote: &str, name: &str) -> Hint {
-    Hint::destructive(
+    Hint::last_resort(
         "to remove it",
         "DELETES the commits that only that ref has",
         format!(

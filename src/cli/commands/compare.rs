@@ -123,7 +123,7 @@ fn compared_text(comparison: &Comparison) -> Text {
         let line = format!(
             "damaged there: {}: {}",
             quote::line(&lane.name),
-            quote::line(&lane.message)
+            quote::continued(&lane.message)
         );
         lines.push(Text::of(Role::Bad, line));
     }

@@ -97,7 +97,7 @@ pub(crate) fn cost(usage: &Usage) -> Option<String> {
 
 pub(crate) fn state(state: &PanelState) -> String {
     match state.obstacle() {
-        Some((why, _)) => format!("the panel does not run: {}", quote::line(why)),
+        Some((why, _)) => format!("the panel does not run: {}", quote::continued(why)),
         None if *state == PanelState::Running => "the panel runs".to_owned(),
         None => "the panel starts, and may first try its tests and reviewers".to_owned(),
     }
@@ -152,7 +152,7 @@ fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> String {
         line += &format!(", and tries again in {}", duration(left));
     }
     if let Some(message) = &health.message {
-        line += &format!(". Its message: {}", quote::line(message));
+        line += &format!(". Its message: {}", quote::continued(message));
     }
     line
 }

@@ -187,7 +187,10 @@ pub(crate) fn gap_effects(gap: &GapView) -> Vec<String> {
         lines.push(format!("changes {paths}{more}"));
     }
     if let Some(why) = &content.unreadable {
-        lines.push(format!("not all of it could be read: {}", quote::line(why)));
+        lines.push(format!(
+            "not all of it could be read: {}",
+            quote::continued(why)
+        ));
     }
     lines.extend(gap.acknowledged.as_ref().map(acknowledgement));
     lines

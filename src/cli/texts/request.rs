@@ -99,7 +99,7 @@ pub(crate) fn branch_lines(branches: &[ForgeBranchView]) -> Vec<Text> {
             lines.push(Text::of(Role::Pending, words));
         }
         if let Some(error) = &branch.error {
-            let words = format!("{name} cannot be checked here: {}", quote::line(error));
+            let words = format!("{name} cannot be checked here: {}", quote::continued(error));
             lines.push(Text::of(Role::Pending, words));
         }
     }

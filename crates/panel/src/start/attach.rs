@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::{Charter, MemberName, PublicKey, RefName};
 use git_quorum_core::id::EntryId;
-use git_quorum_repository::quote;
 use git_quorum_repository::repo::{
     Keeper, PANEL_KEY, REMOTE_KEY, Repo, lfs_address, remove_all, service_key,
 };
@@ -188,7 +187,7 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     if let Err(error) = install(repo, &hooks) {
         notes.push(Note::Install(format!(
             "The clone has no hooks, so only the gate protects {short}. {}",
-            quote::line(&error.message)
+            error.message
         )));
     }
     notes.extend(note_on_jj(repo));

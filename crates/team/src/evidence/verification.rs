@@ -97,21 +97,35 @@ pub(super) fn check(
     request: &Verify,
     fetched: &Refresh,
 ) -> Result<Answer<Checked>> {
-    let session = Session::open_named(repo, context, request.genesis.as_deref())?;
+    let open = |repo| Session::open_named(repo, context, request.genesis.as_deref());
+    let session = open(repo)?;
+    let answer = check_session(&session, request, fetched)?;
+    // Refs are read after the ledger, so a landing in between looks like a move that nobody decided.
+    if answer.outcome != crate::Outcome::Yes && session.has_moved()? {
+        return check_session(&open(session.repo.clone())?, request, fetched);
+    }
+    Ok(answer)
+}
+
+fn check_session(
+    session: &Session,
+    request: &Verify,
+    fetched: &Refresh,
+) -> Result<Answer<Checked>> {
     session.check_complete()?;
-    let request = &with_head_as_commit(&session, request)?;
+    let request = &with_head_as_commit(session, request)?;
     let tally = &session.loaded.tally;
     let kept = session.kept_remotes(&session.loaded.tips)?;
-    let mut values = audited_values(&session, &request.refs, request.at.as_deref(), &kept)?;
+    let mut values = audited_values(session, &request.refs, request.at.as_deref(), &kept)?;
     if request.at.is_some() || request.all_backed {
-        back_by_earlier_decisions(&session, &mut values)?;
+        back_by_earlier_decisions(session, &mut values)?;
     }
-    let present = verify_forge_branches(&session, request)?;
+    let present = verify_forge_branches(session, request)?;
     let policy = Strictness {
         refs_named: !request.refs.is_empty(),
         all_backed: request.all_backed,
     };
-    let mut selection = Selection::new(&session, [].into(), request.from.as_deref(), None)?;
+    let mut selection = Selection::new(session, [].into(), request.from.as_deref(), None)?;
     if policy.refs_named {
         selection
             .names
@@ -121,10 +135,10 @@ pub(super) fn check(
             .extend(present.iter().map(|it| it.name.clone()));
     }
     // A ref in direct mode can inherit from any branch.
-    let forge = ForgeReport::around(&session, present, |it| {
+    let forge = ForgeReport::around(session, present, |it| {
         selection.has_ref(it) || !values.is_empty()
     })?;
-    let found = verify_with_progress(&session, values, policy);
+    let found = verify_with_progress(session, values, policy);
     let material = Material {
         verification: &found,
         values: session.protected_values()?,
@@ -135,11 +149,11 @@ pub(super) fn check(
     };
     let examination = derive(&selection, &material, forge.forge_branches)?;
 
-    let (code, next) = outcome(&session, &examination, &found, policy, request, fetched)?;
+    let (code, next) = outcome(session, &examination, &found, policy, request, fetched)?;
     let mut notes = session.notes_on_forge()?;
     notes.extend_from_slice(&session.notes);
     notes.extend(session.former_remotes(&kept)?);
-    notes.extend(advice(&session, request, &examination, &found)?);
+    notes.extend(advice(session, request, &examination, &found)?);
     notes.extend_from_slice(&fetched.notes);
     let mut decisions = found.decisions;
     decisions.retain(|it| !tally.is_for_forge(it.proposal));
@@ -424,7 +438,7 @@ fn move_branch(branch: &RefName, to: Oid) -> Hint {
 }
 
 fn propose_decided_value(name: &RefName, to: Oid) -> Hint {
-    Hint::destructive(
+    Hint::last_resort(
         "find out who moved the ref past the gate; to give it the decided value again",
         "DROPS the other commits",
         format!(

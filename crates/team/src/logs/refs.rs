@@ -106,7 +106,7 @@ fn set(repo: &Repo, remote: Option<&str>, values: &BTreeMap<LogName, Option<Oid>
         new: *commit,
         rewrite: commit.is_some(),
     });
-    let report = repo.push(remote, &Vec::from_iter(pushes), false)?;
+    let report = repo.push_values(remote, &Vec::from_iter(pushes))?;
     if report.is_ok() {
         return Ok(());
     }

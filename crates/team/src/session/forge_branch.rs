@@ -78,7 +78,7 @@ impl Session {
                         "{} could not be fetched from {}, so the panel's copy was used: {}",
                         name.short(),
                         quote::line(&forge),
-                        quote::line(&error.message)
+                        error.message
                     )));
                 }
             }

@@ -7,7 +7,6 @@ use git_quorum_core::charter::{MemberKind, MemberName};
 use git_quorum_core::consensus::{Need, State};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::analysis::absences::describe_machines;
-use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::time::rfc3339_of_millis;
 use git_quorum_repository::wording::with_and;
@@ -107,7 +106,6 @@ impl WatchReport {
     fn sentences(self, member: &str) -> Vec<String> {
         let mut sentences = Vec::new();
         if let Some(failure) = self.failure {
-            let failure = quote::line(&failure);
             sentences.push(format!(
                 "The watcher of {member} keeps trying, but {failure}"
             ));
@@ -140,7 +138,6 @@ impl Session {
         };
         let mut sentences = Vec::new();
         if let Ok(why) = std::fs::read_to_string(path_of_end(&self.repo)) {
-            let why = quote::continued(&why);
             sentences.push(format!("The watcher in the background has ended: {why}"));
         }
         if is_observing(&self.repo) {

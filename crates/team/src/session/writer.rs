@@ -125,6 +125,23 @@ impl Writer {
         Ok(())
     }
 
+    /// Returns whether an error may only come from a landing that happened meanwhile.
+    ///
+    /// Without a remote, refs are read after the ledger. So a ref can be at a value whose decision
+    /// this writer has not seen, which looks like a move that nobody decided.
+    pub(crate) fn has_missed_landing(&self, error: &Error) -> Result<bool> {
+        Ok(
+            error.code == Code::ForcedMove
+                && self.remote.is_none()
+                && self.session().has_moved()?,
+        )
+    }
+
+    /// Reads the ledger of this clone again.
+    pub(crate) fn reread(&mut self) -> Result<()> {
+        self.remote_and_session().1.reload()
+    }
+
     /// The value of a ref on the remote. Without a remote, its value here.
     pub fn current(&self, name: &str) -> Result<Option<Oid>> {
         match &self.remote {

@@ -324,7 +324,7 @@ fn publish(repo: &Repo, ledger: EntryId, remote: &str) -> Result<()> {
 fn give_up_own_ledger(genesis: &str) -> Hint {
     let commands =
         format!("git update-ref -d {genesis}; git config --unset quorum.ledger; git quorum join");
-    Hint::destructive(
+    Hint::last_resort(
         "to join that one",
         "DELETES the ledger of this clone",
         commands,

@@ -275,7 +275,7 @@ fn fetch_earlier_ledgers(session: &mut Session, remote: &str) -> Result<()> {
             "The earlier ledger {} could not be fetched, so audits lack its changes until you repeat \
              this command: {}",
             earlier.short(),
-            quote::line(&error.message)
+            error.message
         )));
     }
     Ok(())

@@ -172,7 +172,7 @@ fn fix_line(label: &str, fix: &str) -> Option<Text> {
 }
 
 fn labelled(role: Role, label: &str, text: &str) -> Text {
-    Text::of(role, label).with(Role::Plain, format!(" {}", quote::line(text)))
+    Text::of(role, label).with(Role::Plain, format!(" {}", quote::continued(text)))
 }
 
 #[cfg(test)]

@@ -104,6 +104,7 @@ ProposeDecidedValue() {
     slip
     git quorum sync
     reach verify
+    last_resort
     fill TITLE Undo
     changes 'git quorum land && server_has a && ! server_has slip'
 }

@@ -46,6 +46,12 @@ reach() {
     esac
 }
 
+# last_resort: the step has no command. NEXT becomes the one that its words name after the loss.
+last_resort() {
+    [ -z "$NEXT" ] || fail "has a command: $NEXT"
+    NEXT=$(field hint | sed -n 's/.*, which D[A-Z]* [^:]*: //p')
+}
+
 # fill WORD VALUE: replaces a word in capitals, as the user would.
 fill() {
     case $NEXT in

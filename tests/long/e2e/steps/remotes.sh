@@ -104,6 +104,7 @@ DeleteOnRemote() {
     ID=$(field data.id)
     decide "$ID"
     reach land "$ID"
+    last_resort
     changes 'git quorum land "$ID"'
 }
 

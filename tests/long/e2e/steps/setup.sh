@@ -161,6 +161,7 @@ GiveUpOwnLedger() {
     invited
     init_bob --local
     reach init --as bob --key ../keys/bob --member bob=../keys/bob.pub --protect main
+    last_resort
     changes '[ "$(pin)" = "$LEDGER" ] && git quorum sync'
 }
 

@@ -99,7 +99,7 @@ impl ForgeRemote {
     }
 
     fn push_once(&self, updates: &[RefPush]) -> ForgeResult<()> {
-        let report = self.run(|repo| repo.push(&self.url, updates, false))?;
+        let report = self.run(|repo| repo.push_values(&self.url, updates))?;
         if report.is_ok() {
             return Ok(());
         }

@@ -103,6 +103,33 @@ impl Repo {
         }
     }
 
+    /// Pushes refs of which only the new values matter. A refused ref counts as up to date if the
+    /// remote has its value all the same, as when another process was faster with the same push.
+    pub fn push_values(
+        &self,
+        remote: &str,
+        refs: &[RefPush],
+    ) -> Result<PushReport, TransportError> {
+        let mut report = self.push(remote, refs, false)?;
+        if report.is_ok() {
+            return Ok(report);
+        }
+        // Each host words a lost race differently, so this asks for the values.
+        let names = Vec::from_iter(refs.iter().map(|pushed| pushed.name.as_str()));
+        let Ok(values) = self.ls_remote(remote, &names) else {
+            // The refusal says more than this second failure.
+            return Ok(report);
+        };
+        for pushed in refs {
+            if values.get(&pushed.name) == pushed.new.as_ref() {
+                report
+                    .refs
+                    .insert(pushed.name.clone(), PushStatus::UpToDate);
+            }
+        }
+        Ok(report)
+    }
+
     /// Pushes to a repository on this machine, whose side runs the command `receive_pack`.
     pub fn push_to(
         &self,
@@ -267,6 +294,25 @@ mod tests {
                 .push("origin", &[to(name, Expect::Any, Some(value))], false)
                 .unwrap();
         }
+    }
+
+    #[test]
+    fn a_value_that_another_push_has_just_set_is_no_refusal() {
+        let sandbox = Sandbox::new();
+        let here = sandbox.bare("here");
+        let there = sandbox.bare("there");
+        here.set_config("remote.origin.url", "../there").unwrap();
+        let commit = sandbox.commit_text(&here, &[], &[]);
+        let push = |name| {
+            let refs = [to(name, Expect::Any, Some(commit))];
+            here.push_values("origin", &refs).unwrap().is_ok()
+        };
+        assert!(push("refs/logs-of/first"));
+        let rival = "#!/bin/sh\nread old new name\nunset GIT_QUARANTINE_PATH\n\
+                     test $name = refs/logs-of/raced && git update-ref $name $new\n";
+        sandbox.hook(&there, "pre-receive", rival);
+        assert!(push("refs/logs-of/raced"));
+        assert!(!push("refs/logs-of/refused"));
     }
 
     fn to(name: &str, old: Expect, new: Option<Oid>) -> RefPush {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum_core::charter::MemberName;
+use git_quorum_core::charter::{Member, MemberName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_repository::store::charter_in_force;
@@ -31,7 +31,7 @@ pub enum Habit {
     OutvotedFailures,
     /// Reported passes on proposals whose checks cannot pass.
     OutvotedPasses,
-    /// Withdrawals of proposals that nobody had rejected.
+    /// Withdrawals of proposals that nobody had rejected, other than by a revision.
     Withdrawals,
     /// Comments.
     Comments,
@@ -64,7 +64,8 @@ pub struct StandsOut {
 /// Returns the present members that stand out.
 pub fn standing_out(tally: &Tally) -> Vec<StandsOut> {
     let members = charter_in_force(tally).map_or(&[][..], |it| it.members());
-    if members.len() < 2 {
+    let compared = Vec::from_iter(members.iter().filter(|member| has_peer(member, members)));
+    if compared.is_empty() {
         return Vec::new();
     }
     let mut cases = recent_cases(tally);
@@ -75,7 +76,7 @@ pub fn standing_out(tally: &Tally) -> Vec<StandsOut> {
         }
     }
     let mut found = Vec::new();
-    for member in members {
+    for member in compared {
         let mut counts = BTreeMap::new();
         for (_, habit) in cases.iter().filter(|(name, _)| **name == member.name) {
             *counts.entry(*habit).or_insert(0) += 1;
@@ -92,14 +93,32 @@ pub fn standing_out(tally: &Tally) -> Vec<StandsOut> {
     found
 }
 
+/// Returns whether another member has the same job. The only author makes all proposals, and the only
+/// approver writes all remarks, so neither is unlike anybody.
+fn has_peer(member: &Member, members: &[Member]) -> bool {
+    members.iter().any(|other| {
+        other.name != member.name
+            && other.vote == member.vote
+            && (member.vote || other.kind == member.kind)
+    })
+}
+
 fn recent_cases(tally: &Tally) -> Vec<(&MemberName, Habit)> {
     let entries = tally.dag().entries();
     let older = entries.len().saturating_sub(RECENT_ENTRIES);
     let mut cases = Vec::new();
     let mut called_slow = BTreeSet::new();
     for (_, entry) in entries.skip(older) {
+        // A revision withdraws its earlier version in the same entry, and gives nothing up.
+        let is_revision = entry
+            .statements
+            .iter()
+            .any(|statement| statement.proposal_in(entry.id) == Some(entry.id));
         for statement in &entry.statements {
-            cases.extend(habit_of(tally, &entry.member, statement).map(|it| (&entry.member, it)));
+            match habit_of(tally, &entry.member, statement) {
+                Some(Habit::Withdrawals) if is_revision => {}
+                habit => cases.extend(habit.map(|habit| (&entry.member, habit))),
+            }
             if let Statement::Comment(comment) = statement
                 && let Some(Notice::CouldNotCheck { cause, .. }) = Notice::parse(&comment.text)
                 && run_in(cause).is_some()

@@ -43,7 +43,13 @@ pub fn submit(writer: &mut Writer, context: &Context, request: &Propose) -> Resu
         folded: Vec::new(),
     };
     loop {
-        let submission = Submission::prepare(writer, context, &[], &step, Run::Real)?;
+        let submission = match Submission::prepare(writer, context, &[], &step, Run::Real) {
+            Err(error) if writer.has_missed_landing(&error)? => {
+                writer.reread()?;
+                continue;
+            }
+            prepared => prepared?,
+        };
         if let Some(submitted) = submission.sign(writer)? {
             return Ok(submitted);
         }

@@ -44,7 +44,13 @@ pub fn propose_branch(
     let request = &writer.masked(follow_revision(writer.session(), head, request)?);
     let (planned, mut submitted) = loop {
         let planned = Planned::read(writer, head, request, new_commits)?;
-        let work = planned.prepare(writer, context, Run::Real)?;
+        let work = match planned.prepare(writer, context, Run::Real) {
+            Err(error) if writer.has_missed_landing(&error)? => {
+                writer.reread()?;
+                continue;
+            }
+            prepared => prepared?,
+        };
         let is_resumed = writer.has_unsent_entries();
         if is_resumed && request.approve {
             planned.approve_kept_levels(writer)?;
@@ -138,8 +144,14 @@ pub fn plan_branch(
     new_commits: NewCommits,
 ) -> Result<PlanView> {
     let request = &writer.masked(follow_revision(writer.session(), head, request)?);
-    let mut planned = Planned::read(writer, head, request, new_commits)?;
-    let existing = match planned.prepare(writer, context, Run::Dry)? {
+    let (mut planned, work) = loop {
+        let planned = Planned::read(writer, head, request, new_commits)?;
+        match planned.prepare(writer, context, Run::Dry) {
+            Err(error) if writer.has_missed_landing(&error)? => writer.reread()?,
+            prepared => break (planned, prepared?),
+        }
+    };
+    let existing = match work {
         Work::Sign(submission) => submission.existing_top(writer),
         Work::Keep(view) => Some(view.change_id),
     };

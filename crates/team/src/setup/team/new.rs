@@ -312,8 +312,8 @@ pub(super) fn install_hooks(clone: &Repo, program: &Path) -> Option<Note> {
     };
     let error = install(clone, &request).err()?;
     Some(Note::Install(format!(
-        "The hooks were not installed. {} Remove the cause, then: git -C {} quorum install",
-        quote::line(&error.message),
+        "The hooks were not installed. {}\nRemove the cause, then: git -C {} quorum install",
+        error.message,
         quote::shell_path(clone.work_dir())
     )))
 }

@@ -117,7 +117,7 @@ impl ScratchBranch {
             new: commit,
             rewrite: commit.is_some(),
         };
-        let report = repo.push(remote, &[push], false)?;
+        let report = repo.push_values(remote, &[push])?;
         if report.is_ok() {
             return Ok(());
         }
