@@ -95,9 +95,6 @@ impl Version {
     /// The version of new ledgers whose charter needs no later one.
     pub const LATEST: Self = Self::TWO;
 
-    /// The versions up to [`Version::LATEST`], the oldest first.
-    pub const ALL: [Self; 2] = [Self::ONE, Self::TWO];
-
     /// The highest version that this program knows.
     pub const HIGHEST: Self = Self::FIVE;
 

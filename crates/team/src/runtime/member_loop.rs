@@ -46,7 +46,7 @@ const IDLE_GLANCE: (Duration, Duration) = (Duration::from_secs(10), Duration::fr
 /// The shortest sleep between two ticks.
 pub const SHORTEST: Duration = Duration::from_millis(20);
 
-/// The shortest pause between two polls of an author whose service holds no requests.
+/// The shortest pause between two polls of an author after a failure.
 const SHORTEST_POLL: Duration = Duration::from_secs(1);
 
 /// How often a subscriber fetches without news, in case a wake-up was lost.
@@ -306,7 +306,7 @@ impl<'a> CloneNode<'a> {
 
     /// Returns whether the service tells this loop when to tick.
     pub(crate) fn is_subscribed(&self) -> bool {
-        self.author.is_some() && self.subscription.is_supported
+        self.author.is_some()
     }
 
     /// Lets a subscriber sleep until one change has news for its author. A stacked change stands for
@@ -442,9 +442,7 @@ impl<'a> CloneNode<'a> {
 
     /// Returns whether the service has news, a check has ended, or a lane on this machine has moved.
     fn has_news(&mut self, before: &LedgerStamps) -> bool {
-        if let Some(author) = &self.author
-            && self.subscription.is_supported
-        {
+        if let Some(author) = &self.author {
             return self.subscription.poll(&self.repo, &author.remote);
         }
         self.plan.checker.as_mut().is_some_and(Checker::has_ended) || before.have_changed()
@@ -452,12 +450,7 @@ impl<'a> CloneNode<'a> {
 
     /// Returns whether a tick needs a participant, which locks the key of a member.
     fn needs_participant(&self) -> bool {
-        let Some(author) = &self.author else {
-            return true;
-        };
-        // A service that holds no requests also leaves renewals to the author at first.
-        self.has_unsent_entries
-            || (!self.subscription.is_supported && author.has_overtaken_change(&self.session))
+        self.author.is_none() || self.has_unsent_entries
     }
 
     /// Syncs for an author. The panel renews and lands, so only a stacked change can need her key.

@@ -4,8 +4,7 @@
 //! is the one that the client has seen. A new stamp only says that a fetch is worthwhile.
 //!
 //! A waiter also fetches once a minute, and when its time is over. So a wrong stamp costs only a
-//! fetch, or a minute. A service of 0.5.0 sends no stamp. The waiter then polls, and takes the key
-//! only while a change of the clone could be renewed.
+//! fetch, or a minute.
 
 use std::task::Poll;
 use std::time::{Duration, Instant};
@@ -22,7 +21,7 @@ pub const STAMP_PREFIX: &str = "refs/quorum-stamp/";
 /// The stamp of a change that needs nothing from its author. Clients begin with it.
 pub const FIRST_STAMP: &str = "0-0";
 
-/// The time from one request to the next if the service does not hold them, or they fail.
+/// The time from one request to the next if they fail, or end without news.
 const POLL: Duration = Duration::from_secs(2);
 
 /// The requests of one waiting command.
@@ -31,8 +30,6 @@ pub(super) struct Subscription {
     stamp: String,
     request: Option<HeldRequest>,
     not_before: Instant,
-    /// False once a service of an earlier release has answered.
-    pub is_supported: bool,
 }
 
 impl Subscription {
@@ -42,13 +39,12 @@ impl Subscription {
             stamp: FIRST_STAMP.to_owned(),
             request: None,
             not_before: Instant::now(),
-            is_supported: true,
         }
     }
 
     /// Asks only for news about one change from now on. `None` asks for every entry.
     pub(crate) fn follow(&mut self, change: Option<EntryId>) {
-        if self.change != change && self.is_supported {
+        if self.change != change {
             *self = Self::new();
             self.change = change;
         }
@@ -72,17 +68,16 @@ impl Subscription {
             return false;
         };
         self.request = None;
-        let Some(refs) = response else {
+        let mut names = response.iter().flat_map(|refs| refs.keys());
+        let Some(stamp) = names.find_map(|name| name.strip_prefix(STAMP_PREFIX)) else {
+            // The fetch reports what is wrong.
             return true;
         };
-        match refs.keys().find_map(|name| name.strip_prefix(STAMP_PREFIX)) {
-            Some(stamp) if stamp == self.stamp => return false,
-            Some(stamp) => {
-                stamp.clone_into(&mut self.stamp);
-                self.not_before = Instant::now();
-            }
-            None => self.is_supported = false,
+        if stamp == self.stamp {
+            return false;
         }
+        stamp.clone_into(&mut self.stamp);
+        self.not_before = Instant::now();
         true
     }
 
@@ -113,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_known_stamp_spares_a_fetch_and_only_a_missing_one_means_an_old_service() {
+    fn only_the_known_stamp_spares_a_fetch() {
         let sandbox = Sandbox::new();
         let here = sandbox.bare("here");
         here.set_config("remote.origin.url", "../there").unwrap();
@@ -126,10 +121,8 @@ mod tests {
         sandbox.git(there.git_dir(), &["update-ref", &stamp, &commit]);
         assert!(ask(&mut subscription, &here));
         assert!(!ask(&mut subscription, &here));
-        assert!(subscription.is_supported);
 
         sandbox.git(there.git_dir(), &["update-ref", "-d", &stamp]);
         assert!(ask(&mut subscription, &here));
-        assert!(!subscription.is_supported);
     }
 }

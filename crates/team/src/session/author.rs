@@ -42,14 +42,6 @@ impl Author {
         is_ahead_of_last_fetch(session, &self.name, &self.remote)
     }
 
-    /// Returns whether one of her changes has lost its slot, and could be renewed.
-    pub(crate) fn has_overtaken_change(&self, session: &Session) -> bool {
-        let tally = &session.loaded.tally;
-        tally
-            .unsettled()
-            .any(|it| it.proposer == self.name && tally.slot_for_renewal(it.id).is_some())
-    }
-
     /// Runs an action on a session that has just fetched. The writer holds the key only if the action
     /// needed it.
     pub(crate) fn act<T>(

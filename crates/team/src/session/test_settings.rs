@@ -9,7 +9,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{RUNNER, Repo};
 use serde::{Deserialize, Serialize};
 
-use super::watch_mark::{file_of, has_checked};
+use super::watch_mark::file_of;
 use crate::error::{Error, Result};
 use crate::file::{json_line, replace};
 
@@ -93,8 +93,7 @@ pub(crate) fn watcher_refuses(
     has_approvals_of_quorum: bool,
 ) -> bool {
     let Some(tests) = WatcherTests::read(repo, member) else {
-        // The watcher of an earlier release has left only its mark.
-        return !is_approved && has_checked(repo, member);
+        return false;
     };
     // This only chooses tasks. A setting that cannot be read stops the command of such a task.
     let has_runner = matches!(runner(repo), Ok(Some(_)));

@@ -95,11 +95,6 @@ pub(crate) fn has_been_landing_account(repo: &Repo) -> bool {
     path(repo, None, Mark::Lands).exists()
 }
 
-/// Returns whether a `watch` of this member has ever run checks in this clone.
-pub(super) fn has_checked(repo: &Repo, member: &MemberName) -> bool {
-    path(repo, Some(member), Mark::Checks).exists()
-}
-
 /// A proposal, and the name of a check on it.
 pub type CheckOf = (EntryId, MemberName);
 

@@ -190,10 +190,6 @@ impl Session {
 
     /// Any sync casts votes, so only a check shows that a member who never had a watcher needs one.
     fn lacks_watcher(&self, member: &MemberName) -> bool {
-        // A watcher of an earlier release sets only this mark.
-        if is_watching(&self.repo, member, Mark::Exchanges) {
-            return false;
-        }
         let tally = &self.loaded.tally;
         let had_one = has_watched(&self.repo, member);
         for slot in tally.next_ref_slots() {

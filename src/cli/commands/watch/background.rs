@@ -133,7 +133,7 @@ fn variables_to_record(host: &Host, repo: &Repo) -> Result<BTreeMap<String, Stri
 pub(super) fn recorded_shell(repo: &Repo) -> Result<Host> {
     let own = host(false)?;
     let watcher = BackgroundWatcher::of(repo, &environment::data_directory()?, &own);
-    // The unit has all options. An earlier release recorded no variables, and passed some of its own.
+    // The unit has all options, so a file that is damaged or has no variables stops nothing.
     match watcher.remembered_options().map(|it| it.test_variables) {
         Ok(Some(recorded)) => {
             let variables = recorded.into_iter().map(|it| (it.0.into(), it.1.into()));
