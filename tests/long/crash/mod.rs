@@ -3,6 +3,7 @@
 
 mod client;
 pub mod disk;
+mod files;
 mod gate;
 mod install;
 mod points;

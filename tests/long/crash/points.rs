@@ -8,7 +8,7 @@ use testutils::fixtures::crash::harness::Mode;
 use testutils::test_dir::TestDir;
 use testutils::{SOURCES, project_root};
 
-use super::{client, gate, install, state};
+use super::{client, files, gate, install, state};
 use crate::e2e::solo::moves;
 use crate::forge_ci;
 
@@ -50,6 +50,7 @@ fn a_test_crashes_at_every_fault_point() {
     assert!(declared.len() > 20, "{declared:?}");
     let scenes = client::COMMANDS
         .iter()
+        .chain(&files::SCENES)
         .chain(&gate::SCENES)
         .chain(&install::SCENES);
     let mut reached: BTreeSet<String> = scenes.flat_map(|scene| scene(Mode::Trace)).collect();

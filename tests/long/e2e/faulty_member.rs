@@ -344,3 +344,21 @@ fn a_flaky_test_runs_twice_and_once_more_if_the_author_asks() {
         "{shown}"
     );
 }
+
+#[test]
+fn revisions_make_nobody_stand_out_and_withdrawals_do() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    let mut change = alice.propose("work");
+    for version in 0..10 {
+        alice.commit("work", &version.to_string());
+        change = id(&alice.ok(&["propose", "--replaces", &change]));
+    }
+    let status = || alice.works("git quorum status");
+    assert!(!status().contains("stands out"), "{}", status());
+    for number in 0..10 {
+        alice.ok(&["withdraw", &alice.propose(&format!("other{number}"))]);
+    }
+    let told = status();
+    assert!(told.contains("with 10 recent withdrawals"), "{told}");
+}

@@ -31,6 +31,7 @@ mod fetching;
 mod first_commands;
 mod forge_branches;
 mod git_options;
+mod her_clone;
 mod hints;
 mod host_errors;
 mod hosted;
