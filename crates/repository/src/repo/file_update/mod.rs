@@ -30,9 +30,6 @@ use crate::file_lock::{self, Lock, LockError};
 /// The file in the git directory of a working tree that has the two commits of an update.
 const RECORD: &str = "quorum-update";
 
-/// The file beside it that a process keeps locked while it updates the files, or undoes that.
-const TURN: &str = "quorum-update-turn";
-
 /// How long an update waits for another one of the same working tree.
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -81,6 +78,7 @@ impl Repo {
         if let Some(obstacle) = self.obstacle_in_files(to)? {
             return Ok(Err(obstacle));
         }
+        // Git would fail, and the record would then stay for as long as the lock.
         if self.index_lock().exists() {
             return Ok(Err(TreeObstacle::Busy));
         }
@@ -175,9 +173,11 @@ impl Repo {
         self.own_dir.join(RECORD)
     }
 
+    /// Opens the top directory, which a process keeps locked while it updates the files or undoes
+    /// that. A file for this lock would need room on the disk, and stay after `uninstall`. The git
+    /// directory would not do, because `start` locks that one while it moves her branch.
     fn open_turn(&self) -> Result<Lock, RepoError> {
-        let path = self.own_dir.join(TURN);
-        let file = self.sharing()?.open(&path).map_err(RepoError::io(&path))?;
-        Ok(Lock(file))
+        let directory = File::open(&self.work_dir).map_err(RepoError::io(&self.work_dir))?;
+        Ok(Lock(directory))
     }
 }
