@@ -117,7 +117,7 @@ fn a_blocked_landing_names_her_files_and_only_she_gets_a_step_which_loses_nothin
 fn the_printed_fast_forward_leaves_her_ignored_file_and_no_agent_is_sent_to_her_edits() {
     let recipe = Recipe::stopped(app());
     let her = &recipe.her;
-    her.works("echo '*.conf' >>.git/info/exclude && echo typed >local.conf");
+    her.works("mkdir -p .git/info && echo '*.conf' >>.git/info/exclude; echo typed >local.conf");
     let agent = recipe.agent("one", "echo new >local.conf && git add -f local.conf");
     let change = recipe.approve_work_of(&agent);
     watch_until(her, || her.state(&change) == "landed");
@@ -126,9 +126,8 @@ fn the_printed_fast_forward_leaves_her_ignored_file_and_no_agent_is_sent_to_her_
     assert!(told.contains("only its owner may change"), "{told}");
     let told = her.works("git quorum sync");
     assert!(told.contains("uncommitted work in local.conf"), "{told}");
-    let verified: serde_json::Value =
-        serde_json::from_str(&her.run(&["verify", "main", "--json"]).out).unwrap();
-    let step = verified["next"].as_str().unwrap();
+    let refused = her.no(6, "CHECKED_OUT", &["land", "--local"]);
+    let step = refused["next"].as_str().unwrap();
     assert!(step.starts_with("git merge --ff-only"), "{step}");
     assert_ne!(her.sh(step).code, 0);
     assert_eq!(her.works("cat local.conf"), "typed\n");
@@ -151,7 +150,7 @@ fn a_new_watcher_lets_her_files_follow_a_landing_that_the_last_one_left_halfway(
 fn status_offers_to_remove_only_the_worktrees_that_have_nothing_but_landed_work() {
     let recipe = Recipe::without_remote();
     let her = &recipe.her;
-    her.works("printf '%s\\n' node_modules target >>.git/info/exclude");
+    her.works("mkdir -p .git/info && printf '%s\\n' node_modules target >>.git/info/exclude");
     let caches = "mkdir node_modules target && touch node_modules/a target/CACHEDIR.TAG";
     let afterwards = [
         ("clean", "true"),
@@ -212,9 +211,10 @@ fn a_command_on_her_terminal_starts_a_lost_watcher_again_and_never_a_stopped_one
     assert_eq!(her.ok(&["stop"])["ended"], false);
 }
 
-/// Runs a command of an agent once for each of its calls of Git. During that call, the box lands the
-/// change of another agent.
-fn land_during_each_step(command: &str) {
+/// Proposes once for each call of Git that `propose` makes. During that call, the box lands the change
+/// of another agent.
+#[test]
+fn a_landing_during_propose_is_no_move_that_nobody_decided() {
     let recipe = Recipe::without_remote();
     let world = &recipe.her.world;
     let pause = world.path("pause");
@@ -238,7 +238,10 @@ fn land_during_each_step(command: &str) {
         let agent = recipe.agent(&format!("own{step}"), &format!("touch own{step}"));
         fs::create_dir(&pause).unwrap();
         fs::write(pause.join("step"), step.to_string()).unwrap();
-        let line = format!("PATH={}:$PATH {command}", world.path("slow").display());
+        let line = format!(
+            "PATH={}:$PATH git-quorum propose",
+            world.path("slow").display()
+        );
         let run = std::thread::scope(|scope| {
             let running = scope.spawn(|| agent.sh(&line));
             soon(
@@ -258,16 +261,6 @@ fn land_during_each_step(command: &str) {
         }
         fs::remove_dir_all(&pause).unwrap();
     }
-}
-
-#[test]
-fn a_landing_during_propose_is_no_move_that_nobody_decided() {
-    land_during_each_step("git-quorum propose");
-}
-
-#[test]
-fn a_landing_during_verify_is_no_violation() {
-    land_during_each_step("git-quorum verify");
 }
 
 #[test]

@@ -94,7 +94,9 @@ fn a_branch_is_created_by_its_decision_beside_a_misleading_ref() {
     team.settle(id);
     let refused = alice.no(4, "MISLEADING_REF", &["land", id]);
     let remove = format!("git push origin --delete {caught}");
-    assert_eq!(refused["next"], json!(remove));
+    // The command deletes commits, so only the words have it.
+    assert!(refused["hint"].as_str().unwrap().ends_with(&remove));
+    assert_eq!(refused["next"], json!(null));
     let main_refs = |refs: &str| {
         refs.lines()
             .filter(|line| line.contains("release"))

@@ -113,12 +113,8 @@ fn the_error_names_what_a_repository_lacks() {
     alone.git(&["checkout", "-q", "main"]);
     std::fs::write(alone.dir.join("f"), "unsaved").unwrap();
     let checked_out = alone.no(6, "CHECKED_OUT", &["land"]);
-    assert!(
-        checked_out["hint"]
-            .as_str()
-            .unwrap()
-            .contains("git merge --ff-only")
-    );
+    let step = checked_out["next"].as_str().unwrap();
+    assert!(step.ends_with(" stash push --all -- f"), "{step}");
 
     // The same ledger from a subdirectory, from a linked worktree, and from the git directory.
     std::fs::create_dir_all(alone.dir.join("sub/folder")).unwrap();

@@ -256,7 +256,10 @@ fn a_main_that_git_refuses_to_move_is_named_with_the_cause() {
          mkdir -p .git/info && echo two >>.git/info/exclude && echo mine >two && cd ../other && echo theirs >two && \
          git add -f two && git commit -qm Two && git quorum propose --wait",
     );
-    assert_has(&solo.sh("git quorum sync").err, "overwritten by merge: two");
+    assert_has(
+        &solo.sh("git quorum sync").err,
+        "uncommitted work in two would be overwritten",
+    );
     solo.works("rm two && git quorum sync");
     assert_eq!(solo.works("git status --short && cat two"), "theirs\n");
 }
