@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Repo, list_directory};
+use serde::{Deserialize, Serialize};
 
 /// What a `watch` does for its member.
 #[derive(Debug, Clone, Copy)]
@@ -102,23 +103,35 @@ pub(crate) fn given_up_path(repo: &Repo, member: &MemberName) -> PathBuf {
     file_of(repo, "unchecked", Some(member))
 }
 
-/// Shows which checks the member's `watch` could not run. Ignores failures: the next look tries again.
-pub(crate) fn mark_given_up<'a>(
-    repo: &Repo,
-    member: &MemberName,
-    checks: impl Iterator<Item = &'a CheckOf>,
-) {
-    let list: Vec<_> = checks.cloned().collect();
-    if list != given_up(repo, member)
-        && let (Ok(sharing), Ok(bytes)) = (repo.sharing(), serde_json::to_vec(&list))
-    {
-        let _ = sharing.write(&given_up_path(repo, member), &bytes);
+/// The runs for which nobody should wait on a member's `watch`.
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct GivenUp {
+    /// Those that it has tried in vain. Its member may have more luck by hand.
+    pub without_result: Vec<CheckOf>,
+    /// Those that reviewers wait for, and that it will not make before the approvals.
+    pub declined: Vec<CheckOf>,
+}
+
+impl GivenUp {
+    pub(crate) fn read(repo: &Repo, member: &MemberName) -> Self {
+        // The file is a cache, which the watch writes again.
+        let bytes = std::fs::read(given_up_path(repo, member)).unwrap_or_default();
+        serde_json::from_slice(&bytes).unwrap_or_default()
+    }
+
+    /// Ignores failures, because the next tick tries again.
+    pub(crate) fn publish(&self, repo: &Repo, member: &MemberName) {
+        if *self != Self::read(repo, member)
+            && let Ok(sharing) = repo.sharing()
+            && let Ok(bytes) = serde_json::to_vec(self)
+        {
+            let _ = sharing.write(&given_up_path(repo, member), &bytes);
+        }
     }
 }
 
-/// Returns the checks that the member's `watch` could not run.
+/// Returns the runs that the member's `watch` could not make, or will not make before the approvals.
 pub(crate) fn given_up(repo: &Repo, member: &MemberName) -> Vec<CheckOf> {
-    // The file is a cache, which the watch writes again.
-    let bytes = std::fs::read(given_up_path(repo, member)).unwrap_or_default();
-    serde_json::from_slice(&bytes).unwrap_or_default()
+    let runs = GivenUp::read(repo, member);
+    [runs.without_result, runs.declined].concat()
 }

@@ -18,9 +18,11 @@ use crate::changes::discussion::former_members::is_closed_now;
 use crate::changes::messages::notice_format::Notice;
 use crate::changes::refs::renewable::{has_commits_for, why_not_renewed};
 use crate::changes::signing::draft::{Wanted, append_proposal, bind};
+use crate::changes::standing::missing_runs::{orders_steps, renewing_tester};
 use crate::changes::standing::unreviewed::{is_unreviewed, unreviewed_by};
 use crate::error::Result;
 use crate::session::remote::Remote;
+use crate::session::watch_mark::{Mark, is_watching};
 use crate::session::workspace::{MemberClone, Workspace};
 use crate::session::writer::Writer;
 
@@ -47,6 +49,11 @@ pub trait Merges: Workspace {
 
     /// Whether a panel reviews and tests the member's changes, even after they have lost their slot.
     fn has_panel(&self) -> bool {
+        false
+    }
+
+    /// Whether a watcher that runs in the same clone renews one of the member's changes.
+    fn is_left_to_watcher(&self, _change: EntryId) -> bool {
         false
     }
 }
@@ -133,9 +140,9 @@ fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Resu
             turns += makers;
         }
         // Without a batch, the authors renew. Where the rules permit it, the others follow in turns.
-        if let Some(renewal) =
-            renew_first(writer, own_in_order(writer, group.changes.clone()), slot)?
-        {
+        let mut own = own_in_order(writer, group.changes.clone());
+        own.retain(|id| !writer.workspace().is_left_to_watcher(*id));
+        if let Some(renewal) = renew_first(writer, own, slot)? {
             return Ok(Move::Made(renewal));
         }
         let tally = writer.workspace().tally();
@@ -169,7 +176,7 @@ fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Resu
 }
 
 /// Renews the first of these changes whose commit can be made.
-fn renew_first<W: Merges, R: Remote<W>>(
+pub(crate) fn renew_first<W: Merges, R: Remote<W>>(
     writer: &mut Writer<W, R>,
     changes: Vec<EntryId>,
     slot: &Slot,
@@ -283,14 +290,6 @@ fn can_stay_behind(workspace: &impl Merges, change: EntryId) -> bool {
     (holds_first_versions(tally) && !is_checked_by_hand) || workspace.has_panel()
 }
 
-/// Returns whether the charter orders its steps, so that an approval can depend on a check.
-pub(crate) fn orders_steps(tally: &Tally) -> bool {
-    charter_in_force(tally).is_some_and(|charter| {
-        let workflow = charter.workflow();
-        !workflow.review_after.is_empty() || workflow.steps.iter().any(|it| !it.after.is_empty())
-    })
-}
-
 /// Returns whether a change cannot get its approvals on the base that it has.
 pub fn is_stuck_on_its_base(tally: &Tally, change: EntryId) -> bool {
     let version = tally.current_version(change);
@@ -319,6 +318,7 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
         unsettled.filter(|id| tally.first_version(*id) == *id),
     );
     behind.retain(|id| tally.slot_for_renewal(*id).is_some() && !tally.is_reviewed(*id));
+    behind.retain(|id| !writer.workspace().is_left_to_watcher(*id));
     let mut due = worth_renewing(writer.workspace(), behind)?;
     due.sort_by_cached_key(|id| {
         tally
@@ -423,6 +423,25 @@ impl Merges for MemberClone {
         };
         // Before format 3, a gate drops the commit of a version that has lost its slot.
         matches!(kind.keeper, Keeper::Panel { .. }) && holds_first_versions(self.tally())
+    }
+
+    fn is_left_to_watcher(&self, change: EntryId) -> bool {
+        let tally = self.tally();
+        // A voter has the first turn, and the others wait for it.
+        if charter_in_force(tally).is_none_or(|charter| charter.votes(self.member())) {
+            return false;
+        }
+        if !tally.is_reviewed(change) {
+            return renewing_tester(&self.session, change).is_some();
+        }
+        let Some(slot) = tally.slot_for_renewal(change) else {
+            return false;
+        };
+        tally.version_that_cannot_pass(change).is_none()
+            && tally.renewers(&slot).into_iter().any(|voter| {
+                is_sole_voter(tally, voter)
+                    && is_watching(&self.session.repo, voter, Mark::Exchanges)
+            })
     }
 
     fn can_renew(&self, change: EntryId, slot: &Slot) -> Result<bool> {

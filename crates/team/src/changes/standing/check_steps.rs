@@ -10,7 +10,7 @@ use crate::changes::versions::stacks::is_approved;
 use crate::note::Note;
 use crate::session::Session;
 use crate::session::test_settings::{UNCONFINED_TESTS, has_approvals_of_quorum, watcher_refuses};
-use crate::session::watch_mark::{Mark, given_up, is_watching};
+use crate::session::watch_mark::{GivenUp, Mark, is_watching};
 
 /// Returns the step that runs the command of the charter. `None` if the member's watcher runs it, or
 /// would refuse to.
@@ -22,7 +22,9 @@ pub(crate) fn step_to_run(
 ) -> Option<ChangeStep> {
     let is_left_to_watcher = is_watching(&session.repo, member, Mark::Checks)
         && !blocks_reviews(session, view)
-        && !given_up(&session.repo, member).contains(&(view.id, name.clone()));
+        && !GivenUp::read(&session.repo, member)
+            .without_result
+            .contains(&(view.id, name.clone()));
     if is_left_to_watcher || may_not_run(session, view, member, &name) {
         return None;
     }

@@ -7,6 +7,7 @@ pub(crate) mod forge_status;
 pub mod lists;
 pub mod lost;
 pub(crate) mod lost_to;
+pub(crate) mod missing_runs;
 pub(crate) mod open_steps;
 pub mod origins;
 pub mod outvotable;

@@ -19,7 +19,7 @@ use super::check_run::{CheckRun, Tested};
 use super::ci::{CiTester, ConnectCi, RunResult};
 use super::closed_ports::waits_for_approvals;
 use super::deletions::{due_on_deletions, nothing_to_test};
-use super::due::CheckId;
+use super::early_runs::{EarlyRuns, RenewalTurns, awaited_runs};
 use super::files::CheckFiles;
 use super::job::Job;
 use super::launcher::{Launcher, Purpose};
@@ -33,13 +33,14 @@ use super::turns::Turns;
 use crate::changes::checks::no_result::{FilesNotFetched, announce_no_result, output_of};
 use crate::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::changes::checks::unusual_passes::changes_setup_after_failure;
+use crate::changes::landing::renew::renew_first;
 use crate::changes::reviewing::check::check;
 use crate::changes::versions::open::can_go_on;
 use crate::changes::versions::stacks::is_tested_as_it_is;
 use crate::error::{Error, Result};
 use crate::session::Session;
 use crate::session::test_settings::has_approvals_of_quorum;
-use crate::session::watch_mark::{CheckOf, mark_given_up};
+use crate::session::watch_mark::{CheckOf, GivenUp};
 use crate::session::watch_report::RunningCheck;
 use crate::session::writer::Writer;
 use crate::{Code, Context, Retry};
@@ -80,6 +81,9 @@ pub struct Checker {
     postponed: BTreeMap<EntryId, Postponed>,
     /// The open proposals that match their objects.
     bound: BTreeSet<EntryId>,
+    renewal_turns: RenewalTurns,
+    /// The runs that had failed, and whose confirmation an approved proposal has ended.
+    unconfirmed: Vec<Attempt>,
 }
 
 /// When a tester tries a change again.
@@ -119,6 +123,8 @@ impl Checker {
             given_up: BTreeMap::new(),
             postponed: BTreeMap::new(),
             bound: BTreeSet::new(),
+            renewal_turns: RenewalTurns::default(),
+            unconfirmed: Vec::new(),
         }
     }
 
@@ -197,9 +203,13 @@ impl Checker {
     ) -> Result<Option<CheckNews>> {
         let mut news = self.report_on_deletion(writer, now)?;
         if news.is_none()
-            && let Some(check) = self.choose(writer, awaited, now)?
+            && let Some(check) = self.next_check(writer, awaited, now)?
         {
-            self.run = None;
+            if let Some(displaced) = self.run.take()
+                && displaced.attempt.has_failed
+            {
+                self.unconfirmed.push(displaced.attempt);
+            }
             news = Some(match self.launch(writer, &check, now) {
                 Ok(started) => started,
                 Err(error) => self.give_up(writer, &check, &error, now)?,
@@ -207,12 +217,76 @@ impl Checker {
         }
         let running = self.run.as_ref().map(|run| run.attempt.id.proposal);
         self.ci.clean_up(writer, running, now);
-        mark_given_up(
-            &writer.session().repo,
-            writer.member(),
-            self.given_up.keys(),
-        );
+        let given_up = GivenUp {
+            without_result: self.given_up.keys().cloned().collect(),
+            declined: self.early_runs(writer, now)?.declined,
+        };
+        given_up.publish(&writer.session().repo, writer.member());
         Ok(news)
+    }
+
+    /// Returns the check to start, and renews its change if that is needed. `None` if none is due.
+    ///
+    /// An approved proposal comes first, because it is about to land. A failure that lacks only its
+    /// confirmation is next. A change without any result comes before one that is tested again.
+    fn next_check(
+        &mut self,
+        writer: &mut Writer,
+        awaited: &BTreeSet<Slot>,
+        now: i64,
+    ) -> Result<Option<CheckOf>> {
+        let due = self.choose(writer, awaited, now)?;
+        let tally = &writer.session().loaded.tally;
+        if self.is_busy() || due.as_ref().is_some_and(|due| is_approved(tally, due.0)) {
+            return Ok(due);
+        }
+        self.unconfirmed.retain(|attempt| attempt.is_wanted(tally));
+        if let Some(check) = self.unconfirmed.first().map(Attempt::check) {
+            let machine = Machine::of(self, writer.session(), now)?;
+            if machine.runs_unapproved() && !machine.is_paused(&check) {
+                return Ok(Some(check));
+            }
+        }
+        let untested = awaited_runs(writer.session(), writer.member());
+        if due.as_ref().is_some_and(|due| untested.contains(due)) {
+            return Ok(due);
+        }
+        if self.renew_for_test(writer, awaited, now)? {
+            return self.choose(writer, awaited, now);
+        }
+        Ok(due)
+    }
+
+    /// Renews one change that has lost its slot before its test. Returns whether it did.
+    fn renew_for_test(
+        &mut self,
+        writer: &mut Writer,
+        awaited: &BTreeSet<Slot>,
+        now: i64,
+    ) -> Result<bool> {
+        let changes = self.early_runs(writer, now)?.to_renew;
+        // Time alone brings the member's turn.
+        self.is_waiting |= !changes.is_empty();
+        let Some(due) = self.renewal_turns.next(writer, changes, awaited, now)? else {
+            return Ok(false);
+        };
+        if renew_first(writer, vec![due.change], &due.slot)?.is_none() {
+            self.postponed.insert(due.change, Postponed::OnceApproved);
+            return Ok(false);
+        }
+        writer.finish(&[])?;
+        Ok(true)
+    }
+
+    fn early_runs(&mut self, writer: &Writer, now: i64) -> Result<EarlyRuns> {
+        let session = writer.session();
+        let awaited = awaited_runs(session, writer.member());
+        // Most ticks find none, and need not read the settings.
+        if awaited.is_empty() {
+            return Ok(EarlyRuns::default());
+        }
+        let mut machine = Machine::of(self, session, now)?;
+        EarlyRuns::of(session, writer.member(), &mut machine, awaited)
     }
 
     /// Passes one check on the deletion of a ref. Returns `None` if none is due.
@@ -245,14 +319,16 @@ impl Checker {
         let proposal = check.0;
         let name = &check.1;
         let time_limit = self.launcher.options.time_limit;
-        let attempt = Attempt::new(&session.loaded.tally, writer.member(), check, now);
+        let mut attempt = Attempt::new(&session.loaded.tally, writer.member(), check, now);
+        let resumed = self.unconfirmed.extract_if(.., |old| old.check() == *check);
+        attempt.has_failed = resumed.count() > 0;
         let started = match self.ci.prepare(writer, check, time_limit)? {
             Some(mut run) => Started {
                 text: format!("{name}, {}", run.describe()),
                 has_failed: Arc::default(),
                 job: Job::start(move |stop| run.run(stop)),
             },
-            None => self.start_command(writer, &attempt.id)?,
+            None => self.start_command(writer, &attempt)?,
         };
         // Any member can propose a command that never ends, and that must hold nobody back.
         let mark = match &self.neighbours {
@@ -279,7 +355,8 @@ impl Checker {
         })
     }
 
-    fn start_command(&self, writer: &Writer, id: &CheckId) -> Result<Started> {
+    fn start_command(&self, writer: &Writer, attempt: &Attempt) -> Result<Started> {
+        let id = &attempt.id;
         let session = writer.session();
         let proposal = id.proposal;
         let name = &id.check;
@@ -294,8 +371,13 @@ impl Checker {
             return Err(Error::new(Code::NotConfirmed, message));
         }
         let files = CheckFiles::of(session, proposal, writer.remote_in_use())?;
-        let tested = Tested::Proposal(Candidate::of(tally, id));
+        let tested = Tested::Proposal(if attempt.has_failed {
+            Candidate::FailedBefore
+        } else {
+            Candidate::of(tally, id)
+        });
         let mut run = CheckRun::new(name, command, files, tested, &Logs::of(&session.repo))?;
+        run.has_failed.store(attempt.has_failed, Ordering::Relaxed);
         Ok(Started {
             text: describe_run(name, run.log.path()),
             has_failed: run.has_failed.clone(),
@@ -404,13 +486,7 @@ impl Checker {
             self.is_waiting = false;
             return Ok(None);
         }
-        let mut machine = Machine {
-            protection: self.launcher.protector.protection(&session.repo)?,
-            runs_unapproved: OnceCell::new(),
-            checker: self,
-            session,
-            now,
-        };
+        let mut machine = Machine::of(self, session, now)?;
         Turns::edit(&turns_file(writer)?, |turns| {
             let mut schedule = Schedule::new(writer, turns, now)?;
             let due = schedule.next(&mut machine, awaited, running.as_ref())?;
@@ -430,7 +506,17 @@ struct Machine<'a> {
     now: i64,
 }
 
-impl Machine<'_> {
+impl<'a> Machine<'a> {
+    fn of(checker: &'a mut Checker, session: &'a Session, now: i64) -> Result<Self> {
+        Ok(Self {
+            protection: checker.launcher.protector.protection(&session.repo)?,
+            runs_unapproved: OnceCell::new(),
+            checker,
+            session,
+            now,
+        })
+    }
+
     fn may_run_code(&self, proposal: EntryId) -> bool {
         !matches!(self.protection, Protection::Unavailable(_))
             || has_approvals_of_quorum(&self.session.loaded.tally, proposal)

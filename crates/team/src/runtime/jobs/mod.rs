@@ -9,6 +9,7 @@ mod command;
 mod company;
 mod deletions;
 mod due;
+mod early_runs;
 mod extra_files;
 mod files;
 mod fixed_directory;

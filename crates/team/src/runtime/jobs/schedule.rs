@@ -17,11 +17,12 @@ use crate::changes::checks::no_result::notices_with_cause;
 use crate::changes::checks::retry::requested_runs;
 use crate::changes::discussion::closing::closed_by;
 use crate::changes::discussion::former_members::is_closed_now;
-use crate::changes::landing::renew::{Merges, orders_steps};
+use crate::changes::landing::renew::Merges;
+use crate::changes::standing::missing_runs::{has_reviews_last, orders_steps};
 use crate::changes::standing::unreviewed::follows_unapproved_changes;
 use crate::changes::versions::open::{can_go_on, is_pending};
 pub use crate::changes::versions::stacks::is_approved;
-use crate::changes::versions::stacks::{has_approvers, is_tested_in_stack, waiting_in_stacks};
+use crate::changes::versions::stacks::{is_tested_in_stack, waiting_in_stacks};
 use crate::error::Result;
 use crate::session::remote::Remote;
 use crate::session::watch_mark::CheckOf;
@@ -246,7 +247,7 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
         let mut early = Vec::new();
         let mut spare = Vec::new();
         let mut reports = tally.order_of_checks(slot);
-        let has_reviews_last = orders_steps(tally) || has_approvers(tally);
+        let has_reviews_last = has_reviews_last(tally);
         if has_reviews_last {
             reports.extend(tested_in_stacks(tally, slot));
         }
@@ -281,7 +282,7 @@ fn tested_in_stacks(tally: &Tally, slot: &Slot) -> Vec<ProposalReport> {
         .collect()
 }
 
-fn is_worth_a_run(tally: &Tally, member: &MemberName, id: EntryId) -> bool {
+pub(super) fn is_worth_a_run(tally: &Tally, member: &MemberName, id: EntryId) -> bool {
     // The other checks of the very version that has failed still tell its author something.
     let has_failed_before = tally
         .version_that_cannot_pass(id)
