@@ -66,11 +66,16 @@ fn message_text(message: &Message) -> Text {
     };
     let id = message.change_id.short();
     let mut heading = format!("{} {verb} {version}{id}", message.member);
-    if !message.is_new {
+    if message.is_repeated {
+        heading += " (not done yet)";
+    } else if !message.is_new {
         heading += " (shown before)";
     }
     if let Some(place) = &message.place {
         heading += &format!(" at {place:#}");
+    }
+    if let Some(other) = message.place_in {
+        heading += &format!(" of the version {}", other.short());
     }
     let mut text = Text::of(role, heading).with(Role::Plain, Untrusted(&message.text).barred());
     if let Some(lines) = message.place.as_ref().and_then(|it| it.lines)

@@ -77,7 +77,7 @@ pub struct NewEntry<'a> {
     pub time: u64,
     /// The commit that the entry proposes, so that a ref keeps it. `None` if there is none.
     pub keep: Option<Oid>,
-    /// Whether the lane here may lead to the entry at once. If not, the home remote gets it first.
+    /// Whether the lane here may lead to the entry at once. If not, [`Appender::show`] moves it later.
     pub is_shown: bool,
 }
 
@@ -242,7 +242,7 @@ impl Appender {
         Ok(loaded.move_refs(repo, edits)?)
     }
 
-    /// Moves the own lane to the end that the home remote has taken.
+    /// Moves the own lane to the end that no ref shows yet. The home remote must have its votes.
     pub fn show(&self, repo: &Repo, loaded: &mut Loaded) -> Result<(), AppendError> {
         if loaded.unshown.take().is_some() {
             failpoint::point("append.published");

@@ -44,9 +44,6 @@ const SHORTEST_PROPOSAL: Duration = Duration::from_secs(30);
 /// How often one run proposes a change again, after a lost race or if the rules cannot renew it.
 const REPETITIONS: usize = 3;
 
-/// How long a wait goes on after a comment, in case that is the beginning of a review.
-const TIME_FOR_VERDICT: Duration = Duration::from_millis(500);
-
 /// What to propose, and how long to wait for it.
 pub struct ProposeWait {
     pub request: Propose,
@@ -340,7 +337,6 @@ fn follow(
     let report_interval = report_interval(&member.session);
     let mut known = None;
     let mut was_ending = false;
-    let mut last_comment = None;
     member.run_and_confirm(|step| {
         let session = &step.member.session;
         let progress = match known.take() {
@@ -361,11 +357,7 @@ fn follow(
             _ => false,
         };
         let mut feedback = Feedback::on(session, &progress.proposal.proposer, &[id])?;
-        let comment = feedback.interruption().map(|it| it.entry);
-        // A reviewer in the same clone appends her remarks a moment before her verdict.
-        let may_get_verdict = comment.is_some() && comment != last_comment;
-        last_comment = comment;
-        let goes_on = (progress.stage == Stage::Pending && (comment.is_none() || may_get_verdict))
+        let goes_on = (progress.stage == Stage::Pending && feedback.interruption().is_none())
             || (progress.may_get_findings && progress.proposal.status.closed_by.is_none())
             || progress.waits_for_other_agent()
             || lacks_merge;
@@ -382,11 +374,7 @@ fn follow(
             if !(is_ending && was_ending) {
                 was_ending = is_ending;
                 step.member.plan.ticks_at_once = is_ending;
-                step.member.plan.longest_pause = Some(if may_get_verdict {
-                    TIME_FOR_VERDICT
-                } else {
-                    report_interval
-                });
+                step.member.plan.longest_pause = Some(report_interval);
                 step.member.await_change(progress.proposal.id)?;
                 known = Some(progress);
                 return Ok(ControlFlow::Continue(()));

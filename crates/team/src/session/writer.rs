@@ -48,6 +48,8 @@ pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
     reaches_home: bool,
     /// Whether the key has signed votes that this run neither knows nor may publish.
     is_withheld: bool,
+    /// Whether the member's lane stays where it is, until the entries that belong together are signed.
+    is_lane_held: bool,
     clock: Arc<dyn Clock>,
     timers: Timers,
     waiting: Vec<Waiting>,
@@ -116,6 +118,32 @@ impl Writer {
         result.and(resumed).map(|()| true)
     }
 
+    /// Runs a step that appends several entries, and moves the member's lane past all of them at once.
+    /// So no reader sees only the first ones. If the step fails, the lane does not move.
+    pub(crate) fn append_together(
+        &mut self,
+        step: impl FnOnce(&mut Self) -> Result<()>,
+    ) -> Result<()> {
+        let had_unshown = self.workspace.has_unshown();
+        let before = self.appended.len();
+        self.is_lane_held = true;
+        let result = step(self);
+        self.is_lane_held = false;
+        result?;
+        let dag = self.workspace.tally().dag();
+        let appended = self.appended.iter().skip(before);
+        let has_votes = appended
+            .filter_map(|id| dag.find(*id))
+            .flat_map(|index| &dag.entry(index).statements)
+            .any(|statement| statement.vote().is_some());
+        // Votes go to the home remote first, and the lane here follows that push.
+        if self.home() == HomeLane::Here || !(had_unshown || has_votes) {
+            let (key, session) = self.workspace.held_key()?;
+            key.show(&session.repo, &mut session.loaded)?;
+        }
+        Ok(())
+    }
+
     /// Fetches again if the last push may have landed a decision, so that the output shows it.
     pub fn fetch_landings(&mut self) -> Result<()> {
         let remote = self.remote.as_ref();
@@ -176,6 +204,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             remote,
             reaches_home,
             is_withheld: false,
+            is_lane_held: false,
             clock,
             timers,
             waiting: Vec::new(),
@@ -592,11 +621,12 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             .filter(|statement| statement.vote().is_none() && !statement.has_entry_id())
             .cloned()
             .collect();
-        let is_own_home = self.home() == HomeLane::Here;
+        let may_be_shown =
+            self.home() == HomeLane::Here || !(has_votes || self.workspace.has_unshown());
         let id = self.workspace.append(NewEntry {
             charter,
             parents: &parents,
-            is_shown: is_own_home || !(has_votes || self.workspace.has_unshown()),
+            is_shown: may_be_shown && !self.is_lane_held,
             statements,
             time: self.clock.entry_time(),
             keep,

@@ -18,19 +18,21 @@ use serde::Serialize;
 
 use super::progress::Complaint;
 use crate::Result;
+use crate::changes::discussion::closing::closed_by;
 use crate::changes::discussion::comments::last_review;
 use crate::changes::discussion::finding_state::Mark;
 use crate::changes::discussion::findings::SignedFinding;
 use crate::changes::discussion::former_members::is_removed;
 use crate::changes::discussion::remark::{Place, Remark};
 use crate::changes::discussion::thread_reply::{ThreadReply, thread_id};
-use crate::changes::discussion::threads::threads;
+use crate::changes::discussion::threads::{Thread, threads};
 use crate::changes::messages::notice_format::NoticeKind;
 use crate::changes::reading::cited_lines::{QUOTED_LINES, lines_at};
+use crate::changes::reading::moved_places::MovedPlaces;
 use crate::changes::standing::origins::Origins;
-use crate::changes::versions::replacements::{replaced_changes, successor};
+use crate::changes::versions::replacements::{replaced_changes, revisions, successor};
 use crate::changes::versions::request_versions::{
-    SignedReview, comments_of_version, reviews_of_version,
+    SignedReview, comments_of_version, rejections_of_version, reviews_of_version,
 };
 use crate::changes::workspace::commits::changes_below;
 use crate::list::Bounded;
@@ -81,6 +83,9 @@ pub struct Message {
     /// The place at which it points. Absent if it is about the whole change.
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
+    /// The proposal that has the lines of that place. Absent if it is `change_id`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub place_in: Option<EntryId>,
     /// The id of the remark that it is or that it replies to, for `comment --reply`. Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub thread: Option<String>,
@@ -100,9 +105,59 @@ pub struct Message {
     pub log: Option<FailureLog>,
     /// Whether this clone shows it to the author for the first time.
     pub is_new: bool,
+    /// Whether it is a remark that a rejection repeats, because it is not done. Absent otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_repeated: bool,
+    /// Whether it asks something of the author that the state of her change does not show.
+    #[serde(skip)]
+    asks_for_answer: bool,
+    /// The place as its remark has it.
+    #[serde(skip)]
+    signed_place: Option<Place>,
 }
 
 impl Message {
+    /// Returns a new comment on a whole change.
+    fn comment(change: EntryId, entry: EntryId, member: &MemberName, text: String) -> Self {
+        Self {
+            change_id: change,
+            replaced_by: None,
+            entry,
+            member: member.clone(),
+            verdict: None,
+            comes_with_approval: false,
+            place: None,
+            place_in: None,
+            thread: None,
+            is_reply: false,
+            source: None,
+            further_lines: Vec::new(),
+            text,
+            log: None,
+            is_new: true,
+            is_repeated: false,
+            asks_for_answer: false,
+            signed_place: None,
+        }
+    }
+
+    /// Makes it point at the place of a thread, as the version of the message has that place.
+    fn point_at(&mut self, thread: &Thread, session: &Session, places: &mut MovedPlaces<'_>) {
+        let signed = &thread.remark.place;
+        let moved = places.find(signed, thread.proposal);
+        if moved.is_none() {
+            self.place_in = Some(thread.proposal);
+        }
+        let place = moved.unwrap_or_else(|| signed.clone());
+        let version = self.place_in.unwrap_or(self.change_id);
+        let mut lines = lines_at(session, version, &place, QUOTED_LINES).into_iter();
+        self.source = lines.next();
+        self.further_lines = lines.collect();
+        self.place = Some(place);
+        self.signed_place = Some(signed.clone());
+        self.thread = Some(thread.id.clone());
+    }
+
     /// Returns the change on which the author replies.
     pub fn present_change(&self) -> EntryId {
         self.replaced_by.unwrap_or(self.change_id)
@@ -128,13 +183,19 @@ impl Feedback {
         let tally = &session.loaded.tally;
         let shown = BTreeSet::from_iter(memo_of(author, &session.repo).lines());
         let mut messages = Vec::new();
+        let mut own = Vec::new();
         for change in related_changes(session, changes)? {
             if tally
                 .proposal(change)
                 .is_some_and(|it| it.author == *author)
             {
                 messages.extend(due_messages(session, author, change, &shown)?);
+                own.push(change);
             }
+        }
+        for change in own {
+            let repeated = open_remarks(session, author, change, &messages);
+            messages.extend(repeated);
         }
         if messages.is_empty() {
             return Ok(Self::default());
@@ -150,15 +211,10 @@ impl Feedback {
         })
     }
 
-    /// Returns the last message that ends a wait early: a new comment, or a new rejection that has
-    /// crossed a revision. Any other rejection changes the state of its change, and the remarks of an
-    /// approval ask for no revision.
+    /// Returns the last message that ends a wait early, because it is new and asks for an answer.
     pub fn interruption(&self) -> Option<&Message> {
-        self.feedback.shown.iter().rfind(|it| {
-            let has_crossed = it.verdict == Some(Verdict::Reject) && it.replaced_by.is_some();
-            let is_comment = it.verdict.is_none() && !it.comes_with_approval;
-            it.is_new && (is_comment || has_crossed)
-        })
+        let mut messages = self.feedback.shown.iter();
+        messages.rfind(|message| message.is_new && message.asks_for_answer)
     }
 
     /// Drops what was shown before, except for these changes.
@@ -174,7 +230,7 @@ impl Feedback {
             let is_at = |place: &Place| {
                 place.file == finding.file && place.new_line().map(u64::from) == finding.line
             };
-            message.member == signed.member && message.place.as_ref().is_some_and(is_at)
+            message.member == signed.member && message.signed_place.as_ref().is_some_and(is_at)
         })
     }
 
@@ -255,6 +311,7 @@ fn due_messages(
     }
     let replaced_by = successor(tally, change).map(|it| tally.first_version(it));
     let all_threads = threads(tally, change);
+    let mut places = MovedPlaces::to(change, session);
     let mut messages = Vec::new();
     for (entry, proposal, verdict, text, log_name) in texts {
         let is_new = !shown.contains(&key_of(change, entry.id));
@@ -287,36 +344,105 @@ fn due_messages(
             (None, _) => text.clone(),
         };
         let log = log_name.map(|it| FailureLog::fetch(&session.repo, it));
-        let mut lines = match thread {
-            Some(it) => lines_at(session, it.proposal, &it.remark.place, QUOTED_LINES).into_iter(),
-            None => Vec::new().into_iter(),
+        let text = FailureLog::after_text(log.as_ref(), &words);
+        let later = reviews_since(tally, change, entry);
+        let comes_with_approval = verdict.is_none()
+            && later
+                .last()
+                .is_some_and(|last| last.review.verdict == Verdict::Approve);
+        let is_fixed = later
+            .first()
+            .is_some_and(|next| is_answered_by_revision(tally, next));
+        let asks_for_answer = match verdict {
+            None => !comes_with_approval && !is_fixed,
+            // The rejection of the present version changes the state of the change instead.
+            Some(Verdict::Reject) => replaced_by.is_some() && !is_fixed,
+            Some(Verdict::Approve | Verdict::Abstain) => false,
         };
-        messages.push(Message {
-            change_id: change,
+        let mut message = Message {
             replaced_by,
-            entry: entry.id,
-            member: entry.member.clone(),
             verdict,
-            comes_with_approval: verdict.is_none() && precedes_approval(tally, change, entry),
-            source: lines.next(),
-            further_lines: lines.collect(),
-            place: thread.map(|it| it.remark.place.clone()),
-            thread: thread.map(|it| it.id.clone()),
+            comes_with_approval,
             is_reply,
-            text: FailureLog::after_text(log.as_ref(), &words),
             log,
             is_new,
-        });
+            asks_for_answer,
+            ..Message::comment(change, entry.id, &entry.member, text)
+        };
+        if let Some(thread) = thread {
+            message.point_at(thread, session, &mut places);
+        }
+        messages.push(message);
     }
     Ok(messages)
 }
 
-/// Returns whether the member of an entry has approved a change after it, and still does.
-fn precedes_approval(tally: &Tally, change: EntryId, entry: &Entry) -> bool {
-    let reviews = reviews_of_version(tally, change).into_iter();
-    let own = reviews.filter(|it| it.entry.member == entry.member);
-    own.max_by_key(|it| it.entry.seq)
-        .is_some_and(|it| it.review.verdict == Verdict::Approve && it.entry.seq >= entry.seq)
+/// Returns the reviews that the member of an entry has signed from there on, the earliest first. They
+/// can be of a revision, because she may point at a line that only the earlier version has.
+fn reviews_since<'a>(tally: &'a Tally, change: EntryId, entry: &Entry) -> Vec<SignedReview<'a>> {
+    let versions = revisions(tally, change).chain([change]);
+    let mut reviews = Vec::from_iter(versions.flat_map(|id| reviews_of_version(tally, id)));
+    reviews.retain(|signed| signed.entry.member == entry.member && signed.entry.seq >= entry.seq);
+    reviews.sort_by_key(|signed| signed.entry.seq);
+    reviews
+}
+
+/// Returns whether a review is a rejection that a revision of its version knows.
+fn is_answered_by_revision(tally: &Tally, signed: &SignedReview<'_>) -> bool {
+    let rejected = tally.first_version(signed.review.proposal);
+    signed.review.verdict == Verdict::Reject
+        && revisions(tally, rejected).any(|revision| knows(tally, revision, signed.entry.id))
+}
+
+fn knows(tally: &Tally, later: EntryId, earlier: EntryId) -> bool {
+    let dag = tally.dag();
+    match (dag.find(earlier), dag.find(later)) {
+        (Some(earlier), Some(later)) => dag.reaches(earlier, later),
+        _ => false,
+    }
+}
+
+/// Returns the remarks that the rejections of a change repeat: those of their members that are not done.
+/// Leaves out the `listed` ones, and those to which the author has replied since.
+fn open_remarks(
+    session: &Session,
+    author: &MemberName,
+    change: EntryId,
+    listed: &[Message],
+) -> Vec<Message> {
+    let tally = &session.loaded.tally;
+    let rejections = rejections_of_version(tally, change);
+    let has_ended = tally.is_withdrawn(change) || tally.was_decided(change);
+    if rejections.is_empty() || has_ended || closed_by(tally, change).is_some() {
+        return Vec::new();
+    }
+    let mut places = MovedPlaces::to(change, session);
+    let mut messages = Vec::new();
+    for thread in threads(tally, change) {
+        let mut of_member = rejections.iter();
+        let Some(rejection) = of_member.find(|signed| signed.entry.member == thread.member) else {
+            continue;
+        };
+        let is_listed = listed
+            .iter()
+            .any(|message| !message.is_reply && message.thread.as_ref() == Some(&thread.id));
+        let is_answered = thread
+            .replies
+            .iter()
+            .any(|reply| reply.member == *author && knows(tally, reply.entry, rejection.entry.id));
+        if thread.is_done || is_listed || is_answered || is_removed(tally, &thread.member) {
+            continue;
+        }
+        let words = thread.remark.words.clone();
+        let mut message = Message {
+            is_new: false,
+            is_repeated: true,
+            ..Message::comment(change, thread.entry, &thread.member, words)
+        };
+        message.point_at(&thread, session, &mut places);
+        messages.push(message);
+    }
+    messages
 }
 
 /// Such a comment, as an owner's dismissal, is meant for the panel and asks nothing of the author.

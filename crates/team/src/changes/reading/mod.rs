@@ -16,6 +16,7 @@ pub mod facts;
 pub mod history;
 pub mod merged;
 pub(crate) mod move_view;
+pub(crate) mod moved_places;
 pub mod show;
 pub mod shown_commits;
 pub mod since;

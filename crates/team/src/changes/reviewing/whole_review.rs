@@ -64,11 +64,11 @@ pub fn sign_reviews(
     }
     writer.announce_statements(&statements);
     for review in &all {
-        for comments in in_entries(&review.comments) {
-            writer.append(comments, None)?;
-        }
-        if let Some(verdict) = &review.verdict {
-            verdict.append(writer)?;
+        if review.comments.is_empty() {
+            review.append(writer)?;
+        } else {
+            // An author who waits in this clone would take the remarks alone for a comment.
+            writer.append_together(|writer| review.append(writer))?;
         }
     }
     let mut notes = Vec::new();
@@ -155,6 +155,16 @@ impl CheckedReview {
             comments,
             verdict,
         })
+    }
+
+    fn append(&self, writer: &mut Writer) -> Result<()> {
+        for comments in in_entries(&self.comments) {
+            writer.append(comments, None)?;
+        }
+        match &self.verdict {
+            Some(verdict) => verdict.append(writer),
+            None => Ok(()),
+        }
     }
 }
 
