@@ -112,9 +112,7 @@ pub(crate) fn summary(progress: &Progress, panel: Option<&dyn Panel>) -> String 
         Stage::Landed => {}
         _ if progress.proposal.status.closed_by.is_some() => {
             let closed = progress.proposal.change_id.short();
-            lines.push(format!(
-                "{closed} is not wanted, so this command withdraws it"
-            ));
+            lines.push(format!("{closed} is not wanted, so it is withdrawn"));
         }
         Stage::Pending if view.status.waits_for_turn() => {
             lines.extend(

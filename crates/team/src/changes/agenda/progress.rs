@@ -320,6 +320,7 @@ fn is_repeatable(session: &Session, view: &ProposalView) -> bool {
 fn stage_of(session: &Session, view: &ProposalView) -> Stage {
     match (view.state, view.status.blocker) {
         (ProposalState::Landed | ProposalState::Contained, _) => Stage::Landed,
+        _ if view.status.closed_by.is_some() => Stage::Objection,
         (_, Some(Blocker::FailedCheck)) if awaits_retry(session, view) => Stage::Pending,
         (_, Some(Blocker::FailedCheck)) => Stage::FailedCheck,
         // The panel hears the dispute, or leaves it to the owner.

@@ -15,7 +15,6 @@ use crate::changes::discussion::closing::closed_by;
 use crate::changes::refs::ref_standing::{
     RefStanding, ref_standing, standing_of, stranded_decisions,
 };
-use crate::changes::versions::blocker::Blocker;
 use crate::changes::versions::clearance::{forge_state, present_report};
 use crate::changes::versions::notices::claimed_branch;
 use crate::changes::versions::stacks::can_follow_lower;
@@ -61,9 +60,7 @@ pub(crate) fn view_with(
     let change = content.as_ref_change();
     let mut status = session.status(proposal, &report, standing);
     status.origin = origin_of_design(session, id);
-    if let Some(Blocker::Objection | Blocker::FailedCheck) = status.blocker {
-        status.closed_by = closed_by(tally, id);
-    }
+    status.closed_by = closed_by(tally, id);
     status.approved_by = grounds(tally, judging_charter(tally, id), id).approved_by;
     for relayed in &status.relayed {
         status.approved_by.remove(&relayed.member);
