@@ -147,7 +147,8 @@ pub(crate) struct ProposeArgs {
     /// for tests.
     #[arg(long, conflicts_with = "delete")]
     allow_credentials: bool,
-    /// Also propose the commits of a change that was withdrawn, replaced or dropped by a rewrite.
+    /// Also propose the commits of a change that was closed, withdrawn, replaced or dropped by a
+    /// rewrite.
     #[arg(long, conflicts_with_all = ["rewrite", "delete"])]
     revive: bool,
     /// Propose to delete the ref.

@@ -24,8 +24,8 @@ pub(crate) struct RejectArgs {
     /// Point the reasons at a place, which is written as for --remark.
     #[arg(long, value_name = "FILE:LINE")]
     at: Option<Place>,
-    /// Say that the change is not wanted, with the reason in -m. Its author is told to stop, and her
-    /// wait withdraws it. Only where your rejection stops the change.
+    /// Say that the change is not wanted, with the reason in -m. Its author is told to stop, and the
+    /// change is withdrawn. Only where your rejection stops the change.
     #[arg(long, conflicts_with = "at")]
     close: bool,
 }

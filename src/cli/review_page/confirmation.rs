@@ -178,17 +178,17 @@ fn handover(session: &Session, reviewer: &Reviewer, finished: &Finished) -> Hand
         format!(" in {}", quote::path(it.work_dir()))
     });
     let id = finished.change.change_id.short();
-    let (did, task) = match finished.choice {
-        Choice::Reject => ("rejected", "fix what it asks for"),
-        Choice::Close => ("closed", "stop working on it"),
-        _ => ("commented on", "answer it"),
+    let read = "Run `git quorum propose --wait` on its branch to read the review";
+    let news = match finished.choice {
+        Choice::Reject => format!("rejected your change {id}. {read}, and fix what it asks for."),
+        Choice::Close => format!(
+            "closed your change {id}. Stop working on it, do not propose its edits again, and begin \
+             your next task on a new branch. To read why: `git quorum show {id}`"
+        ),
+        _ => format!("commented on your change {id}. {read}, and answer it."),
     };
     Handover {
         whom: format!("A waiting agent has this already. If {author} has stopped, tell it{place}:"),
-        line: format!(
-            "{} {did} your change {id}. Run `git quorum propose --wait` on its branch to read the \
-             review, and {task}.",
-            reviewer.member
-        ),
+        line: format!("{} {news}", reviewer.member),
     }
 }

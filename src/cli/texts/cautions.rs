@@ -133,7 +133,7 @@ pub(crate) fn of_comparison(material: &ReviewMaterial) -> Vec<Caution> {
     let mut all = of_changes_below(material);
     for file in &material.not_repeated {
         let sentence = format!(
-            "does not show again the earlier edits of {} (whole patch: {})",
+            "an approval also lets in the earlier edits of {} (whole patch: {})",
             file.label,
             patch::file_facts(file)
         );
@@ -148,11 +148,11 @@ fn not_repeated_in_short(material: &ReviewMaterial) -> Option<Caution> {
         return None;
     }
     let sentence = format!(
-        "this is only what is new; \"Whole change\" also has the earlier edits of {}",
+        "an approval also lets in the earlier edits of {}, which only \"Whole change\" shows",
         counted(material.not_repeated.len(), "file")
     );
     let names = Vec::from_iter(material.not_repeated.iter().map(|it| it.label.as_str()));
-    Some(Caution::new(Role::Plain, sentence).quoting(Quotation::Items(names.join(", "))))
+    Some(Caution::new(Role::Pending, sentence).quoting(Quotation::Items(names.join(", "))))
 }
 
 fn of_changes_below(material: &ReviewMaterial) -> Vec<Caution> {

@@ -10,6 +10,7 @@
 pub mod after_review;
 pub mod awaited_members;
 pub mod bookmark;
+mod closed_changes;
 mod entry_events;
 pub mod events;
 pub mod follow;

@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::awaited_members::{AwaitedMembers, KnownWaits};
 use super::bookmark::Bookmark;
+use super::closed_changes::withdraw_closed_changes;
 use super::events::{Details, Happening, Withdrawal};
 pub use super::events::{Event, EventKind};
 use git_quorum_core::charter::MemberName;
@@ -293,6 +294,16 @@ pub fn watch_in_full(
         } else {
             step.member.daily_notes(step.member.name.as_ref())
         };
+        // Votes and landings go on without that withdrawal, and the next news tries it again.
+        if !step.tick.is_skipped
+            && step.outage.is_none()
+            && let Err(error) = withdraw_closed_changes(step.member, options)
+        {
+            let why = error.message;
+            notes.push(Note::ToDo(format!(
+                "A closed change could not be withdrawn: {why}"
+            )));
+        }
         notes.retain(|note| !noted.contains(note));
         noted.extend(notes.iter().cloned());
         let mut found = Vec::from_iter(notes.into_iter().map(Found::Note));

@@ -143,7 +143,7 @@ fn after_a_comment_next_and_show_name_what_is_new_since_that_version() {
     assert_in_order(
         &new_part,
         &[
-            "does not show again the earlier edits of old",
+            "an approval also lets in the earlier edits of old",
             "+the explanation",
         ],
     );

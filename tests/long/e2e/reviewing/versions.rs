@@ -72,7 +72,7 @@ fn a_revision_is_shortened_only_for_who_has_judged_and_names_what_a_rejecter_may
         let view = first_task(seat);
         [
             "| +more",
-            "does not show again the earlier edits of data",
+            "an approval also lets in the earlier edits of data",
             "| +data",
         ]
         .map(|it| view.contains(it))

@@ -2,15 +2,12 @@
 //! (`ledger-spec/view.md`, "Closing a change").
 
 use git_quorum_core::charter::MemberName;
-use git_quorum_core::consensus::{ConditionKind, Tally};
+use git_quorum_core::consensus::{ConditionKind, Proposal, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::store::charter_in_force;
 
-use crate::changes::versions::request_versions::rejections_of_version;
+use crate::changes::versions::request_versions::{CLOSING_LABEL, closings_of_version};
 use crate::{Code, Error, Result};
-
-/// How the text of a closing begins.
-const LABEL: &str = "closes the change: ";
 
 /// Returns whether the rejection of this member alone stops a change of another member.
 pub fn may_close(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
@@ -32,12 +29,22 @@ pub fn may_close(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
         })
 }
 
-/// Returns the member who has closed a change that a rejection stops.
+/// Returns the member who has closed a change, also after its withdrawal. `None` if it is not closed.
 pub(crate) fn closed_by(tally: &Tally, id: EntryId) -> Option<MemberName> {
-    let rejections = rejections_of_version(tally, id).into_iter();
-    let closings = rejections.filter(|it| it.review.text.starts_with(LABEL));
-    let mut members = closings.map(|it| &it.entry.member);
-    members.find(|it| may_close(tally, id, it)).cloned()
+    let closings = closings_of_version(tally, id);
+    let mut members = closings.iter().map(|signed| &signed.entry.member);
+    let closer = members.find(|member| may_close(tally, id, member))?;
+    // A closing can come after the votes, and others can overrule it.
+    let is_outweighed = tally.was_decided(id) || tally.is_reviewed(id);
+    (!is_outweighed).then(|| closer.clone())
+}
+
+/// Returns the first versions of the closed changes that are not withdrawn yet.
+pub(crate) fn closed_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
+    tally.unsettled().filter(|proposal| {
+        let id = proposal.id;
+        tally.first_version(id) == id && !tally.is_withdrawn(id) && closed_by(tally, id).is_some()
+    })
 }
 
 /// Returns the text of the rejection with which a member closes a change.
@@ -60,5 +67,5 @@ pub fn closing_text(
         let message = "Closing a change needs a reason. Nothing was signed.";
         return Err(Error::new(Code::BadInput, message).hint("say why it is not wanted"));
     }
-    Ok(format!("{LABEL}{reason}"))
+    Ok(format!("{CLOSING_LABEL}{reason}"))
 }

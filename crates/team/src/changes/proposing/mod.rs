@@ -4,6 +4,7 @@ mod abandoned;
 mod before_push;
 pub mod branch_claim;
 mod carrying;
+mod closed_edits;
 mod difference;
 mod file_sizes;
 mod footing;

@@ -6,6 +6,7 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::RefEdit;
 
 use super::carrying::{Follower, follow_revision, next_follower};
+use super::closed_edits::ClosedEdits;
 use super::plan_view::{LeftBehind, LevelAction, LevelView, PlanView};
 use super::proposed::Submitted;
 use super::proposed_value::override_own;
@@ -17,6 +18,7 @@ use crate::changes::planning::branch_change::{Head, Remembered};
 use crate::changes::planning::plan::{Action, Level, Plan, Top};
 use crate::changes::planning::propose_request::Propose;
 use crate::changes::planning::survey::Survey;
+use crate::changes::reviewing::review::withdraw_closed;
 use crate::changes::signing::draft::approve;
 use crate::changes::standing::proposal::ProposalView;
 use crate::changes::workspace::stack_files::{BranchRecord, Lower};
@@ -42,6 +44,15 @@ pub fn propose_branch(
     new_commits: NewCommits,
 ) -> Result<Submitted> {
     let request = &writer.masked(follow_revision(writer.session(), head, request)?);
+    // The plan would take the next task on this branch for the revision of a closed change.
+    withdraw_closed(writer)?;
+    if let Some(closed) = ClosedEdits::find(writer.session(), writer.member(), head, request)? {
+        // An author who only repeats her wait gets its result, with the reason for the closing.
+        if closed.is_as_proposed && new_commits == NewCommits::Replace && !request.is_new {
+            return Ok(Submitted::as_before(closed.change));
+        }
+        return Err(closed.refusal(writer.session())?);
+    }
     let (planned, mut submitted) = loop {
         let planned = Planned::read(writer, head, request, new_commits)?;
         let work = match planned.prepare(writer, context, Run::Real) {
@@ -144,6 +155,9 @@ pub fn plan_branch(
     new_commits: NewCommits,
 ) -> Result<PlanView> {
     let request = &writer.masked(follow_revision(writer.session(), head, request)?);
+    if let Some(closed) = ClosedEdits::find(writer.session(), writer.member(), head, request)? {
+        return Err(closed.refusal(writer.session())?);
+    }
     let (mut planned, work) = loop {
         let planned = Planned::read(writer, head, request, new_commits)?;
         match planned.prepare(writer, context, Run::Dry) {

@@ -4,7 +4,9 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 
-use crate::changes::versions::replacements::{commented_before, judged_before, replaced_changes};
+use crate::changes::versions::replacements::{
+    commented_before, judged_before, versions_to_compare,
+};
 use crate::changes::workspace::commits::has_commit_of;
 use crate::changes::workspace::proposed_commit::COMMIT_DIGITS;
 use crate::session::Session;
@@ -41,7 +43,7 @@ pub struct LastRead {
 /// observer, returns the version before this one. `None` if this clone lacks its commit.
 pub fn last_read(session: &Session, id: EntryId, member: Option<&MemberName>) -> Option<LastRead> {
     let tally = &session.loaded.tally;
-    let mut earlier = replaced_changes(tally, id);
+    let mut earlier = versions_to_compare(tally, id);
     let mut judged = None;
     let version = match member {
         None => earlier.next()?,

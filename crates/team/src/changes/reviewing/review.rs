@@ -8,6 +8,7 @@ use super::response::ProposalAnswer;
 use super::review_request::ReviewRequest;
 use super::whole_review::sign_reviews;
 use crate::answer::Answer;
+use crate::changes::discussion::closing::closed_changes;
 use crate::error::{Error, Result};
 use crate::note::Note;
 use crate::session::Session;
@@ -90,4 +91,14 @@ pub fn withdraw(writer: &mut Writer, id: EntryId, reason: &str) -> Result<Answer
     }
     writer.finish(&[])?;
     Ok(ProposalAnswer::of(writer, id)?.notes(note))
+}
+
+/// Withdraws all closed changes of the member, and pushes if there is one.
+pub(crate) fn withdraw_closed(writer: &mut Writer) -> Result<()> {
+    let closed = closed_changes(&writer.session().loaded.tally);
+    let own = closed.filter(|change| change.author == *writer.member());
+    for id in Vec::from_iter(own.map(|change| change.id)) {
+        withdraw(writer, id, "")?;
+    }
+    Ok(())
 }

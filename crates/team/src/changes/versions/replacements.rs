@@ -10,6 +10,7 @@ use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{RefProposal, Statement, Verdict};
 
+use super::request_versions::closings_of_version;
 use crate::session::Session;
 
 /// How many replacements back earlier versions are looked for.
@@ -117,11 +118,17 @@ pub(crate) fn versions_with_same_edits(
         .flat_map(|change| tally.versions(change))
 }
 
+/// Returns the [replaced changes](replaced_changes) at which a reader's patch may start. They end before
+/// a closed one, because all that it has was refused, and must be read again.
+pub(crate) fn versions_to_compare(tally: &Tally, id: EntryId) -> impl Iterator<Item = EntryId> {
+    replaced_changes(tally, id).take_while(|old| closings_of_version(tally, *old).is_empty())
+}
+
 /// Returns the last earlier version for the same ref that a member has approved or rejected. That is
 /// the very proposal which she judged, so it can be a renewal. A member who abstains has read nothing.
 pub(crate) fn judged_before(tally: &Tally, id: EntryId, member: &MemberName) -> Option<EntryId> {
     let new = tally.ref_change(id)?;
-    replaced_changes(tally, id)
+    versions_to_compare(tally, id)
         .filter(|old| {
             tally
                 .ref_change(*old)
@@ -134,7 +141,7 @@ pub(crate) fn judged_before(tally: &Tally, id: EntryId, member: &MemberName) -> 
 /// if she has judged that version or a later one. The notices of her tools do not count.
 pub(crate) fn commented_before(tally: &Tally, id: EntryId, member: &MemberName) -> Option<EntryId> {
     let new = tally.ref_change(id)?;
-    for old in replaced_changes(tally, id) {
+    for old in versions_to_compare(tally, id) {
         if !tally
             .ref_change(old)
             .is_some_and(|it| are_comparable(it, new))

@@ -128,6 +128,16 @@ pub fn rejections_of_version(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>
     last
 }
 
+/// How the text of a rejection begins if it says that the change is not wanted.
+pub(crate) const CLOSING_LABEL: &str = "closes the change: ";
+
+/// Returns the [rejections](rejections_of_version) which say that the change is not wanted.
+pub(crate) fn closings_of_version(tally: &Tally, id: EntryId) -> Vec<SignedReview<'_>> {
+    let mut rejections = rejections_of_version(tally, id);
+    rejections.retain(|signed| signed.review.text.starts_with(CLOSING_LABEL));
+    rejections
+}
+
 /// Returns whether a member's last review of a version only reports the act of a maintainer.
 pub fn is_answered_by_maintainer(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
     let mut reviews = reviews_of_version(tally, id).into_iter();

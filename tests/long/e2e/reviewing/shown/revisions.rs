@@ -48,7 +48,7 @@ impl Output {
                     output.cut.insert(new.clone());
                 }
             } else if let Some(names) =
-                line.strip_prefix("does not show again the earlier edits of ")
+                line.strip_prefix("an approval also lets in the earlier edits of ")
             {
                 output.cut.extend(names.split(' ').map(str::to_owned));
             } else if let Some(text) = line.strip_prefix("| +") {
