@@ -118,6 +118,23 @@ fn an_approved_change_waits_for_one_confirmation() {
 }
 
 #[test]
+fn a_tester_without_a_usual_time_takes_a_confirmation_up_again_after_an_approved_run() {
+    let team = team_with_marks();
+    let [alice, bob] = &team.seats[..] else {
+        unreachable!()
+    };
+    let bad = alice.propose("bad");
+    let watcher = Watcher::start(bob, &[]);
+    wait_for_confirmation(&team);
+    bob.approve(&alice.propose("good"));
+    watcher.wait_for(r#""good": tests, with its output"#);
+    let_runs_end(&team);
+    // Alice does not sync, so nobody renews her change.
+    watcher.wait_for(r#""bad": tests FAILED"#);
+    assert_failure_is_shown(&team, &bad);
+}
+
+#[test]
 fn a_confirmation_that_hangs_gives_way() {
     let team = team_with_marks();
     team.patience("100ms");

@@ -52,6 +52,7 @@ mod names;
 mod next_commands;
 mod notifications;
 mod objections;
+mod one_clone;
 mod one_person;
 mod own_hooks;
 mod own_override;

@@ -3,7 +3,7 @@
 use serde_json::json;
 use testutils::world::{Team, id};
 
-use super::review::{QUESTION, go_on, pair};
+use super::review::{QUESTION, go_on, pair, response, save, send};
 use super::tab::Tab;
 use super::terminal::Terminal;
 
@@ -67,7 +67,7 @@ fn the_author_answers_each_remark_and_only_its_writer_marks_it_as_done() {
     );
     let waited = alice.run(&wait).out;
     assert!(
-        waited.contains("at one:2\n    | Not yet.") && !waited.contains("(done)"),
+        waited.contains("at one:3\n    | Not yet.") && !waited.contains("(done)"),
         "{waited}"
     );
 }
@@ -85,13 +85,72 @@ fn the_wait_of_its_author_withdraws_a_closed_change_and_a_copy_shows_the_reason(
         assert!(printed.contains(words), "{printed}");
     }
     bob.sync();
-    assert_eq!(bob.ok(&["show", &change])["proposal"]["state"], "withdrawn");
+    let shown = bob.ok(&["show", &change]);
+    assert_eq!(shown["proposal"]["state"], "withdrawn");
+    assert_eq!(shown["proposal"]["closed_by"], "bob");
 
-    let again = id(&alice.ok(&["propose", "-m", "Again"]));
+    let again = id(&alice.ok(&["propose", "--revive", "-m", "Again"]));
     assert!(
         bob.run(&["show", &again])
             .out
             .contains("We keep the old way.")
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn after_a_closing_the_page_advises_no_further_proposal() {
+    let (_team, alice, bob) = pair();
+    let change = go_on(&alice, "one", "1\n");
+    let mut terminal = Terminal::start(&bob, &format!("git quorum review {change}"));
+    let site = terminal.page();
+    save(&site, &change, "close", "We keep the old way.", &json!([]));
+    let asking = send(&site, "sign", "", &json!(null));
+    terminal.until(QUESTION);
+    terminal.type_line("y");
+    let advice = response(asking);
+    assert!(
+        advice.contains("Stop working on it") && !advice.contains("propose --wait"),
+        "{advice}"
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn an_approval_with_a_remark_on_a_line_of_the_earlier_version_ends_no_wait() {
+    // The change also needs Cat, so it stays open.
+    let team = Team::with_options(&["alice", "bob", "cat", "dan"], &["--format=5"]);
+    let [alice, bob] = [0, 1].map(|index| &team.seats[index]);
+    alice.works("git switch -q --no-track -c work origin/main");
+    let first = go_on(alice, "one", "kept\ndropped\n");
+    bob.ok(&["reject", &first, "-m", "Too long."]);
+    let wait = ["propose", "--wait", "--timeout", "0"];
+    alice.run(&wait);
+    alice.commit("one", "kept\n");
+    let second = id(&alice.ok(&["propose", "--replaces", &first]));
+
+    let mut terminal = Terminal::start(bob, &format!("git quorum review {second}"));
+    let site = terminal.page();
+    let page = site.page(&format!("{}/change/{second}", site.ledger()));
+    assert!(page.contains("New since"), "{page}");
+    // The page puts a remark on a removed line of "New since" on the version that has the line.
+    let remark = json!({
+        "id": "remark", "time": 1, "change": first, "version": first,
+        "content": {"kind": "remark", "file": "one", "lines": {"first": 2, "last": 2}, "words": "Good."},
+    });
+    assert!(response(send(&site, "save", "", &remark)).ends_with("Saved.\n"));
+    save(&site, &second, "approve", "", &json!([]));
+    let asking = send(&site, "sign", "", &json!(null));
+    terminal.until(QUESTION);
+    terminal.type_line("y");
+    assert!(response(asking).contains("Signed 1 review."));
+
+    let waited = alice.run(&wait);
+    let printed = waited.out + &waited.err;
+    assert!(printed.contains("approves, and comments on"), "{printed}");
+    assert!(
+        printed.contains("next: git quorum propose --wait"),
+        "{printed}"
     );
 }
 
